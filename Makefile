@@ -20,7 +20,7 @@ RACE := ./fsm ./linkd/... ./transport/api/... ./transport/raftnet/... ./transpor
 PGO := cmd/linkd/linkd.pgo
 
 # The last release: nodes of it must work together with today's.
-RELEASE := 1018fb6
+RELEASE := 95e1fd8
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
 FUZZTIME ?= 20s

@@ -7,7 +7,7 @@ import (
 )
 
 // MaxLevel is the highest feature level that this build understands.
-const MaxLevel = levelAgain
+const MaxLevel = LevelChecksums
 
 // What Apply does since a feature level, and not while the cluster is below it: so
 // nodes of two releases agree, and old logs lead where they led.
@@ -39,6 +39,9 @@ const (
 	// that comes back into its call. A call may begin where the switch begins to tell of it. Calls
 	// become one though a takeover comes in between.
 	levelAgain = 10
+
+	// LevelChecksums: every node verifies the checksums of Raft log entries.
+	LevelChecksums = 11
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A
