@@ -14,13 +14,13 @@ import (
 func alarmsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "alarms",
-		Usage: "what needs a person, and since when",
-		Description: "Lists the alarms that are raised: what linkctl status finds, once it has lasted for some seconds.\n" +
-			"docs/monitoring.md says of each what it means. Any node answers, with or without a leader.\n\n" +
+		Usage: "list active alarms",
+		Description: "A finding of linkctl status becomes an alarm after it has lasted a few seconds. Any node responds,\n" +
+			"with or without a leader. docs/guides/monitoring.md explains each alarm.\n\n" +
 			examples("linkctl alarms", "linkctl alarms --history", "linkctl alarms --follow"),
 		Flags: []cli.Flag{
-			&cli.BoolFlag{DisableDefaultText: true, Name: "history", Usage: "also those that are over, the last 500 or so"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "go on with each that is raised or cleared, until interrupted"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "history", Usage: "include cleared alarms (about the last 500)"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "print alarms as they are raised or cleared, until interrupted"},
 		},
 		Action: do(alarms),
 	}

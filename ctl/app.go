@@ -25,7 +25,7 @@ func Run(ctx context.Context, std Std, args []string) int {
 func newApp(std Std) *cli.App {
 	app := &cli.App{
 		Name:                 "linkctl",
-		Usage:                "look after a Holdline cluster",
+		Usage:                "administer a Holdline cluster",
 		Description:          exitTable,
 		Version:              api.Version(),
 		Reader:               std.In,

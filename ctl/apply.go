@@ -16,15 +16,15 @@ import (
 func applyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "apply",
-		Usage:     "make switches, links, DNs, clients, limits and times what a file says",
+		Usage:     "apply switches, links, DNs, clients, limits and timers from a file",
 		ArgsUsage: "FILE",
-		Description: "Shows what would change, and asks. All of it is done or nothing, while calls go on. FILE is one that\n" +
-			"linkctl export wrote, or a node's; - is standard input. What it doesn't speak of stays: a kind of\n" +
-			"block that isn't there at all, and the DNs of a switch for which it names none.\n\n" +
+		Description: "Shows the differences, asks for confirmation and applies them atomically without interrupting calls.\n" +
+			"FILE is an export or a node's configuration file; - reads standard input. Block types that FILE\n" +
+			"omits are left unchanged, as are the DNs of a switch for which it lists none.\n\n" +
 			examples("linkctl apply --dry-run pbx.hcl", "linkctl apply pbx.hcl", "linkctl apply --yes pbx.hcl"),
 		Flags: []cli.Flag{
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "only say what would change"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "yes", Usage: "don't ask"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "yes", Usage: "skip the confirmation"},
 		},
 		Action: do(apply),
 	}
@@ -33,10 +33,10 @@ func applyCommand() *cli.Command {
 func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "export",
-		Usage:     "write switches, links, DNs, clients, limits and times as a file for apply",
+		Usage:     "back up switches, links, DNs, clients, limits and timers to a file",
 		ArgsUsage: "[FILE]",
-		Description: "Writes to standard output, or to FILE, which is replaced only once all is written. That file is the\n" +
-			"backup: calls need none, as the switch has them.\n\n" +
+		Description: "Writes to standard output, or replaces FILE atomically. linkctl apply restores the result. Calls\n" +
+			"need no backup: they are read from the switch.\n\n" +
 			examples("linkctl export", "linkctl export pbx.hcl"),
 		Action: do(func(ctx context.Context, c *cmd) error {
 			r, err := c.api.Export(ctx, &apipb.ExportRequest{Read: c.read()})

@@ -12,13 +12,14 @@ import (
 func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "audit",
-		Usage: "what operators did",
-		Description: "Shows who changed what, from where and how that ended, oldest first. The cluster keeps the last 5,000\n" +
-			"actions; what only looks is none. One without an outcome was begun by a node that died.\n\n" +
+		Usage: "show the audit log of operator actions",
+		Description: "Shows each change with its user, source address and outcome, oldest first. The cluster keeps the\n" +
+			"last 5,000 actions and does not record reads. An action has no outcome if its node failed while\n" +
+			"running it.\n\n" +
 			examples("linkctl audit", "linkctl audit --last 10 --follow"),
 		Flags: []cli.Flag{
-			&cli.UintFlag{Name: "last", Value: 100, Usage: "show the last `N`; 0: all"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "go on with what comes, until interrupted"},
+			&cli.UintFlag{Name: "last", Value: 100, Usage: "show the last `N` actions (0 = all)"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "print new actions until interrupted"},
 		},
 		Action: do(audit),
 	}

@@ -13,14 +13,14 @@ import (
 func callsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "calls",
-		Usage:     "live calls, or one of them in full",
+		Usage:     "list active calls, or show one in detail",
 		ArgsUsage: "[ID]",
-		Description: "Lists the calls with their parties, oldest first. With an ID shows all that is known of that call.\n\n" +
+		Description: "Lists calls and their connections, oldest first. With an ID, shows that call in detail.\n\n" +
 			examples("linkctl calls", "linkctl calls --switch pbx1 --device 2001", "linkctl calls 4711"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "only those of this switch"},
-			&cli.StringFlag{Name: "device", Usage: "only those with this party, by any of its names"},
-			&cli.StringFlag{Name: "site", Usage: "only those that this site has a part in"},
+			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+			&cli.StringFlag{Name: "device", Usage: "filter by device (DN or alias)"},
+			&cli.StringFlag{Name: "site", Usage: "filter by site"},
 			limitFlag(),
 		},
 		Subcommands: []*cli.Command{historyCommand()},

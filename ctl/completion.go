@@ -11,7 +11,7 @@ import (
 func completionCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "completion",
-		Usage:     "a script that completes linkctl's commands and flags",
+		Usage:     "print a shell completion script",
 		ArgsUsage: "bash|zsh|fish",
 		Description: "Examples:\n" +
 			"  linkctl completion bash > /etc/bash_completion.d/linkctl\n" +

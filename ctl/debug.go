@@ -21,15 +21,16 @@ import (
 func debugCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "debug",
-		Usage:     "write one file with all that somebody needs who wasn't there",
+		Usage:     "write a support bundle",
 		ArgsUsage: "[FILE.tar.gz]",
-		Description: "Of each node: status, links, sessions, monitors, requests, last failover, what operators did, metrics, settings,\n" +
-			"the last log lines, goroutines, memory. Of the cluster: what was said in the last minutes, and calls that are over.\n" +
-			"No secret is in it, and no number outside unless --numbers is given. README in it says which nodes didn't answer.\n\n" +
+		Description: "Collects each node's status, links, sessions, monitors, pending requests, last failover, audit log,\n" +
+			"metrics, settings, recent log lines, and goroutine and heap profiles, plus the recent message trace\n" +
+			"and call history. Secrets are omitted, and external numbers are masked unless --numbers is given.\n" +
+			"The bundle's README lists the nodes that did not respond.\n\n" +
 			examples("linkctl debug", "linkctl debug /tmp/holdline.tar.gz"),
 		Flags: []cli.Flag{
 			numbersFlag(),
-			&cli.DurationFlag{Name: "last", Value: 5 * time.Minute, Usage: "how much of what was said"},
+			&cli.DurationFlag{Name: "last", Value: 5 * time.Minute, Usage: "how far back the message trace goes"},
 		},
 		Action: do(debug),
 	}

@@ -14,21 +14,21 @@ func dnCommand() *cli.Command {
 	onSwitch := func(usage string) cli.Flag { return &cli.StringFlag{Name: "switch", Usage: usage} }
 	return &cli.Command{
 		Name:  "dn",
-		Usage: "the devices: list, show, import, export, delete",
+		Usage: "manage DNs (devices)",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "list",
-				Usage:       "devices and how they are",
+				Usage:       "list DNs and their state",
 				Description: examples("linkctl dn list", "linkctl dn list --switch pbx1 --limit 0"),
-				Flags:       []cli.Flag{onSwitch("only those of this switch"), &cli.StringFlag{Name: "site", Usage: "only those at this site now"}, limitFlag()},
+				Flags:       []cli.Flag{onSwitch("filter by switch"), &cli.StringFlag{Name: "site", Usage: "filter by current site"}, limitFlag()},
 				Action:      do(dnList),
 			},
 			{
 				Name:        "show",
-				Usage:       "all that is known of one device",
+				Usage:       "show one DN in detail",
 				ArgsUsage:   "DN",
-				Description: "DN is any of the device's names. Shows it on each switch that has it.\n\n" + examples("linkctl dn show 2001", "linkctl dn show --switch pbx1 +493012342001"),
-				Flags:       []cli.Flag{onSwitch("the device's switch")},
+				Description: "DN may be an alias. The device is shown for each switch that has it.\n\n" + examples("linkctl dn show 2001", "linkctl dn show --switch pbx1 +493012342001"),
+				Flags:       []cli.Flag{onSwitch("the switch that the DN belongs to")},
 				Action:      do(dnShow),
 			},
 			dnImportCommand(),
@@ -36,13 +36,14 @@ func dnCommand() *cli.Command {
 			dnSetCommand(),
 			{
 				Name:      "delete",
-				Usage:     "remove devices from the configuration",
+				Usage:     "delete DNs from the configuration",
 				ArgsUsage: "DN...",
-				Description: "A device that isn't there counts as deleted. --switch may be left out if there is only one.\n\n" +
+				Description: "Deleting an absent DN succeeds; deleting a DN that is in a call is refused. --switch is optional if\n" +
+					"the cluster has one switch.\n\n" +
 					examples("linkctl dn delete --dry-run 2001 2002", "linkctl dn delete --switch pbx1 2001"),
 				Flags: []cli.Flag{
 					onSwitch("the devices' switch"),
-					&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "only say what would happen"},
+					&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the result without deleting anything"},
 				},
 				Action: do(dnDelete),
 			},

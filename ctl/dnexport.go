@@ -17,12 +17,11 @@ import (
 func dnExportCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "export",
-		Usage:     "write the configured devices as CSV",
+		Usage:     "export the configured DNs as CSV",
 		ArgsUsage: "[FILE]",
-		Description: "Writes to standard output, or to FILE, which is replaced only once all is written.\n" +
-			"The format is that of import.\n\n" +
+		Description: "Writes to standard output, or replaces FILE atomically. linkctl dn import reads the same format.\n\n" +
 			examples("linkctl dn export", "linkctl dn export --switch pbx1 dns.csv"),
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "only those of this switch"}},
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "filter by switch"}},
 		Action: do(dnExport),
 	}
 }

@@ -17,18 +17,18 @@ import (
 func dnImportCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "import",
-		Usage:     "create and change devices from a CSV file",
+		Usage:     "create and update DNs from a CSV file",
 		ArgsUsage: "FILE.csv",
 		Description: "The first line names the columns: " + columnNames() + ".\n" +
-			"Only id is needed. A row is all of a device's configuration: what it leaves empty is empty.\n" +
-			"Several values in one cell are separated by |. Devices that the file doesn't name stay as they are.\n" +
-			"Nothing is changed if any line is wrong, or if the cluster refuses a device. FILE.csv may be - for\n" +
-			"standard input. What export wrote imports without a change; an import that broke off can be repeated.\n\n" +
+			"Only id is required. A row replaces the DN's whole configuration, so an empty cell clears a setting.\n" +
+			"Separate multiple values with |. DNs that the file omits are left unchanged. Nothing changes if a\n" +
+			"line is invalid or the cluster rejects a DN. Use - to read standard input. An interrupted import can\n" +
+			"be repeated.\n\n" +
 			examples("linkctl dn import --dry-run dns.csv", "linkctl dn import dns.csv", "linkctl dn import --switch pbx1 --delimiter ';' dns.csv"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "switch of the rows that name none"},
-			&cli.StringFlag{Name: "delimiter", Value: ",", Usage: "the `character` between two columns"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "only say what would change"},
+			&cli.StringFlag{Name: "switch", Usage: "default switch for rows that name none"},
+			&cli.StringFlag{Name: "delimiter", Value: ",", Usage: "the `character` that separates columns"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
 		},
 		Action: do(dnImport),
 	}

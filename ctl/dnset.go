@@ -14,14 +14,14 @@ import (
 func dnSetCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "set",
-		Usage:     "change what is configured of one device",
+		Usage:     "change settings of one DN",
 		ArgsUsage: "DN SETTING=VALUE...",
 		Description: "The settings are the columns of import: " + strings.Join(columns[2:], ", ") + ".\n" +
-			"What isn't named stays. An empty value takes a setting away; several values are separated by |.\n\n" +
+			"Other settings are left unchanged. An empty value clears a setting. Separate multiple values with |.\n\n" +
 			examples("linkctl dn set 2001 service_from=register", "linkctl dn set --switch pbx1 9000 'further_routes=2001|2002'"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "the device's switch"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "only say what would change"},
+			&cli.StringFlag{Name: "switch", Usage: "the switch that the DN belongs to"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
 		},
 		Action: do(dnSet),
 	}

@@ -24,10 +24,10 @@ const (
 )
 
 const exitTable = `Exit status:
-  0    done
-  1    failed
-  2    the command line is wrong
-  3    no node could answer
+  0    success
+  1    failure
+  2    invalid command line
+  3    no node reachable
   4    no leader
   5    unhealthy or degraded
   6    refused for safety

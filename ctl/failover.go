@@ -13,14 +13,14 @@ import (
 func failoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "failover",
-		Usage: "how leadership was last taken over",
+		Usage: "inspect the last failover",
 		Subcommands: []*cli.Command{
 			{
 				Name:  "show",
-				Usage: "the steps of the last failover, and how long each took",
-				Description: "The newest takeover of leadership that any node remembers, from the first sign that the old leader was\n" +
-					"gone to the first event that a client was told. AFTER counts from that sign; TOOK from the step before.\n" +
-					"Times are those of the node that took over.\n\n" +
+				Usage: "show the steps of the last failover and their durations",
+				Description: "Shows the most recent change of leader, from the first sign of failure to the first event delivered\n" +
+					"to a client. AFTER is the time since that sign; TOOK is the time since the previous step. All times\n" +
+					"come from the new leader's clock.\n\n" +
 					examples("linkctl failover show", "linkctl failover show --json"),
 				Action: do(failoverShow),
 			},

@@ -25,17 +25,17 @@ func globalFlags(root bool) []cli.Flag {
 		env = func(string) []string { return nil }
 	}
 	return []cli.Flag{
-		&cli.StringFlag{Name: "endpoints", Category: category, EnvVars: env("ENDPOINTS"), DefaultText: "the node on this host",
-			Usage: "the nodes, `a,b,c`, tried in turn: host:port, without a port " + api.DefaultPort + "; or the path of a node's socket on this host"},
-		&cli.PathFlag{Name: "token-file", Category: category, EnvVars: env("TOKEN_FILE"), Usage: "a `file` with the token to show, if it isn't in LINKCTL_TOKEN: linkctl token create"},
-		&cli.BoolFlag{DisableDefaultText: true, Name: "json", Category: category, EnvVars: env("JSON"), Usage: "answer in JSON (docs/cli-json.md)"},
+		&cli.StringFlag{Name: "endpoints", Category: category, EnvVars: env("ENDPOINTS"), DefaultText: "the local node",
+			Usage: "nodes to try in order, `a,b,c`: host:port (default port " + api.DefaultPort + ") or the path of a local socket"},
+		&cli.PathFlag{Name: "token-file", Category: category, EnvVars: env("TOKEN_FILE"), Usage: "read the API token from `file` instead of LINKCTL_TOKEN"},
+		&cli.BoolFlag{DisableDefaultText: true, Name: "json", Category: category, EnvVars: env("JSON"), Usage: "print JSON (docs/reference/cli-json.md)"},
 		&cli.DurationFlag{Name: "timeout", Category: category, EnvVars: env("TIMEOUT"), Value: 10 * time.Second,
-			Usage: "how long one request may take over all endpoints"},
-		&cli.PathFlag{Name: "cacert", Category: category, EnvVars: env("CACERT"), Usage: "speak TLS; the CA that signed the nodes' certificates, a PEM `file`"},
-		&cli.PathFlag{Name: "cert", Category: category, EnvVars: env("CERT"), Usage: "own certificate, a PEM `file`"},
-		&cli.PathFlag{Name: "key", Category: category, EnvVars: env("KEY"), Usage: "own certificate's key, a PEM `file`"},
-		&cli.BoolFlag{DisableDefaultText: true, Name: "stale", Category: category, EnvVars: env("STALE"), Usage: "let any node answer from what it has applied, with or without a leader"},
-		&cli.BoolFlag{DisableDefaultText: true, Name: "no-color", Category: category, EnvVars: env("NO_COLOR"), Usage: "no colours; there are none without a terminal, or with NO_COLOR set"},
+			Usage: "time limit for one request, across all endpoints"},
+		&cli.PathFlag{Name: "cacert", Category: category, EnvVars: env("CACERT"), Usage: "use TLS and verify the nodes against the CA in this PEM `file`"},
+		&cli.PathFlag{Name: "cert", Category: category, EnvVars: env("CERT"), Usage: "client certificate, a PEM `file`"},
+		&cli.PathFlag{Name: "key", Category: category, EnvVars: env("KEY"), Usage: "client key, a PEM `file`"},
+		&cli.BoolFlag{DisableDefaultText: true, Name: "stale", Category: category, EnvVars: env("STALE"), Usage: "read any node's local state; works without a leader"},
+		&cli.BoolFlag{DisableDefaultText: true, Name: "no-color", Category: category, EnvVars: env("NO_COLOR"), Usage: "disable colour (also disabled by NO_COLOR, or without a terminal)"},
 	}
 }
 

@@ -13,15 +13,15 @@ import (
 func historyCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "history",
-		Usage:     "calls that are over, or the events of one",
+		Usage:     "list ended calls, or show the events of one",
 		ArgsUsage: "[ID]",
-		Description: "Newest first, as far back as the feed reaches (limits.feed_records, limits.feed_bytes): the last line says\n" +
-			"since when. Numbers outside are hidden.\n\n" +
+		Description: "Lists calls newest first, as far back as the feed reaches (limits.feed_records, limits.feed_bytes).\n" +
+			"The last line shows that time. External numbers are masked.\n\n" +
 			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history 4709"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "dn", Usage: "only those with this `NUMBER`, by any of its names"},
-			&cli.DurationFlag{Name: "last", Usage: "only those that ended so lately; without it all"},
-			&cli.StringFlag{Name: "switch", Usage: "only those of this switch"},
+			&cli.StringFlag{Name: "dn", Usage: "filter by `NUMBER` (DN or alias)"},
+			&cli.DurationFlag{Name: "last", Usage: "only calls that ended within this time (0 = all)"},
+			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			numbersFlag(),
 			newestFlag("calls"),
 		},

@@ -11,9 +11,9 @@ import (
 func intentsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "intents",
-		Usage: "the clients' requests that have no outcome yet",
-		Description: "Lists what clients asked of a switch and the switch hasn't answered. One that stays overdue\n" +
-			"means a switch that doesn't answer.\n\n" +
+		Usage: "list pending client requests",
+		Description: "Lists client requests that are waiting for the switch's response. A request that stays overdue\n" +
+			"indicates an unresponsive switch.\n\n" +
 			examples("linkctl intents"),
 		Action: do(intents),
 	}

@@ -12,22 +12,22 @@ import (
 func leaderCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "leader",
-		Usage: "show or move leadership",
+		Usage: "show or transfer leadership",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "show",
-				Usage:       "who leads",
-				Description: "Exits with 4 if nobody does.\n\n" + examples("linkctl leader show"),
+				Usage:       "show the current leader",
+				Description: "Exits with 4 if there is no leader.\n\n" + examples("linkctl leader show"),
 				Action:      do(leaderShow),
 			},
 			{
 				Name:  "transfer",
-				Usage: "hand leadership over",
-				Description: "The leader keeps reading its links until the new one has taken over: no event is lost.\n" +
-					"A follower that isn't fit to lead is refused (exit status 6). If the node leads already, that is fine.\n\n" +
+				Usage: "transfer leadership (planned switchover)",
+				Description: "The old leader reads its links until the new leader has claimed them, so no event is lost. A\n" +
+					"follower that is unfit to lead is refused (exit status 6). Naming the current leader succeeds.\n\n" +
 					examples("linkctl leader transfer", "linkctl leader transfer --to n2"),
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "to", Usage: "the node that shall lead, its `ID`; without it the fittest follower"},
+					&cli.StringFlag{Name: "to", Usage: "`ID` of the new leader (default: the best follower)"},
 				},
 				Action: do(leaderTransfer),
 			},

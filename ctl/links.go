@@ -13,20 +13,22 @@ import (
 func linksCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "links",
-		Usage: "the links to the switches, on every node",
-		Description: "Lists each configured link as each node has it: active or spare on the leader, standby elsewhere. A hot\n" +
-			"standby, a spare too, has the monitors of the active link; MISMATCHES counts the calls of which it did not hear the same.\n" +
-			"VIA names the node that relays a link which the leader can't reach itself.\n\n" +
+		Usage: "list and manage CTI links",
+		Description: "Lists each link on each node: active or spare on the leader, standby on followers. Hot standby links\n" +
+			"and spares hold the same monitors as the active link; MISMATCHES counts the calls for which they\n" +
+			"received different events. VIA names the node that relays a link that the leader cannot reach\n" +
+			"directly.\n\n" +
 			examples("linkctl links", "linkctl links --json"),
 		Action: do(links),
 		Subcommands: []*cli.Command{
-			changeLink(apipb.ChangeLinkRequest_ENABLE, "enable", "enabled", "use a link that was disabled", ""),
-			changeLink(apipb.ChangeLinkRequest_DISABLE, "disable", "disabled", "use a link no more",
-				"A link that is driven is read until another one has taken over, if there is one: no event is lost."),
-			changeLink(apipb.ChangeLinkRequest_SWITCH, "switch", "driven", "drive a switch through this link",
-				"The link in use is read until this one has taken over: no event is lost. It stays until it fails, or the\nleader changes; failback leaves it alone."),
-			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "started again", "close a link and open it again",
-				"On the leader, or on the node given. If the link is driven, a spare takes over."),
+			changeLink(apipb.ChangeLinkRequest_ENABLE, "enable", "enabled", "enable a link", ""),
+			changeLink(apipb.ChangeLinkRequest_DISABLE, "disable", "disabled", "disable a link",
+				"An active link is read until another link has taken over, if there is one, so no event is lost."),
+			changeLink(apipb.ChangeLinkRequest_SWITCH, "switch", "driven", "make this link the active link",
+				"The previous link is read until this one has taken over, so no event is lost. This link stays active\n"+
+					"until it fails or the leader changes; automatic failback does not replace it."),
+			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "started again", "close and reopen a link",
+				"Acts on the leader unless --node is given. If the link is active, a spare takes over."),
 		},
 	}
 }
@@ -55,9 +57,9 @@ func changeLink(action apipb.ChangeLinkRequest_Action, name, done, usage, more s
 	}
 	switch action {
 	case apipb.ChangeLinkRequest_RESTART:
-		c.Flags = []cli.Flag{&cli.StringFlag{Name: "node", Usage: "the node, its `ID`; without it the leader"}}
+		c.Flags = []cli.Flag{&cli.StringFlag{Name: "node", Usage: "node `ID` (default: the leader)"}}
 	case apipb.ChangeLinkRequest_DISABLE:
-		c.Flags = []cli.Flag{&cli.BoolFlag{DisableDefaultText: true, Name: "force", Usage: "though no other link of its switch works"}}
+		c.Flags = []cli.Flag{&cli.BoolFlag{DisableDefaultText: true, Name: "force", Usage: "disable it even if the switch has no other working link"}}
 	}
 	c.Action = do(func(ctx context.Context, c *cmd) error {
 		r, err := c.api.ChangeLink(ctx, &apipb.ChangeLinkRequest{Link: c.Args().First(), Action: action, Node: c.String("node"), Force: c.Bool("force")})

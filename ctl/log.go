@@ -12,17 +12,18 @@ import (
 func logCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "log",
-		Usage: "what the nodes log",
+		Usage: "manage node logging",
 		Subcommands: []*cli.Command{{
 			Name:      "level",
 			Usage:     "show or set the log level",
 			ArgsUsage: "[LEVEL]",
-			Description: "LEVEL is trace, debug, info, warn, error, or file for that of the node's file. It holds on every node, or on\n" +
-				"the one given, until its time is over; debug and trace for 15m unless --for says otherwise. None outlives linkd.\n\n" +
+			Description: "LEVEL is trace, debug, info, warn, error, or file to return to the configured level. It applies to\n" +
+				"all nodes unless --node is given. debug and trace expire after 15m unless --for is given. A restart\n" +
+				"restores the configured level.\n\n" +
 				examples("linkctl log level", "linkctl log level --for 10m --node n2 debug", "linkctl log level file"),
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "node", Usage: "the node, its `ID`; without it all"},
-				&cli.DurationFlag{Name: "for", Usage: "how long; then it is the file's again"},
+				&cli.StringFlag{Name: "node", Usage: "node `ID` (default: all nodes)"},
+				&cli.DurationFlag{Name: "for", Usage: "return to the configured level after this time"},
 			},
 			Action: do(logLevel),
 		}},

@@ -13,31 +13,32 @@ import (
 func membersCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "members",
-		Usage: "the nodes: who votes, how far each is, and whom it reaches",
-		Description: "Lists every member, also those that can't be asked. One that has no vote is a spare: it steps in when a voter is gone for 10 minutes.\n\n" +
+		Usage: "list and manage cluster members",
+		Description: "Lists every member, including unreachable ones. A non-voter is a spare: it replaces a voter that has\n" +
+			"been down for 10 minutes.\n\n" +
 			examples("linkctl members", "linkctl members --json"),
 		Action: do(members),
 		Subcommands: []*cli.Command{{
 			Name:      "drain",
-			Usage:     "have a node hand over what it does, and keep out of it",
+			Usage:     "drain a node for maintenance",
 			ArgsUsage: "ID",
-			Description: "Before work on its host. It goes on voting, and keeps up; it neither leads nor serves clients until it is put back,\n" +
-				"also after a restart.\n\n" + examples("linkctl members drain n2"),
+			Description: "A drained node keeps voting and replicating, but does not lead or serve clients. It stays drained\n" +
+				"across restarts, until linkctl members undrain.\n\n" + examples("linkctl members drain n2"),
 			Action: do(func(ctx context.Context, c *cmd) error { return memberDrain(ctx, c, false) }),
 		}, {
 			Name:        "undrain",
-			Usage:       "put a drained node back",
+			Usage:       "return a drained node to service",
 			ArgsUsage:   "ID",
 			Description: examples("linkctl members undrain n2"),
 			Action:      do(func(ctx context.Context, c *cmd) error { return memberDrain(ctx, c, true) }),
 		}, {
 			Name:      "remove",
-			Usage:     "take a node out of the cluster",
+			Usage:     "remove a node from the cluster",
 			ArgsUsage: "ID",
-			Description: "It stays out until linkd rejoin on its host. A node that is only down, or lost its disk, isn't removed: start it.\n" +
-				"If too few of the others answer to go on without it, that is refused (exit status 6).\n\n" +
+			Description: "The node stays out until you run linkd rejoin on its host. A node that is only down or has lost its\n" +
+				"disk needs no removal: start it. A removal that would lose quorum is refused (exit status 6).\n\n" +
 				examples("linkctl members remove n4"),
-			Flags:  []cli.Flag{&cli.BoolFlag{Name: "force", Usage: "though too few of the others answer"}},
+			Flags:  []cli.Flag{&cli.BoolFlag{Name: "force", Usage: "remove it even if the remaining voters have no quorum"}},
 			Action: do(memberRemove),
 		}},
 	}

@@ -11,14 +11,14 @@ import (
 func monitorsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "monitors",
-		Usage: "the clients' monitors",
-		Description: "Lists each monitor with its cross reference ID, whose it is and what it is about.\n" +
-			"UPSTREAM says whether the switch reports for it.\n\n" +
+		Usage: "list client monitors",
+		Description: "Lists each monitor with its cross-reference ID, client and target. UPSTREAM shows whether the device\n" +
+			"is monitored on the switch.\n\n" +
 			examples("linkctl monitors --switch pbx1", "linkctl monitors --device 2001", "linkctl monitors --session 3"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "only those of this switch"},
-			&cli.StringFlag{Name: "device", Usage: "only those of this device"},
-			&cli.Uint64Flag{Name: "session", Usage: "only those of the session with this `ID`"},
+			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+			&cli.StringFlag{Name: "device", Usage: "filter by device"},
+			&cli.Uint64Flag{Name: "session", Usage: "filter by session `ID`"},
 			limitFlag(),
 		},
 		Action: do(monitors),

@@ -11,7 +11,7 @@ import (
 const pageSize = 500
 
 func limitFlag() cli.Flag {
-	return &cli.IntFlag{Name: "limit", Value: 1000, Usage: "show `N` at most; 0: all"}
+	return &cli.IntFlag{Name: "limit", Value: 1000, Usage: "show at most `N` rows (0 = all)"}
 }
 
 // pages reads rows page by page until there are no more or limit (0: none) is

@@ -17,15 +17,15 @@ import (
 func resyncCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "resync",
-		Usage: "make the state equal to what the switches say now",
-		Description: "Asks the switch for every device (or the one given), clears stuck parties and takes up what was\n" +
-			"missed. It runs on the leader: when linkctl is interrupted or the connection breaks, it goes on.\n" +
-			"--follow shows the one that runs. Exits with 5 if parties stayed unsynchronised.\n\n" +
+		Usage: "reconcile call state with the switches",
+		Description: "Takes a snapshot of every device (or one), clears stuck connections and adds missed ones. The resync\n" +
+			"runs on the leader and continues if linkctl is interrupted. Exits with 5 if some devices could not\n" +
+			"be reconciled.\n\n" +
 			examples("linkctl resync", "linkctl resync --switch pbx1 --device 2001", "linkctl resync --follow"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "only this switch; without it all"},
-			&cli.StringFlag{Name: "device", Usage: "only this device; needs --switch if there are several"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "start nothing, show what runs"},
+			&cli.StringFlag{Name: "switch", Usage: "resync one switch (default: all)"},
+			&cli.StringFlag{Name: "device", Usage: "resync one device; requires --switch if there are several switches"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "show the running resync instead of starting one"},
 		},
 		Action: do(resync),
 	}

@@ -10,11 +10,11 @@ import (
 func secretCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "secret",
-		Usage: "what the nodes of a cluster know each other by",
+		Usage: "manage the cluster secret",
 		Subcommands: []*cli.Command{{
 			Name:  "new",
-			Usage: "draw a secret; it is printed and kept nowhere",
-			Description: "Every node of a cluster needs the same one, in the file that cluster.secret_file\nnames, or in HOLDLINE_SECRET.\n\nExamples:\n" +
+			Usage: "generate and print a cluster secret",
+			Description: "Nodes authenticate each other with this secret, which is not stored anywhere. Give it to every node\nin cluster.secret_file or HOLDLINE_SECRET.\n\nExamples:\n" +
 				"  (umask 077; linkctl secret new > /etc/holdline/secret)",
 			Action: func(c *cli.Context) error {
 				_, err := fmt.Fprintln(c.App.Writer, secret.New())

@@ -12,11 +12,11 @@ import (
 func sessionsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sessions",
-		Usage: "clients and how far each has read",
-		Description: "Lists the sessions of T-Servers and other clients: where each is attached, what it was told last,\n" +
-			"how many records it is behind, and for one that is away, when it ends.\n\n" +
+		Usage: "list client sessions",
+		Description: "Lists each client session with its node, last delivered feed position and backlog, and the expiry\n" +
+			"time of a disconnected session.\n\n" +
 			examples("linkctl sessions", "linkctl sessions --switch pbx1"),
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "only those of this switch"}},
+		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "filter by switch"}},
 		Action: do(sessions),
 	}
 }

@@ -12,9 +12,9 @@ import (
 func sitesCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sites",
-		Usage: "sites, and what is in service there",
-		Description: "Lists where nodes run and DNs are: how many DNs are at each site now, and how many of them are out\n" +
-			"of service. A site none of whose nodes can be reached is cut off.\n\n" + examples("linkctl sites"),
+		Usage: "list sites and their DN counts",
+		Description: "Lists each site with its nodes, its DNs and the number of DNs out of service. A site is shown as cut\n" +
+			"off if none of its nodes is reachable.\n\n" + examples("linkctl sites"),
 		Action: do(sites),
 	}
 }

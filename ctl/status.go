@@ -14,14 +14,14 @@ import (
 func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
-		Usage: "how the cluster is, on one screen",
-		Description: "Shows the leader, every member, the switches with their links, and how much there is.\n" +
-			"Every member is asked, whichever node answers. What needs a person stands at the end (!), with what\n" +
-			"to do. Exits with 5 unless all is well, with 4 if there is no leader.\n\n" +
+		Usage: "show cluster health",
+		Description: "Queries every member and shows the leader, members, switches, links and totals. Problems are listed\n" +
+			"last, marked with ! and followed by a remedy. Exits with 5 if the cluster is degraded or unhealthy,\n" +
+			"and with 4 if there is no leader.\n\n" +
 			examples("linkctl status", "linkctl status --watch 2s", "linkctl --json status"),
 		Flags: []cli.Flag{
-			&cli.DurationFlag{Name: "watch", Usage: "show it again every `TIME` until interrupted"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "counters", Usage: "show the answering node's counters too"},
+			&cli.DurationFlag{Name: "watch", Usage: "refresh every `TIME` until interrupted"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "counters", Usage: "include the responding node's counters"},
 		},
 		Action: do(status),
 	}

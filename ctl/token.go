@@ -11,23 +11,23 @@ import (
 func tokenCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "token",
-		Usage: "who may ask from elsewhere than a node's host",
+		Usage: "manage API tokens for remote access",
 		Subcommands: []*cli.Command{
 			{
-				Name: "create", Usage: "make a token; it is printed and kept nowhere", ArgsUsage: "NAME",
-				Description: "Whoever has it may ask any node, by LINKCTL_TOKEN or --token-file: a reader sees status,\n" +
-					"DNs and calls; an operator also changes DNs, links and who leads; an admin may do all.\n" +
-					"What they do stands in linkctl audit under NAME.\n\n" +
+				Name: "create", Usage: "create a token and print it once", ArgsUsage: "NAME",
+				Description: "A token authenticates to any node through LINKCTL_TOKEN or --token-file. A reader can view status,\n" +
+					"DNs and calls; an operator can also change DNs, links and leadership; an admin can do everything.\n" +
+					"The audit log records the token's actions under NAME.\n\n" +
 					examples("linkctl token create --role operator ada", "export LINKCTL_TOKEN=$(linkctl token create --days 1 bob)"),
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "role", Value: "reader", Usage: "reader, operator or admin"},
-					&cli.UintFlag{Name: "days", Value: 90, Usage: "how many days it lasts"},
+					&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
 				},
 				Action: do(createToken),
 			},
-			{Name: "list", Usage: "the tokens that there are", Description: examples("linkctl token list"), Action: do(listTokens)},
+			{Name: "list", Usage: "list tokens", Description: examples("linkctl token list"), Action: do(listTokens)},
 			{
-				Name: "revoke", Usage: "have a token count no more", ArgsUsage: "NAME", Description: examples("linkctl token revoke ada"),
+				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Description: examples("linkctl token revoke ada"),
 				Action: do(func(ctx context.Context, c *cmd) error {
 					r, err := c.api.RevokeToken(ctx, &apipb.RevokeTokenRequest{Name: c.Args().First()})
 					if err != nil {

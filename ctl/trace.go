@@ -18,18 +18,18 @@ func traceCommand() *cli.Command {
 	about := func(name, argument, usage, example string, set func(q *apipb.TraceRequest, to string)) *cli.Command {
 		return &cli.Command{
 			Name: name, Usage: usage, ArgsUsage: argument,
-			Description: "Each message is one line: when, which node, who said it to whom, its name, our call and the switch's name\n" +
-				"of it, the device, and what else matters. All nodes are asked; a copy that a standby link brought is left out.\n" +
-				"Numbers outside, digits and what rides on calls are hidden, passwords always.\n\n" +
+			Description: "Prints one line per message: time, node, direction, message name, Holdline's and the switch's call\n" +
+				"ID, device and details. All nodes are queried, and copies from standby links are omitted. External\n" +
+				"numbers, digits and call data are masked unless --numbers is given. Passwords are never shown.\n\n" +
 				examples("linkctl trace "+name+" "+example, "linkctl trace "+name+" --follow "+example, "linkctl trace "+name+" --full --last 30s "+example),
 			Flags: []cli.Flag{
-				&cli.DurationFlag{Name: "last", Value: 10 * time.Minute, Usage: "begin so long ago; 0: with the oldest message that is remembered"},
-				&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "go on with what is said from now on, until interrupted"},
-				&cli.BoolFlag{DisableDefaultText: true, Name: "full", Usage: "show all that a message says"},
+				&cli.DurationFlag{Name: "last", Value: 10 * time.Minute, Usage: "start this far back (0 = the oldest retained message)"},
+				&cli.BoolFlag{DisableDefaultText: true, Name: "follow", Usage: "print new messages until interrupted"},
+				&cli.BoolFlag{DisableDefaultText: true, Name: "full", Usage: "show every field of each message"},
 				numbersFlag(),
-				&cli.BoolFlag{DisableDefaultText: true, Name: "standby", Usage: "also what links brought that nobody drove"},
-				&cli.StringFlag{Name: "switch", Usage: "only what is about this switch"},
-				newestFlag("messages of the past"),
+				&cli.BoolFlag{DisableDefaultText: true, Name: "standby", Usage: "include messages from standby links"},
+				&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+				newestFlag("past messages"),
 			},
 			Action: do(func(ctx context.Context, c *cmd) error {
 				q := &apipb.TraceRequest{
@@ -43,18 +43,18 @@ func traceCommand() *cli.Command {
 	}
 	return &cli.Command{
 		Name:  "trace",
-		Usage: "what the switch said, and what clients were told",
+		Usage: "trace messages exchanged with switches and clients",
 		Subcommands: []*cli.Command{
-			about("dn", "NUMBER", "what was said about a device", "1042", func(q *apipb.TraceRequest, to string) { q.Device = to }),
-			about("call", "ID", "what was said about a call, by our ID or the switch's", "4711", func(q *apipb.TraceRequest, to string) { q.Call = to }),
-			about("client", "NAME", "what a client and we said, by its name or address", "ts-a", func(q *apipb.TraceRequest, to string) { q.Client = to }),
-			about("link", "NAME", "what the switch and we said on a link", "pbx1-a", func(q *apipb.TraceRequest, to string) { q.Link = to }),
+			about("dn", "NUMBER", "trace a device", "1042", func(q *apipb.TraceRequest, to string) { q.Device = to }),
+			about("call", "ID", "trace a call, by Holdline's or the switch's call ID", "4711", func(q *apipb.TraceRequest, to string) { q.Call = to }),
+			about("client", "NAME", "trace a client, by name or address", "ts-a", func(q *apipb.TraceRequest, to string) { q.Client = to }),
+			about("link", "NAME", "trace a CTI link", "pbx1-a", func(q *apipb.TraceRequest, to string) { q.Link = to }),
 		},
 	}
 }
 
 func numbersFlag() cli.Flag {
-	return &cli.BoolFlag{DisableDefaultText: true, Name: "numbers", Usage: "show numbers outside, digits, and what rides on calls"}
+	return &cli.BoolFlag{DisableDefaultText: true, Name: "numbers", Usage: "unmask external numbers, digits and call data"}
 }
 
 func newestFlag(what string) cli.Flag {

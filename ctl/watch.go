@@ -16,19 +16,19 @@ import (
 func watchCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "watch",
-		Usage: "the feed, live",
-		Description: "Shows each change as it is committed, until interrupted. When the node goes away, another one is\n" +
-			"asked and the feed goes on after the last position: nothing is missed and nothing comes twice.\n" +
-			"If that position is too old, it says so and goes on where the feed still is.\n\n" +
+		Usage: "stream state changes from the feed",
+		Description: "Prints each change as it is committed, until interrupted. If the node fails, linkctl resumes on\n" +
+			"another node at the last position, without gaps or duplicates. If the feed no longer holds that\n" +
+			"position, linkctl reports the gap and continues.\n\n" +
 			examples("linkctl watch", "linkctl watch --switch pbx1 --device 2001", "linkctl watch --json --after 184201.1"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "only what is about this switch"},
-			&cli.StringFlag{Name: "device", Usage: "only what is about this device"},
-			&cli.Uint64Flag{Name: "call", Usage: "only what is about the call with this `ID`"},
-			&cli.StringSliceFlag{Name: "kind", Usage: "only records of these `KINDS`, separated by commas"},
-			&cli.StringFlag{Name: "after", Usage: "begin after this `POSITION` of the feed; without it, now"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "from-start", Usage: "begin with the oldest record that the feed still holds"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "records", Usage: "with --json: each record itself, too, numbers and user data included"},
+			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+			&cli.StringFlag{Name: "device", Usage: "filter by device"},
+			&cli.Uint64Flag{Name: "call", Usage: "filter by call `ID`"},
+			&cli.StringSliceFlag{Name: "kind", Usage: "filter by record `KINDS`, separated by commas"},
+			&cli.StringFlag{Name: "after", Usage: "start after this feed `POSITION` (default: now)"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "from-start", Usage: "start at the oldest record in the feed"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "records", Usage: "with --json, include each full record, with numbers and user data"},
 		},
 		Action: do(watch),
 	}

@@ -29,23 +29,23 @@ func failoverCommand() *cli.Command {
 	}
 	return &cli.Command{
 		Name:  "failover",
-		Usage: "measure how long nothing comes when the leader is gone",
-		Description: "Silent hosts need Linux and its network namespaces; without them that scenario is left out and the output says so.\n\n" +
+		Usage: "measure the gap in event delivery when the leader fails",
+		Description: "The silent-host scenario needs Linux network namespaces; without them it is skipped with a note.\n\n" +
 			"Examples:\n" +
 			"  bench failover                                                   everything, as `make bench-failover` does\n" +
 			"  bench failover --kills 5 --subjects holdline --scenarios crash   a quick look\n" +
 			"  bench failover --kills 10 --subjects holdline --scenarios crash --devices 10000 --requests-per-second 5000 --resync-rate 2000   a large switch",
 		Flags: append(common(),
-			&cli.StringFlag{Name: "subjects", Value: strings.Join(failover.Subjects, ","), Usage: "`NAMES` of what is measured, with commas"},
-			&cli.StringFlag{Name: "scenarios", Value: strings.Join(all, ","), Usage: "`NAMES` of the ways to go, with commas"},
-			&cli.IntFlag{Name: "kills", Value: 30, Usage: "how often each leader goes in each way"},
-			&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "events or writes a second meanwhile, 100 to 10000"},
+			&cli.StringFlag{Name: "subjects", Value: strings.Join(failover.Subjects, ","), Usage: "comma-separated `NAMES` of the systems to measure"},
+			&cli.StringFlag{Name: "scenarios", Value: strings.Join(all, ","), Usage: "comma-separated `NAMES` of the failure scenarios"},
+			&cli.IntFlag{Name: "kills", Value: 30, Usage: "failovers per system and scenario"},
+			&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "events or writes per second, 100 to 10000"},
 			&cli.IntFlag{Name: "devices", Value: 200, Usage: "devices that a T-Server monitors, 1 to 10000; most have a call at any time"},
 			&cli.DurationFlag{Name: "restart", Value: 100 * time.Millisecond, Usage: "pause of the strict T-Server after a round in which no link was normal"},
 			&cli.StringFlag{Name: "timing", Usage: "Holdline's timing `PROFILE` (default: linkd's own, metro)"},
-			&cli.StringFlag{Name: "timing-silent", Value: "lan", Usage: "Holdline's timing `PROFILE` where hosts fall silent"},
-			&cli.IntFlag{Name: "requests-per-second", Usage: "requests a second that the switch permits (default: linkd's own)"},
-			&cli.IntFlag{Name: "resync-rate", Usage: "devices a second of a resync (default: linkd's own)"},
+			&cli.StringFlag{Name: "timing-silent", Value: "lan", Usage: "Holdline's timing `PROFILE` for the silent-host scenario"},
+			&cli.IntFlag{Name: "requests-per-second", Usage: "requests_per_second of the switch (default: linkd's own)"},
+			&cli.IntFlag{Name: "resync-rate", Usage: "resync_rate of the switch (default: linkd's own)"},
 			&cli.BoolFlag{Name: "inside", Hidden: true, Usage: "this process has a network namespace of its own"},
 		),
 		OnUsageError: usageError,

@@ -41,7 +41,7 @@ func main() {
 func app() *cli.App {
 	return &cli.App{
 		Name:            "bench",
-		Usage:           "measure Holdline and its peers",
+		Usage:           "benchmark Holdline against hashicorp/raft, etcd and NATS",
 		HideHelpCommand: true,
 		HideVersion:     true,
 		Writer:          os.Stdout,

@@ -16,25 +16,25 @@ import (
 func throughputCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "throughput",
-		Usage: "measure events/s and their times, of Holdline and of its peers",
+		Usage: "measure throughput and latency",
 		Description: "Each subject runs as three processes with durable logs, one subject at a time, in alternation.\n\n" +
 			"Examples:\n" +
 			"  bench throughput                                                  everything, as `make bench` does\n" +
 			"  bench throughput --rounds 1 --subjects holdline,raft --steady 0   a quick look\n" +
 			"  bench throughput --subjects '' --bursts 0                         only the steady rate",
 		Flags: append(common(),
-			&cli.StringFlag{Name: "subjects", Value: strings.Join(rounds.Subjects(), ","), Usage: "`NAMES` of what is measured, with commas; empty: nothing but what users feel"},
+			&cli.StringFlag{Name: "subjects", Value: strings.Join(rounds.Subjects(), ","), Usage: "comma-separated `NAMES` of the systems to measure; empty runs only the steady rate and bursts"},
 			&cli.IntSliceFlag{Name: "parallel", Value: cli.NewIntSlice(1, 64, 1024), Usage: "calls in parallel, 1 to 1024; may be given more than once"},
 			&cli.IntFlag{Name: "rounds", Value: 3, Usage: "rounds; medians are taken"},
-			&cli.DurationFlag{Name: "warm", Value: 500 * time.Millisecond, Usage: "time before each measurement that doesn't count"},
-			&cli.DurationFlag{Name: "length", Value: 2500 * time.Millisecond, Usage: "time of each measurement"},
-			&cli.Float64Flag{Name: "disturbed", Value: 0.1, Usage: "share of the processors (0 to 1) from which on other work counts as a disturbance"},
-			&cli.IntFlag{Name: "tries", Value: 3, Usage: "how often a disturbed measurement is made before it counts all the same"},
-			&cli.IntFlag{Name: "steady", Value: 6000, Usage: "events/s of the steady rate; 0: leave it out"},
-			&cli.DurationFlag{Name: "steady-min", Value: 20 * time.Second, Usage: "shortest time of the steady rate"},
-			&cli.DurationFlag{Name: "steady-max", Value: 250 * time.Second, Usage: "longest time of the steady rate; nodes take a snapshot 120 to 240 s after their start"},
+			&cli.DurationFlag{Name: "warm", Value: 500 * time.Millisecond, Usage: "warm-up before each measurement"},
+			&cli.DurationFlag{Name: "length", Value: 2500 * time.Millisecond, Usage: "duration of each measurement"},
+			&cli.Float64Flag{Name: "disturbed", Value: 0.1, Usage: "share of CPU (0 to 1) used by other processes that marks a measurement as disturbed"},
+			&cli.IntFlag{Name: "tries", Value: 3, Usage: "attempts before a disturbed measurement is accepted"},
+			&cli.IntFlag{Name: "steady", Value: 6000, Usage: "events/s of the steady rate; 0 skips it"},
+			&cli.DurationFlag{Name: "steady-min", Value: 20 * time.Second, Usage: "minimum duration of the steady rate"},
+			&cli.DurationFlag{Name: "steady-max", Value: 250 * time.Second, Usage: "maximum duration of the steady rate; nodes take a Raft snapshot 120 to 240 s after they start"},
 			&cli.IntFlag{Name: "burst", Value: 10000, Usage: "events of a burst"},
-			&cli.IntFlag{Name: "bursts", Value: 3, Usage: "number of bursts; 0: leave them out"},
+			&cli.IntFlag{Name: "bursts", Value: 3, Usage: "number of bursts; 0 skips them"},
 		),
 		OnUsageError: usageError,
 		Action:       throughput,

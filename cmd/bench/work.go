@@ -16,8 +16,8 @@ import (
 // common are the flags of every command that measures.
 func common() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "linkd", Usage: "`PROGRAM` that is measured (default: linkd beside this program)"},
-		&cli.StringFlag{Name: "out", Value: "bench-out", Usage: "`DIR` for results; the nodes' data lie there, too, while it runs"},
+		&cli.StringFlag{Name: "linkd", Usage: "`PROGRAM` to measure (default: linkd next to this program)"},
+		&cli.StringFlag{Name: "out", Value: "bench-out", Usage: "`DIR` for results and, during the run, node data"},
 		&cli.StringFlag{Name: "standby", Usage: "`MODE` of followers' links: hot, warm or cold (default: linkd's own)"},
 		&cli.BoolFlag{Name: "json", Usage: "print the results as JSON instead of tables"},
 		&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' logs when something fails"},

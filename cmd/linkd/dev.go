@@ -16,24 +16,24 @@ import (
 func devCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "dev",
-		Usage: "run three nodes, a simulated switch and its clients on this machine",
-		Description: "Everything runs on loopback and in a temporary folder; Ctrl-C ends it and leaves nothing behind.\n\n" +
+		Usage: "run a demo cluster with a simulated switch and clients on this machine",
+		Description: "Runs on loopback in a temporary directory. Ctrl-C stops all processes and deletes the directory.\n\n" +
 			"Examples:\n" +
-			"  linkd dev                                a page that shows it, and lets you break it\n" +
-			"  linkd dev --sites 3                      the same at three sites, which can be cut off\n" +
-			"  linkd dev --drill                        kill the leader and compare what switch, nodes and clients believe\n" +
-			"  linkd dev --drill --plant skip-resync    the same with a fault in the new leader: the drill must find it\n" +
+			"  linkd dev                                open a web UI with failure buttons\n" +
+			"  linkd dev --sites 3                      the same at three sites, which can be partitioned\n" +
+			"  linkd dev --drill                        kill the leader and compare switch, node and client state\n" +
+			"  linkd dev --drill --plant skip-resync    inject a fault that the drill must detect\n" +
 			"  linkd dev --drill --protocol broadworks  kill the leader, then an Application Server of a simulated BroadWorks",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "protocol", Value: drill.CSTA, Usage: "the simulated switch's `PROTOCOL`: csta, broadworks or asterisk"},
-			&cli.BoolFlag{Name: "drill", Usage: "kill the leader once, of a BroadWorks an Application Server as well; compare the three truths, and end; exit status 1 if they differ"},
-			&cli.StringFlag{Name: "plant", Usage: "plant a `FAULT` for the drill to find: skip-resync"},
-			&cli.IntFlag{Name: "port", Value: 7700, Usage: "where the page is; T-Servers are served at the three `PORT`s that follow, Cisco's applications at the next three"},
-			&cli.Float64Flag{Name: "calls-per-second", Value: 20, Usage: "new calls of the simulated traffic, per second (0 to 200); the page has fewer, which last longer"},
-			&cli.IntFlag{Name: "agents", Value: 200, Usage: "stations with an agent (10 to 800); the page has fewer"},
-			&cli.IntFlag{Name: "sites", Value: 1, Usage: "1, or 3: each node is at a site of its own, and you can cut it off"},
-			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "of the simulated traffic"},
-			&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' data and logs, and say where they are"},
+			&cli.StringFlag{Name: "protocol", Value: drill.CSTA, Usage: "`PROTOCOL` of the simulated switch: csta, broadworks or asterisk"},
+			&cli.BoolFlag{Name: "drill", Usage: "kill the leader, compare switch, node and client state, and exit (status 1 if they differ)"},
+			&cli.StringFlag{Name: "plant", Usage: "inject a `FAULT` that the drill must detect: skip-resync"},
+			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next three ports serve CSTA clients, the three after them GED-188 clients"},
+			&cli.Float64Flag{Name: "calls-per-second", Value: 20, Usage: "simulated call rate (0 to 200); without --drill the default is lower and calls last longer"},
+			&cli.IntFlag{Name: "agents", Value: 200, Usage: "simulated agents (10 to 800); without --drill the default is lower"},
+			&cli.IntFlag{Name: "sites", Value: 1, Usage: "1, or 3 to put each node at its own site, which you can partition"},
+			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "random seed for the simulated traffic"},
+			&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' data and logs, and print their location"},
 		},
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,

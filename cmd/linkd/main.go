@@ -39,12 +39,12 @@ func main() {
 func app() *cli.App {
 	return &cli.App{
 		Name:            "linkd",
-		Usage:           "keep a contact centre's CTI links, calls and clients alive",
+		Usage:           "high availability for CTI links, calls and client sessions",
 		Version:         linkd.Version(),
 		HideHelpCommand: true,
 		Writer:          os.Stdout,
 		ErrWriter:       os.Stderr,
-		Description:     "Start with `linkd dev`: three nodes, a simulated switch and two T-Servers on this machine.",
+		Description:     "Start with `linkd dev`, which runs three nodes, a simulated switch and simulated clients on this machine.",
 		Commands:        []*cli.Command{runCommand(), checkCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
 		ExitErrHandler: func(*cli.Context, error) {},
@@ -74,7 +74,7 @@ func exactly(n int, what string) cli.BeforeFunc {
 }
 
 func configFlag() cli.Flag {
-	return &cli.StringFlag{Name: "config", Aliases: []string{"c"}, Required: true, Usage: "the node's configuration `FILE`; see docs/configuration.md"}
+	return &cli.StringFlag{Name: "config", Aliases: []string{"c"}, Required: true, Usage: "node configuration `FILE` (docs/reference/configuration.md)"}
 }
 
 func loggerOf(c *config.Config) hclog.Logger {
@@ -84,14 +84,14 @@ func loggerOf(c *config.Config) hclog.Logger {
 func runCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "run",
-		Usage: "run this machine's node until SIGTERM or SIGINT",
-		Description: "Leadership is handed over before the node stops. At SIGHUP certificates and log_level are read again.\n\n" +
+		Usage: "run a node until SIGTERM or SIGINT",
+		Description: "A leader transfers leadership before it exits. SIGHUP reloads certificates and log_level.\n\n" +
 			"Example:\n  linkd run --config /etc/holdline/linkd.hcl",
 		Flags: []cli.Flag{
 			configFlag(),
-			&cli.BoolFlag{Name: "skip-resync", Hidden: true, Usage: "planted fault: a new leader believes that nothing changed"},
-			&cli.StringFlag{Name: "cut-off", Hidden: true, Usage: "planted fault: while `FILE` is there, nothing gets through between this node and the others"},
-			&cli.BoolFlag{Name: "spoil-state", Hidden: true, Usage: "planted fault: the node's state differs from the others'"},
+			&cli.BoolFlag{Name: "skip-resync", Hidden: true, Usage: "injected fault: a new leader skips the resync"},
+			&cli.StringFlag{Name: "cut-off", Hidden: true, Usage: "injected fault: partition this node from the others while `FILE` exists"},
+			&cli.BoolFlag{Name: "spoil-state", Hidden: true, Usage: "injected fault: corrupt this node's state"},
 		},
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
@@ -111,9 +111,9 @@ func runCommand() *cli.Command {
 func checkCommand() *cli.Command {
 	return &cli.Command{
 		Name:         "check",
-		Usage:        "check a configuration file",
+		Usage:        "validate a configuration file",
 		ArgsUsage:    "FILE",
-		Description:  "Every mistake is one line, file:line:column; exit status 2 if there is one. The certificates and\npasswords that the file names are looked at, too: check as the user that runs the node.\n\nExample:\n  linkd check /etc/holdline/linkd.hcl",
+		Description:  "Prints each error as file:line:column and exits with 2 if there are any. Also reads the certificate\nand password files that FILE names, so run it as the user that runs the node.\n\nExample:\n  linkd check /etc/holdline/linkd.hcl",
 		Before:       exactly(1, "one FILE"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
@@ -134,7 +134,7 @@ func checkCommand() *cli.Command {
 func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name:         "version",
-		Usage:        "say which release this is, its commit and the day of that",
+		Usage:        "print the version, commit and commit date",
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {

@@ -15,11 +15,11 @@ import (
 func recoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "recover",
-		Usage: "begin a cluster anew with this node, after a majority of its disks was lost for good",
-		Description: "Stop linkd here first. It is shown what this node has, and refused if a majority lives. On every other\n" +
-			"host linkd rejoin follows: none of them may go on with its old data.\n\n" +
+		Usage: "rebuild the cluster from this node after permanent quorum loss",
+		Description: "Stop linkd on this host first. The command shows this node's data and refuses if a majority is alive.\n" +
+			"Afterwards run linkd rejoin on every other host: none may continue with its old data.\n\n" +
 			"Example:\n  linkd recover --config /etc/holdline/linkd.hcl",
-		Flags:        []cli.Flag{configFlag(), &cli.BoolFlag{Name: "yes", Usage: "don't ask"}},
+		Flags:        []cli.Flag{configFlag(), &cli.BoolFlag{Name: "yes", Usage: "skip the confirmation"}},
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
@@ -45,9 +45,9 @@ func agreed(in io.Reader, out io.Writer) bool {
 func rejoinCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rejoin",
-		Usage: "set this node's data aside, and have it join its cluster anew",
-		Description: "For a node that was removed, that others went on without, or whose data are in doubt. It happens at once if\n" +
-			"linkd runs here, else when it starts; and only once a majority of the others is well without these data.\n\n" +
+		Usage: "set this node's data aside and rejoin the cluster",
+		Description: "Use it on a node that was removed, was left out of a recovery, or has suspect data. It takes effect\n" +
+			"now if linkd is running, otherwise at the next start, once the other nodes have a healthy majority.\n\n" +
 			"Example:\n  linkd rejoin --config /etc/holdline/linkd.hcl",
 		Flags:        []cli.Flag{configFlag()},
 		Before:       exactly(0, "no argument"),

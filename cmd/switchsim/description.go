@@ -1,9 +1,9 @@
 package main
 
-const description = `Simulates devices, agents and calls, and tells CTI clients of them over
-CSTA XML (ECMA-323 Annex J framing, with or without ECMA-354 sessions), or as
-BroadWorks does over Xsi (Xsi-Events and Xsi-Actions over HTTP), or as Asterisk
-does over its Manager Interface (user cti, secret secret).
+const description = `Simulates devices, agents and calls, and reports them to CTI clients over
+CSTA XML (ECMA-323 Annex J framing, with or without ECMA-354 sessions),
+BroadWorks Xsi (Xsi-Events and Xsi-Actions over HTTP) or the Asterisk Manager
+Interface (user cti, secret secret).
 
 EXAMPLE
 
@@ -19,15 +19,15 @@ EXAMPLE
 
 NUMBERS
 
-   1000 ...  stations with an agent    1900 ...  stations that never act on their own
+   1000 ...  stations with an agent    1900 ...  manually controlled stations
    6000 ...  route points              7000 ...  ACD queues
-   +...      parties outside; +1900... never act on their own, +1555000... are busy
+   +...      external parties; +1900... are manually controlled, +1555000... are busy
 
 HTTP
 
    GET /truth, /events?since=N, /requests, /messages, /violations, /associations
-   GET /xsi      the truth as Xsi speaks of it, with channels and subscriptions
-   GET /ami      the truth as Asterisk's channels have it
+   GET /xsi      the state in Xsi terms, with channels and subscriptions
+   GET /ami      the state as Asterisk channels
    POST /traffic {"calls_per_second": 50}
    POST /do      {"action": A, "device": D, "to": D, "call": C, "other": C, ...}
       inbound offer accept offhook dialdigits dial answer hold retrieve consult
@@ -67,9 +67,9 @@ HTTP
       losenumbers  {"next": 5, "percent": 0}
       double       {"next": 5, "percent": 0}
       loseacks     {"next": 5, "percent": 0}
-      farfirst     {"next": 5, "percent": 0}   the far ends hear of a transfer first
+      farfirst     {"next": 5, "percent": 0}   report a transfer to the far ends first
       renumber     {"next": 5, "percent": 0}   a transferred call gets a new tracking ID
       nohold       {"next": 5, "percent": 0}   a new call leaves the active one active
       cut          {"cut": "anywhere"}
 
-   A link is counted from 1; 0 or none means all of them.`
+   Links are numbered from 1; 0 or no link means all links.`

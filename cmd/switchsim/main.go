@@ -27,7 +27,7 @@ func app() *cli.App {
 	var opt switchsim.Options
 	return &cli.App{
 		Name:            "switchsim",
-		Usage:           "a simulated telephony switch that speaks CSTA XML or AMI over TCP, or Xsi over HTTP",
+		Usage:           "simulate a telephony switch: CSTA XML or AMI over TCP, or Xsi over HTTP",
 		Description:     description,
 		HideHelpCommand: true,
 		Flags:           flags(&opt),
