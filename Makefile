@@ -30,7 +30,7 @@ ROUNDS   ?= 1
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help build dist test-packages test test-page race lint fmt generate fuzz release-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
+.PHONY: help docs build dist test-packages test test-page race lint fmt generate fuzz release-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -60,7 +60,7 @@ test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 race: ## the tests of what runs concurrently, under the race detector
 	go test -race -timeout 30m $(RACE)
 
-test-packages: ## the package on three clean Debian hosts, as docs/deploy.md says; root, minutes
+test-packages: ## the package on three clean Debian hosts, as docs/getting-started/install.md says; root, minutes
 	$(MAKE) dist ARCHS=$$(go env GOARCH)
 	docs/deploy/package/test.sh
 
@@ -77,6 +77,9 @@ generate: ## make the committed generated code again
 	  $(BUF) generate $$dir --template '{"version":"v2","plugins":[{"local":["go","run","google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12"],"out":"'$$dir'","opt":["paths=source_relative"]},{"local":["go","run","connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1"],"out":"'$$dir'","opt":["paths=source_relative"]}]}' || exit 1; \
 	done
 	@$(BUF) generate fsm/fsmpb --template '{"version":"v2","plugins":[{"local":["go","run","github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@v0.6.0"],"out":"fsm/fsmpb","opt":["paths=source_relative","features=marshal+size"]}]}'
+
+docs: ## regenerate the CLI reference, the settings tables and the linkctl examples
+	go test ./cmd/linkd ./linkd/config ./ctl -run 'TestCLIReference|TestSettingsReference|TestDocsShowRealOutput' -update
 
 fuzz: ## each fuzz test for FUZZTIME (20s)
 	@for dir in $$(grep -rl --include='*_test.go' '^func Fuzz' $(CODE) | xargs -n1 dirname | sort -u); do \

@@ -17,9 +17,9 @@ const docs = "../docs/"
 
 var console = regexp.MustCompile("(?s)```console\n\\$ linkctl ([^\n]*)\n(.*?)```")
 
-// Every command in docs/linkctl.md is run, and its output is what the page says.
+// Every command in docs/guides/linkctl.md is run, and its output is what the page says.
 func TestDocsShowRealOutput(t *testing.T) {
-	page, err := os.ReadFile(docs + "linkctl.md")
+	page, err := os.ReadFile(docs + "guides/linkctl.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func TestDocsShowRealOutput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := filepath.Abs(docs + "linkctl.md")
+	path, err := filepath.Abs(docs + "guides/linkctl.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func TestDocsShowRealOutput(t *testing.T) {
 	})
 	for name := range leaves(newApp(Std{})) {
 		if !shown[name] && name != "completion" && name != "secret new" {
-			t.Errorf("docs/linkctl.md doesn't show linkctl %s", name)
+			t.Errorf("docs/guides/linkctl.md doesn't show linkctl %s", name)
 		}
 	}
 	if *update {
@@ -64,7 +64,7 @@ func TestDocsShowRealOutput(t *testing.T) {
 	if fresh != string(page) {
 		for i, line := range strings.Split(fresh, "\n") {
 			if had := strings.Split(string(page), "\n"); i >= len(had) || had[i] != line {
-				t.Fatalf("docs/linkctl.md:%d is out of date (go test ./ctl -update writes it): %q, want %q", i+1, had[min(i, len(had)-1)], line)
+				t.Fatalf("docs/guides/linkctl.md:%d is out of date (run make docs): %q, want %q", i+1, had[min(i, len(had)-1)], line)
 			}
 		}
 	}
@@ -88,9 +88,9 @@ func session(t *testing.T, line string) string {
 	return regexp.MustCompile(`127\.0\.0\.1:\d{5}`).ReplaceAllString(text, "10.0.0.3:7500")
 }
 
-// docs/cli-json.md lists exactly the fields that the golden files have.
+// docs/reference/cli-json.md lists exactly the fields that the golden files have.
 func TestJSONContract(t *testing.T) {
-	page, err := os.ReadFile(docs + "cli-json.md")
+	page, err := os.ReadFile(docs + "reference/cli-json.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,20 +143,22 @@ func TestJSONContract(t *testing.T) {
 				if at, ok := v.(map[string]any)["applied"]; ok {
 					for name := range at.(map[string]any) {
 						if !documented[""][name] {
-							t.Errorf("docs/cli-json.md doesn't explain %s of applied", name)
+							t.Errorf("docs/reference/cli-json.md doesn't explain %s of applied", name)
 						}
 					}
 				}
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(found)) {
-			if !documented[section][name] {
-				t.Errorf("docs/cli-json.md doesn't explain %s of %q", name, section)
+			// members and links repeat the lists of status, whose fields are documented there.
+			repeated := strings.HasPrefix(name, section+"[].") && documented["status"][name]
+			if !documented[section][name] && !repeated {
+				t.Errorf("docs/reference/cli-json.md doesn't explain %s of %q", name, section)
 			}
 		}
 		for name := range documented[section] {
 			if !found[name] {
-				t.Errorf("docs/cli-json.md explains %s of %q, which no golden file has", name, section)
+				t.Errorf("docs/reference/cli-json.md explains %s of %q, which no golden file has", name, section)
 			}
 		}
 	}

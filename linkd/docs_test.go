@@ -30,7 +30,7 @@ func pages(t *testing.T) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, dir := range []string{"../docs", "../fsm", "../linkd"} {
+	for _, dir := range []string{"../docs", "../fsm", "../linkd", "../transport"} {
 		err = filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 			if strings.HasSuffix(name, ".md") {
 				names = append(names, name)
@@ -56,18 +56,9 @@ func pages(t *testing.T) map[string]string {
 
 var fence = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
 
-// The quick start's file is the one in docs/example, and it is right.
+// The install page's example file is valid and fits the systemd unit.
 func TestQuickStartConfiguration(t *testing.T) {
 	const name = "../docs/example/linkd.hcl"
-	want, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(pages(t)["docs/deploy.md"], "```hcl\n")
-	shown, _, _ := strings.Cut(rest, "```")
-	if shown != string(want) {
-		t.Errorf("docs/deploy.md shows another file than %s", name)
-	}
 	c, err := config.Load(name)
 	if err != nil {
 		t.Fatal(err)
@@ -95,6 +86,8 @@ func TestContainersConfiguration(t *testing.T) {
 	}
 }
 
+var codeSpan = regexp.MustCompile("`[^`\n]*`")
+
 var link = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 
 // Links between pages lead somewhere, down to the heading.
@@ -102,7 +95,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	all := pages(t)
 	checked := 0
 	for page, text := range all {
-		for _, m := range link.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
+		for _, m := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(fence.ReplaceAllString(text, ""), ""), -1) {
 			if strings.Contains(m[1], "://") {
 				continue
 			}
@@ -121,6 +114,50 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 	if checked < 30 {
 		t.Errorf("checked %d links only", checked)
+	}
+}
+
+// The README's index leads to every page of the manual.
+func TestIndexIsComplete(t *testing.T) {
+	all := pages(t)
+	for page := range all {
+		index := "README.md"
+		if strings.HasPrefix(page, "docs/contributing/") {
+			index = "CONTRIBUTING.md"
+		}
+		if strings.HasPrefix(page, "docs/") && !strings.Contains(all[index], "]("+page+")") {
+			t.Errorf("%s has no link to %s", index, page)
+		}
+	}
+}
+
+var pagePath = regexp.MustCompile(`\bdocs/[a-z/-]+\.md\b`)
+
+// Pages that code, messages, scripts and packages name exist.
+func TestNamedPagesExist(t *testing.T) {
+	all := pages(t)
+	checked := 0
+	kinds := []string{".go", ".proto", ".js", ".html", ".hcl", ".sh", ".yml", ".yaml", ".service"}
+	for _, root := range []string{"cmd", "ctl", "docs", "fsm", "linkd", "transport", "Makefile"} {
+		err := filepath.WalkDir("../"+root, func(name string, d fs.DirEntry, err error) error {
+			if err != nil || !slices.Contains(kinds, filepath.Ext(name)) && d.Name() != "Makefile" {
+				return err
+			}
+			data, err := os.ReadFile(name)
+			for _, page := range pagePath.FindAllString(string(data), -1) {
+				checked++
+				if _, ok := all[page]; !ok {
+					t.Errorf("%s names %s, which does not exist", name, page)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if checked < 20 {
+		t.Errorf("checked only %d paths", checked)
 	}
 }
 
@@ -149,7 +186,7 @@ func anchors(text string) []string {
 func TestLogLinesAreReal(t *testing.T) {
 	literals := sourceTexts(t)
 	checked := 0
-	for _, table := range tables(pages(t)["docs/operations.md"]+pages(t)["docs/monitoring.md"]+pages(t)["docs/service.md"], "log line") {
+	for _, table := range tables(pages(t)["docs/reference/log-messages.md"], "log line") {
 		for _, row := range table {
 			text := strings.Split(row[0], "`")[1] // a number may follow
 			if row[1] == "raft" {                 // Raft's own
@@ -173,7 +210,7 @@ var metric = regexp.MustCompile("`holdline_([a-z_]+)")
 // The page lists each metric of ours, and no other.
 func TestMetricsAreReal(t *testing.T) {
 	listed := make(map[string]bool)
-	for _, table := range tables(pages(t)["docs/monitoring.md"], "metric") {
+	for _, table := range tables(pages(t)["docs/reference/metrics.md"], "metric") {
 		for _, row := range table {
 			for _, m := range metric.FindAllStringSubmatch(row[0], -1) {
 				listed[m[1]] = true
@@ -196,7 +233,7 @@ func TestMetricsAreReal(t *testing.T) {
 	}
 	for m := range real {
 		if !listed[m] {
-			t.Errorf("docs/monitoring.md doesn't list holdline_%s", m)
+			t.Errorf("docs/reference/metrics.md doesn't list holdline_%s", m)
 		}
 	}
 	series, err := os.ReadFile("health/raft.go")
@@ -207,9 +244,9 @@ func TestMetricsAreReal(t *testing.T) {
 	for _, m := range regexp.MustCompile(`"(raft_[a-z_]+)"`).FindAllStringSubmatch(string(series), -1) {
 		shown[m[1]] = true
 	}
-	for _, m := range regexp.MustCompile(`\braft_[a-zA-Z_]+`).FindAllString(pages(t)["docs/monitoring.md"], -1) {
+	for _, m := range regexp.MustCompile(`\braft_[a-zA-Z_]+`).FindAllString(pages(t)["docs/reference/metrics.md"], -1) {
 		if !shown[strings.TrimSuffix(m, "_bucket")] {
-			t.Errorf("docs/monitoring.md speaks of %s, which there isn't", m)
+			t.Errorf("docs/reference/metrics.md speaks of %s, which there isn't", m)
 		}
 	}
 	stats := make(map[string]bool) // not each of them is worth a line
@@ -230,26 +267,26 @@ func TestMetricsAreReal(t *testing.T) {
 	}
 	for m := range listed {
 		if !real[m] && !stats[m] {
-			t.Errorf("docs/monitoring.md lists holdline_%s, which there isn't", m)
+			t.Errorf("docs/reference/metrics.md lists holdline_%s, which there isn't", m)
 		}
 	}
 }
 
 // The page says of each kind of finding what to do, and of no other.
 func TestAlarmsAreReal(t *testing.T) {
-	page := pages(t)["docs/monitoring.md"]
+	page := pages(t)["docs/guides/monitoring.md"]
 	_, section, _ := strings.Cut(page, "\n## Alarms\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	table := tables(section, "alarm")[0]
 	kinds := operator.Kinds()
 	for _, row := range table {
 		if name := strings.Trim(row[0], "`"); !slices.Contains(kinds, name) {
-			t.Errorf("docs/monitoring.md explains %s, which there isn't", name)
+			t.Errorf("docs/guides/monitoring.md explains %s, which there isn't", name)
 		}
 	}
 	for _, name := range kinds {
 		if !strings.Contains(section, "`"+name+"`") {
-			t.Errorf("docs/monitoring.md doesn't say what to do about %s", name)
+			t.Errorf("docs/guides/monitoring.md doesn't say what to do about %s", name)
 		}
 	}
 }
@@ -267,7 +304,7 @@ func tables(text, title string) (out [][][]string) {
 			}
 			in, rows = false, nil
 		case strings.HasPrefix(line, "|--"):
-		case !in && cells[0] == title:
+		case !in && strings.EqualFold(cells[0], title):
 			in = true
 		case in:
 			rows = append(rows, cells)

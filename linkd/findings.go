@@ -54,7 +54,7 @@ func (d *Daemon) membership() (out []*apipb.Finding) {
 		for sw := range (served{d}).View().AloneOn(id) {
 			names = append(names, sw.Name)
 		}
-		say(operator.NodeAlone, operator.Degraded, "mend the network to the other nodes: then the cluster takes its calls over by itself (docs/islands.md)",
+		say(operator.NodeAlone, operator.Degraded, "mend the network to the other nodes: then the cluster takes its calls over by itself (docs/guides/islands.md)",
 			"has been cut off since %s, and serves %s alone: nothing else is in service here, and nothing can be configured", time.UnixMilli(i.SinceMs).Local().Format(time.DateTime), strings.Join(names, " and "))
 	}
 	if text, todo := d.unguarded(); text != "" {
@@ -73,7 +73,7 @@ func (d *Daemon) membership() (out []*apipb.Finding) {
 		}
 	}
 	if lost := d.node.Orphaned(); len(lost) > 0 {
-		say(operator.NoMajority, operator.Unhealthy, "if those disks are lost for good: linkd recover on this host (docs/operations.md)",
+		say(operator.NoMajority, operator.Unhealthy, "if those disks are lost for good: linkd recover on this host (docs/guides/backup-restore.md)",
 			"has the cluster's data, and %s came back with empty disks: there is no majority any more", strings.Join(lost, " and "))
 	}
 	if are, wanted := d.node.Votes(); are < wanted {
@@ -81,7 +81,7 @@ func (d *Daemon) membership() (out []*apipb.Finding) {
 			"leads %d voters, and there are to be %d: the next fault may be an outage", are, wanted)
 	}
 	if why := d.node.Outside(); why != "" {
-		say(operator.NodeOutside, operator.Degraded, "docs/operations.md says what each reason means", "is outside of the cluster: %s", why)
+		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md says what each reason means", "is outside of the cluster: %s", why)
 	}
 	return out
 }

@@ -61,11 +61,11 @@ var (
 	inText       = regexp.MustCompile(`{{ ?(?:\$labels\.)?([a-z]+) ?}}`)
 )
 
-// Alerts and the board watch series and labels that docs/monitoring.md lists;
+// Alerts and the board watch series and labels that docs/reference/metrics.md lists;
 // TestMetricsAreReal has it that there are no others.
 func TestWatchedSeriesExist(t *testing.T) {
 	listed := map[string][]string{"up": nil, "process_cpu_seconds_total": nil, "process_resident_memory_bytes": nil}
-	for _, table := range tables(pages(t)["docs/monitoring.md"], "metric") {
+	for _, table := range tables(pages(t)["docs/reference/metrics.md"], "metric") {
 		for _, row := range table {
 			for _, m := range listedSeries.FindAllStringSubmatch(row[0], -1) {
 				listed[m[1]] = strings.Split(m[2], ",")
@@ -82,7 +82,7 @@ func TestWatchedSeriesExist(t *testing.T) {
 			series := ofHistogram.ReplaceAllString(m[1], "")
 			labels, ok := listed[strings.Replace(series, "_cisco_client_", "_csta_client_", 1)]
 			if !ok {
-				t.Errorf("%s: docs/monitoring.md doesn't list %s", q.name, m[1])
+				t.Errorf("%s: docs/reference/metrics.md doesn't list %s", q.name, m[1])
 			}
 			for _, l := range matcher.FindAllStringSubmatch(m[2], -1) {
 				if l[1] != "job" && !slices.Contains(labels, l[1]) {

@@ -1,6 +1,6 @@
 // Command bench measures Holdline, and its peers beside it: how many events go
 // from a switch's socket to a T-Server's in a second and how long each takes,
-// and how long nothing comes when the leader is gone. docs/benchmarks.md says
+// and how long nothing comes when the leader is gone. docs/reference/benchmarks.md says
 // how to read what it prints.
 package main
 

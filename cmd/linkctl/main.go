@@ -1,4 +1,4 @@
-// Command linkctl looks after a Holdline cluster; see docs/linkctl.md.
+// Command linkctl looks after a Holdline cluster; see docs/guides/linkctl.md.
 package main
 
 import (

@@ -1,4 +1,4 @@
-# A node whose switch is an Asterisk or a FreePBX; see docs/asterisk.md. On the other
+# A node whose switch is an Asterisk or a FreePBX; see docs/guides/asterisk.md. On the other
 # nodes of the cluster only id differs.
 
 node {

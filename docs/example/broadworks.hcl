@@ -1,4 +1,4 @@
-# A node whose switch is a Cisco BroadWorks; see docs/broadworks.md. On the other
+# A node whose switch is a Cisco BroadWorks; see docs/guides/broadworks.md. On the other
 # nodes of the cluster only id differs.
 
 node {

@@ -2,14 +2,14 @@
 # differ.
 
 node {
-  id       = "n1"                # n2 and n3 on the others; for ever
+  id       = "n1"                # n2 and n3 on the others; never change it
   site     = "east"
-  data_dir = "/var/lib/holdline" # made with mode 0700
+  data_dir = "/var/lib/holdline" # created with mode 0700
 }
 
 # The same on every node.
 cluster {
-  secret_file = "/etc/holdline/secret" # by which nodes know each other
+  secret_file = "/etc/holdline/secret" # nodes authenticate each other with it
   peer "n1" {
     address = "10.0.0.1:7400"
   }
@@ -27,8 +27,8 @@ csta_listener "tservers" {
   switch  = "pbx"
 }
 
-# Your T-Servers, by their addresses: nobody else is served. The blocks from here on seed
-# an empty cluster; afterwards linkctl apply changes what they say.
+# Only these clients are served. The blocks from here on seed a new cluster;
+# change them later with linkctl apply.
 client "tserver1" {
   addresses = ["10.0.1.11"]
 }
@@ -39,7 +39,7 @@ client "tserver2" {
 switch "pbx" {
   link "a" {
     address  = "10.0.2.1:1040"
-    priority = 2 # the highest that works is chosen
+    priority = 2 # the highest working priority is used
   }
   link "b" {
     address  = "10.0.2.2:1040"

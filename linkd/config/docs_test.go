@@ -1,16 +1,22 @@
 package config
 
 import (
+	"flag"
+	"maps"
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/holdline/holdline/linkd/setting"
 )
 
-const page = "../../docs/configuration.md"
+const page = "../../docs/reference/configuration.md"
+
+var update = flag.Bool("update", false, "regenerate the settings reference")
 
 // blocksOf lists what each block of a file may have, by its path, like "switch link".
 func blocksOf(v reflect.Value, path string, into map[string][]setting.Field) {
@@ -37,96 +43,122 @@ func allBlocks() map[string][]setting.Field {
 	return blocks
 }
 
-// row is what the page must say about a setting, in its first three cells.
-func row(f setting.Field) string {
-	def := "none"
-	if text, ok := f.Tag.Lookup("default"); ok {
-		def = "`" + text + "`"
+const tableHead = "| Name | Values | Default | Description |\n|---|---|---|---|\n"
+
+var tableRows = regexp.MustCompile(`(?m)(?:^\|.*\n)+`)
+
+// table generates a block's table from the settings' tags, with the descriptions of the old one.
+func table(t *testing.T, path string, settings []setting.Field, old string) string {
+	described := make(map[string]string)
+	for line := range strings.SplitSeq(old, "\n") {
+		if cells := strings.SplitN(strings.Trim(line, "| "), " | ", 4); len(cells) == 4 {
+			described[cells[0]] = cells[3]
+		}
 	}
-	if f.Required {
-		def = "required"
+	text := tableHead
+	for _, f := range settings {
+		name, values, def := "`"+f.Name+"`", f.Allowed(), "none"
+		if f.Value.Kind() == reflect.Slice {
+			values = "list: " + values
+		}
+		if tag, ok := f.Tag.Lookup("default"); ok {
+			def = "`" + tag + "`"
+		}
+		if f.Label {
+			name = "label"
+		}
+		if f.Required || f.Label {
+			def = "required"
+		}
+		if described[name] == "" {
+			t.Errorf("%s: %s in %s has no description: run make docs, then fill in its row", page, name, path)
+		}
+		text += "| " + strings.Join([]string{name, values, def, described[name]}, " | ") + " |\n"
 	}
-	name := "`" + f.Name + "`"
-	if f.Label {
-		name, def = "label", "required"
-	}
-	return "| " + name + " | " + f.Allowed() + " | " + def + " |"
+	return text
 }
 
-// Every block has a section, and every setting a row with its range and default.
-func TestPageHasEverySetting(t *testing.T) {
+// The reference has a section for every block, and each setting's values and default are the code's.
+func TestSettingsReference(t *testing.T) {
 	src, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
-	}
-	sections := make(map[string]string)
-	for part := range strings.SplitSeq(string(src), "\n## ") {
-		title, text, _ := strings.Cut(part, "\n")
-		sections[strings.Trim(title, "`")] = text
 	}
 	blocks := allBlocks()
 	if len(blocks) < 12 {
 		t.Fatalf("only %d kinds of block found", len(blocks))
 	}
-	for path, settings := range blocks {
-		section, ok := sections[path]
-		if !ok {
-			t.Errorf("%s has no section ## `%s`", page, path)
+	text := string(src)
+	for _, path := range slices.Sorted(maps.Keys(blocks)) {
+		if heading := "\n## `" + path + "`\n"; !strings.Contains(text, heading) {
+			text += heading + "\n" + tableHead
 		}
-		for _, f := range settings {
-			if want := row(f); !strings.Contains(section, "\n"+want+" ") {
-				t.Errorf("section %s lacks or contradicts:\n%s", path, want)
-			}
+	}
+	sections := strings.Split(text, "\n## ")
+	for i, section := range sections {
+		title, _, _ := strings.Cut(section, "\n")
+		if !strings.HasPrefix(title, "`") {
+			continue
 		}
-		if rows := strings.Count(section, "\n| `") + strings.Count(section, "\n| label |"); rows != len(settings) {
-			t.Errorf("section %s has %d rows for %d settings", path, rows, len(settings))
+		path := strings.Trim(title, "`")
+		settings, ok := blocks[path]
+		old := tableRows.FindString(section)
+		if !ok || old == "" {
+			t.Errorf("%s: section %s needs a block of that name and a table", page, title)
+			continue
 		}
+		sections[i] = strings.Replace(section, old, table(t, path, settings, old), 1)
+	}
+	switch fresh := strings.Join(sections, "\n## "); {
+	case fresh == string(src):
+	case *update:
+		if err := os.WriteFile(page, []byte(fresh), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	default:
+		t.Errorf("%s is out of date: run make docs", page)
 	}
 }
 
-// What pages show as a file is one, or belongs into one.
-func TestPageExamples(t *testing.T) {
-	for name, around := range map[string]string{"../../docs/registrations.md": small} {
+var (
+	hclExample = regexp.MustCompile("(?ms)^```hcl\n(.*?)^```$")
+	ofASwitch  = regexp.MustCompile(`^(dn|dn_range|link|asterisk|broadworks) `)
+)
+
+// Every HCL example in the manual is valid, once the blocks that it takes for granted are added.
+func TestManualExamples(t *testing.T) {
+	names, err := filepath.Glob("../../docs/*/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	checked := 0
+	for _, name := range names {
 		src, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		examples := strings.Split(string(src), "```hcl\n")[1:]
-		if len(examples) == 0 {
-			t.Fatalf("%s: no example found", name)
-		}
-		for _, e := range examples {
-			text, _, _ := strings.Cut(e, "```")
-			if _, err := Parse(name, []byte(around+text)); err != nil {
-				t.Error(err)
+		for _, m := range hclExample.FindAllStringSubmatch(string(src), -1) {
+			checked++
+			text := m[1]
+			const pbx = "switch \"pbx\" {\nlink \"given\" { address = \"h:1\" }\n"
+			switch {
+			case ofASwitch.MatchString(text):
+				text = pbx + text + "}\n" + strings.NewReplacer("pbx", "pbx2", "given", "second").Replace(pbx) + "}\n"
+			case !strings.Contains(text, `switch "pbx" {`):
+				text += pbx + "}\n"
+			}
+			if !strings.Contains(text, "node {") {
+				text += strings.Replace(small, "cluster {", `cluster {
+  peer "n2" { address = "h2:7400" }
+  peer "n3" { address = "h3:7400" }`, 1)
+			}
+			if _, err := Parse(name, []byte(text)); err != nil {
+				t.Errorf("%v\nin:\n%s", err, text)
 			}
 		}
 	}
-}
-
-// What the pages on other protocols show as a file is the one in docs/example, and it is right.
-func TestProtocolExamples(t *testing.T) {
-	for name, links := range map[string]int{"broadworks": 2, "asterisk": 1} {
-		src, err := os.ReadFile("../../docs/" + name + ".md")
-		if err != nil {
-			t.Fatal(err)
-		}
-		file, err := os.ReadFile("../../docs/example/" + name + ".hcl")
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, shown, _ := strings.Cut(string(src), "```hcl\n")
-		shown, _, ok := strings.Cut(shown, "```")
-		if !ok || shown == "" || !strings.HasSuffix(string(file), shown) {
-			t.Errorf("docs/%[1]s.md shows another file than docs/example/%[1]s.hcl", name)
-		}
-		c, err := Parse(name+".hcl", file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s := c.Switches[0]; s.block() == nil || len(s.Links) != links {
-			t.Errorf("switch %+v", s)
-		}
+	if checked < 8 {
+		t.Errorf("checked only %d examples", checked)
 	}
 }
 

@@ -92,7 +92,7 @@ takes two of the ports %s as its sides A and B. In another terminal:
 
   export LINKCTL_ENDPOINTS=%s
   go run ./cmd/linkctl status
-  curl http://%s/active                 # as a load balancer asks: docs/ivr.md
+  curl http://%s/active                 # as a load balancer asks: docs/guides/ivr.md
   curl -N -d ready http://%[5]s/agent/%s # an agent signs on for a DN
 
 %sCtrl-C ends everything.

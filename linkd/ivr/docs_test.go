@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// What docs/ivr.md shows is what a node answers.
+// What docs/guides/ivr.md shows is what a node answers.
 func TestThePageIsRight(t *testing.T) {
-	page, err := os.ReadFile("../../docs/ivr.md")
+	page, err := os.ReadFile("../../docs/guides/ivr.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 // Kind is a kind of finding.
 type Kind int
 
-// What can need a person. docs/monitoring.md says of each what it means and what to do.
+// What can need a person. docs/guides/monitoring.md says of each what it means and what to do.
 const (
 	LinkLost Kind = iota
 	LinkSilent

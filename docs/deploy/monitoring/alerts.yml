@@ -1,4 +1,4 @@
-# Alerts for Prometheus; docs/monitoring.md says how to use them. The numbers are starting
+# Alerts for Prometheus; docs/guides/monitoring.md says how to use them. The numbers are starting
 # points, not measurements of your network.
 groups:
   - name: holdline

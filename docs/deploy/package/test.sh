@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Does what docs/deploy.md says on three clean Debian hosts: systemd-nspawn containers with
+# Does what docs/getting-started/install.md says on three clean Debian hosts: systemd-nspawn containers with
 # addresses of their own, behind a switch of which nobody else hears. Installs the package,
 # forms a cluster, upgrades it, removes it, and looks at what is left.
 #
@@ -40,8 +40,8 @@ plug() {
 # on runs its standard input on a host, as root.
 on() { nsenter --target "$(cat "$dir/$1/pid")" --all -- /bin/bash -euo pipefail -s; }
 
-# documented prints what is to be typed under a heading of docs/deploy.md.
-documented() { awk -v h="## $1" '/^## /{in_it = $0 == h} /^```/{typed = in_it && $0 == "```sh"; next} typed' docs/deploy.md; }
+# documented prints the shell commands under a heading of the install or upgrade page.
+documented() { awk -v h="## $1" '/^## /{in_it = $0 == h} /^```/{typed = in_it && $0 == "```sh"; next} typed' docs/getting-started/install.md docs/guides/upgrade.md; }
 
 boot() {
 	local host=$1
@@ -81,16 +81,16 @@ say "Install $package"
 files n3 >"$dir/before"
 for host in "${hosts[@]}"; do
 	cp "$package" "$dir/$host/root/root/"
-	documented Install | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$host"
+	documented "Install the package" | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$host"
 done
 
 say "Form a cluster"
-documented "Make a secret" | on n1
+documented "Create the secret" | on n1
 for i in 1 2 3; do
 	etc=$dir/n$i/root/etc/holdline
 	cp -a "$dir/n1/root/etc/holdline/secret" "$etc/secret.new" && mv "$etc/secret.new" "$etc/secret"
 	sed "/^  id /s/n1/n$i/; /^  site /s/east/site$i/" "$dir/n$i/root/usr/share/doc/holdline/examples/linkd.hcl" >"$etc/linkd.hcl"
-	documented "Write the file" | on "n$i"
+	documented "Write the configuration" | on "n$i"
 	documented Start | on "n$i"
 done
 until_ok
@@ -109,7 +109,7 @@ for host in "${hosts[@]}"; do
 	[ "$before" = "$(on "$host" <<<'systemctl show --property MainPID holdline')" ] || fail "the upgrade ended the node of $host"
 done
 for host in "${hosts[@]}"; do
-	documented Upgrade | on "$host"
+	documented "Rolling upgrade" | on "$host"
 	until_ok
 done
 [ "$(cluster)" = "$id" ] || fail "after the upgrade it is another cluster"
@@ -121,4 +121,4 @@ on n3 <<<'! grep --silent --no-messages linkd /proc/[0-9]*/comm' || fail "the no
 on n3 <<<'test -e /etc/holdline/secret && test -d /var/lib/holdline/wal' || fail "secret or data went with the package"
 on n3 <<<'dpkg --purge holdline && rm /root/*.deb'
 files n3 | diff "$dir/before" - || fail "the package left something behind, or took it along"
-say "All is as docs/deploy.md says"
+say "All is as docs/getting-started/install.md says"

@@ -1,4 +1,4 @@
-// The operators' API, as linkctl asks it: docs/cli-json.md and transport/api/apipb/api.proto. When
+// The operators' API, as linkctl asks it: docs/reference/cli-json.md and transport/api/apipb/api.proto. When
 // the node doesn't answer that this page came from, the others are asked.
 import {$} from "./page.js";
 

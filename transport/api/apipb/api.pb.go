@@ -832,7 +832,7 @@ type Finding struct {
 	Health        string                 `protobuf:"bytes,1,opt,name=health,proto3" json:"health,omitempty"` // ok: only good to know; degraded: it can wait for the morning; unhealthy: something isn't served
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	Todo          string                 `protobuf:"bytes,3,opt,name=todo,proto3" json:"todo,omitempty"`
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`     // of its kind, for programs: docs/monitoring.md lists them
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`     // of its kind, for programs: docs/guides/monitoring.md lists them
 	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"` // that it is about: a switch, link or node; empty: the cluster
 	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`     // that the text is about; empty: the cluster
 	unknownFields protoimpl.UnknownFields

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"flag"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/ctl"
+)
+
+var update = flag.Bool("update", false, "regenerate the CLI reference")
+
+const (
+	referencePage = "../../docs/reference/cli.md"
+	referenceHead = `# Command line
+
+<!-- Generated from --help by make docs. Do not edit. -->
+
+The help texts of [linkd](#linkd) and [linkctl](#linkctl). Every linkctl command also takes linkctl's global options. For the simulator, run ` + "`switchsim --help`.\n"
+)
+
+var (
+	commandList = regexp.MustCompile(`(?m)^COMMANDS:\n((?: .*\n)+)`)
+	// The version differs between builds, and the rest would repeat under every command.
+	omitted = regexp.MustCompile(`(?m)^VERSION:\n.*\n|^ +--help, -h .*\n|^ +For every command:\n\s*\n(?: +--.*\n)+`)
+	// Blank lines and an empty list of options may remain.
+	blanks, noOptions = regexp.MustCompile(`\n\s*\n`), regexp.MustCompile(`OPTIONS:\s*$`)
+)
+
+// reference writes the help of a command and of all its subcommands.
+func reference(page *strings.Builder, help func(io.Writer, []string), command ...string) {
+	var out strings.Builder
+	help(&out, slices.Concat(command, []string{"--help"}))
+	text := blanks.ReplaceAllString(omitted.ReplaceAllString(out.String(), ""), "\n\n")
+	text = strings.TrimSpace(noOptions.ReplaceAllString(text, ""))
+	level := strings.Repeat("#", min(len(command)+1, 3))
+	page.WriteString("\n" + level + " " + strings.Join(command, " ") + "\n\n```text\n" + text + "\n```\n")
+	if list := commandList.FindStringSubmatch(out.String()); list != nil {
+		for line := range strings.Lines(list[1]) {
+			reference(page, help, slices.Concat(command, strings.Fields(line)[:1])...)
+		}
+	}
+}
+
+func TestCLIReference(t *testing.T) {
+	var page strings.Builder
+	page.WriteString(referenceHead)
+	reference(&page, func(w io.Writer, args []string) {
+		linkd := app()
+		linkd.Writer = w
+		if err := linkd.Run(args); err != nil {
+			t.Fatalf("%v: %v", args, err)
+		}
+	}, "linkd")
+	reference(&page, func(w io.Writer, args []string) {
+		if code := ctl.Run(t.Context(), ctl.Std{In: strings.NewReader(""), Out: w, Err: w}, args); code != 0 {
+			t.Fatalf("%v: exit status %d", args, code)
+		}
+	}, "linkctl")
+	if *update {
+		if err := os.WriteFile(referencePage, []byte(page.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if old, err := os.ReadFile(referencePage); err != nil || string(old) != page.String() {
+		t.Errorf("%s is missing or out of date: run make docs", referencePage)
+	}
+}
