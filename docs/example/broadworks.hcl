@@ -6,6 +6,8 @@ node {
   data_dir = "/var/lib/holdline"
 }
 cluster {
+  secret_file = "/etc/holdline/secret" # made by: linkctl secret new
+
   peer "n1" {
     address = "10.0.0.1:7400"
   }
