@@ -26,9 +26,9 @@ const module = "github.com/holdline/holdline"
 var mayImport = map[string][]string{
 	"fsm":           {"fsm/fsmpb"},
 	"fsm/fsmpb":     {},
-	"transport":     {"transport/markup", "transport/tlsfiles", "transport/crowd"}, // and its own sub-packages, see isOwn
+	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
-	"ctl":           {"transport/api/...", "transport/raftnet/secret"},
+	"ctl":           {"transport/api/...", "transport/raftnet/secret", "transport/textfile"},
 	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill"},
 	"cmd/linkctl":   {"ctl"},
 	"cmd/switchsim": {"transport/switchsim/..."},

@@ -5,11 +5,11 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/transport/raftnet/secret"
+	"github.com/holdline/holdline/transport/textfile"
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
@@ -90,7 +90,7 @@ func (s SecretFrom) ForSIP() ([]byte, error) { return made(s, secret.ForSIP) }
 func made[T any](s SecretFrom, of func(string) (T, error)) (keys T, err error) {
 	text, where := s.Text, "the cluster's secret"
 	if s.File != "" {
-		data, err := os.ReadFile(s.File)
+		data, err := textfile.Read(s.File)
 		if err != nil {
 			return keys, fmt.Errorf("read the cluster's secret: %w", err)
 		}

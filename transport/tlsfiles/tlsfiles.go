@@ -1,6 +1,7 @@
 package tlsfiles
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -10,11 +11,18 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // Pair reads a certificate and its key.
 func Pair(certFile, keyFile string) (tls.Certificate, error) {
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	var pair tls.Certificate
+	cert, certErr := textfile.Read(certFile)
+	key, keyErr := textfile.Read(keyFile)
+	err := cmp.Or(certErr, keyErr)
+	if err == nil {
+		pair, err = tls.X509KeyPair(cert, key)
+	}
 	if err != nil {
 		return pair, fmt.Errorf("read certificate %s with key %s: %w", certFile, keyFile, err)
 	}
@@ -23,7 +31,7 @@ func Pair(certFile, keyFile string) (tls.Certificate, error) {
 
 // Authorities reads the certificates of authorities.
 func Authorities(file string) (*x509.CertPool, error) {
-	pem, err := os.ReadFile(file)
+	pem, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the authority's certificate: %w", err)
 	}
