@@ -143,17 +143,23 @@ func (d *Daemon) tunnel(ctx context.Context, raftAddress string) (net.Conn, erro
 }
 
 // others asks the other nodes' operators' API, through their Raft ports.
-type others struct{ client *http.Client }
+type others struct{ client, direct *http.Client }
 
 func newOthers(tunnel func(ctx context.Context, raftAddress string) (net.Conn, error)) *others {
-	return &others{api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return tunnel(ctx, address) })}
+	return &others{api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return tunnel(ctx, address) }), api.Plain(nil)}
 }
 
 func (o *others) operator(n *fsm.Node) apipbconnect.OperatorClient {
+	if n.Level < fsm.LevelOperators { // such a release has no tunnel, and serves its API without TLS
+		return apipbconnect.NewOperatorClient(o.direct, "http://"+n.ApiAddress, connect.WithGRPC())
+	}
 	return apipbconnect.NewOperatorClient(o.client, "http://"+n.RaftAddress, connect.WithGRPC())
 }
 
-func (o *others) close() { o.client.CloseIdleConnections() }
+func (o *others) close() {
+	o.client.CloseIdleConnections()
+	o.direct.CloseIdleConnections()
+}
 
 // https has the health port speak TLS, if the file has a certificate for it.
 func (d *Daemon) https(l net.Listener) net.Listener {
