@@ -117,7 +117,7 @@ func (t *txn) forgetClients() {
 		}
 	}
 	for _, s := range slices.Collect(t.Switches()) {
-		if s.Watched {
+		if s.Watched && !t.MonitorsAll(s) {
 			t.switches.edit(s, func(s *Switch) { s.Watched = false })
 		}
 	}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -42,6 +43,9 @@ const (
 
 	// LevelChecksums: every node verifies the checksums of Raft log entries.
 	LevelChecksums = 11
+
+	levelMonitorAll = 11 // the switch setting monitor_all
+	levelDrainTime  = 11 // a drained node has the time at which it was drained
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A
@@ -62,6 +66,9 @@ func (t provisioning) raiseLevel(c *fsmpb.RaiseLevel) (Result, error) {
 		return Result{}, err
 	}
 	t.level = c.Level
+	for _, sw := range slices.Collect(t.Switches()) {
+		t.devices.followMonitorAll(nil, sw)
+	}
 	return Result{}, nil
 }
 

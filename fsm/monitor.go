@@ -308,8 +308,8 @@ func (t monitors) end(m *Monitor) {
 	case m.Device != "":
 		t.signOns.unmonitored(m)
 		t.devices.unwatch(m.Switch, m.Device)
-	case m.Call == 0 && !hasAny(t.on(m.Switch, ""), func(*Monitor) bool { return true }):
-		t.setDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, m.Switch, t.timeMS+t.settings.MonitorReleaseMs)
+	case m.Call == 0:
+		t.devices.releaseAllLater(m.Switch)
 	}
 }
 

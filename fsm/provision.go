@@ -76,6 +76,7 @@ func (t provisioning) putSwitch(c *fsmpb.PutSwitch) Result {
 		return refuse("operation", "objectNotKnown", "switch %s: its island is to be node %.40q, which the cluster doesn't have", in.Name, in.Island)
 	}
 	s, exists := t.switches.get(in.Name)
+	was := s
 	switch {
 	case exists && c.Seed:
 		return Result{}
@@ -93,6 +94,7 @@ func (t provisioning) putSwitch(c *fsmpb.PutSwitch) Result {
 		s.PeripheralId = in.PeripheralId
 	}
 	t.switches.put(s)
+	t.devices.followMonitorAll(was, s)
 	return Result{}
 }
 
@@ -270,7 +272,7 @@ func (t provisioning) putNode(n *Node) Result {
 	}
 	was, _ := t.nodes.get(n.Id)
 	n = proto.CloneOf(n)
-	n.Drained, n.SinceMs = was.GetDrained(), was.GetSinceMs() // the first is the operators' to say
+	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // the first is the operators' to say
 	n.CutOff, n.IslandTakenIn = was.GetCutOff() && t.level >= LevelSites, was.GetIslandTakenIn()
 	if t.level >= LevelMembers && was.GetBootId() != n.BootId {
 		n.SinceMs = t.timeMS
@@ -305,6 +307,11 @@ func (t provisioning) drainNode(c *fsmpb.DrainNode) Result {
 		return refuse("operation", "objectNotKnown", "drain node %.40q: it is no member", c.Id)
 	}
 	n = proto.CloneOf(n)
+	if !c.Drained {
+		n.DrainedMs = 0
+	} else if !n.Drained && t.level >= levelDrainTime {
+		n.DrainedMs = t.timeMS
+	}
 	n.Drained = c.Drained
 	t.nodes.put(n)
 	return Result{}

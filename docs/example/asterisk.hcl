@@ -22,7 +22,9 @@ client "tserver1" {
 }
 
 switch "pbx" {
-  protocol = "asterisk"
+  protocol    = "asterisk"
+  monitor_all = true # report calls even while no CTI client is connected
+
   asterisk {
     user          = "holdline"
     password_file = "/etc/holdline/asterisk.password" # mode 0600; or HOLDLINE_PASSWORD_PBX

@@ -24,6 +24,7 @@ client "tserver1" {
 switch "bw" {
   protocol    = "broadworks"
   application = "holdline-east"
+  monitor_all = true # report calls even while no CTI client is connected
 
   broadworks {
     user          = "ctiadmin@pbx.example"

@@ -37,6 +37,8 @@ client "tserver2" {
 }
 
 switch "pbx" {
+  monitor_all = true # report calls even while no CTI client is connected
+
   link "a" {
     address  = "10.0.2.1:1040"
     priority = 2 # the highest working priority is used

@@ -818,6 +818,13 @@ func (m *Node) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf0
 	}
+	if m.DrainedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DrainedMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
+	}
 	if m.CutOff {
 		i--
 		if m.CutOff {
@@ -6719,6 +6726,9 @@ func (m *Node) SizeVT() (n int) {
 	}
 	if m.CutOff {
 		n += 2
+	}
+	if m.DrainedMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.DrainedMs))
 	}
 	if m.IslandTakenIn != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandTakenIn))

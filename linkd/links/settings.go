@@ -60,6 +60,10 @@ type Settings struct {
 	Linger string `hcl:"linger" form:"linger" default:"30s"`
 	// StuckCalls: "ask" asks the switch about calls that are quiet for too long.
 	StuckCalls string `hcl:"stuck_calls" oneof:"ask|ignore" default:"ask"`
+	// MonitorAll keeps a monitor on every provisioned DN, with or without clients. The state
+	// machine reads it. Without a default tag it is stored only when set, so nodes of older
+	// releases do not see it otherwise.
+	MonitorAll bool `hcl:"monitor_all"`
 
 	// MaxOutstanding are requests without an answer at once, a quarter of them clients' alone.
 	MaxOutstanding int `option:"max_outstanding" range:"1..4096" default:"32"`
@@ -99,7 +103,7 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
-var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls"}
+var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all"}
 
 // options are those of a link's switch, then its own.
 func options(sw *fsm.Switch, l *fsm.Link) []*fsmpb.Option {

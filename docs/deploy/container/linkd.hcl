@@ -28,6 +28,8 @@ client "tserver" {
 }
 
 switch "pbx" {
+  monitor_all = true # report calls even while no CTI client is connected
+
   link "a" {
     address  = "switch:1040"
     priority = 2
