@@ -101,6 +101,9 @@ func Run(ctx context.Context, c *config.Config, log hclog.Logger, reload Reload,
 	if err := hugePages(); err != nil { // once: a second time the memory would be in use
 		log.Info("no huge pages: if this process is killed, the others will know some tens of milliseconds later than they could", "why", err)
 	}
+	for _, warning := range c.Warnings() {
+		log.Warn("configuration file has a probable mistake", "warning", warning)
+	}
 	var known []string
 	book, said := logbook.New(log), trace.New(trace.Kept)
 	for {

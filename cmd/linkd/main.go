@@ -123,6 +123,9 @@ func checkCommand() *cli.Command {
 			}
 			fmt.Fprintf(c.App.Writer, "%s: node %s of %d peers, %d listeners, %d switches: fine\n",
 				c.Args().First(), file.Node.ID, len(file.Cluster.Peers), len(file.ClientPorts()), len(file.Switches))
+			for _, warning := range file.Warnings() {
+				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", c.Args().First(), warning)
+			}
 			for _, price := range file.Prices() {
 				fmt.Fprintln(c.App.Writer, price)
 			}

@@ -2,14 +2,15 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -63,13 +64,19 @@ func (s *Shared) WithoutDNs() *Shared {
 
 // Changes lists what has to change for s to become to.
 func (s *Shared) Changes(to *Shared) (all []Change) {
-	compare("change", "", reflect.ValueOf(s).Elem(), reflect.ValueOf(to).Elem(), func(c Change) { all = append(all, c) })
+	all, _ = s.ChangesContext(context.Background(), to)
 	return all
+}
+
+// ChangesContext is Changes with cancellation. Its only error is ctx.Err().
+func (s *Shared) ChangesContext(ctx context.Context, to *Shared) (all []Change, err error) {
+	compare(ctx, "change", "", reflect.ValueOf(s).Elem(), reflect.ValueOf(to).Elem(), func(c Change) { all = append(all, c) })
+	return all, ctx.Err()
 }
 
 // compare tells the differences between two structs of one type: first their settings, then
 // the blocks in them. What is added is compared with what nobody has set.
-func compare(action, where string, a, b reflect.Value, tell func(Change)) {
+func compare(ctx context.Context, action, where string, a, b reflect.Value, tell func(Change)) {
 	was, is := setting.Fields(a), setting.Fields(b)
 	if how := settingsThatDiffer(action, was, is); how != "" || action != "change" {
 		tell(Change{action, where, how})
@@ -77,16 +84,16 @@ func compare(action, where string, a, b reflect.Value, tell func(Change)) {
 	for i, f := range was {
 		from, to := f.Value, is[i].Value
 		switch {
-		case !f.Block || from.Kind() == reflect.Slice && (from.Type().Elem() == reflect.TypeFor[DN]() || from.Type().Elem() == reflect.TypeFor[Range]()):
+		case !f.Block || from.Kind() == reflect.Slice && isDN(from.Type().Elem()):
 		case from.Kind() == reflect.Slice:
-			compareBlocks(where, f.Name, from, to, tell)
+			compareBlocks(ctx, where, f.Name, from, to, tell)
 		case from.Kind() == reflect.Pointer && from.IsNil() && to.IsNil():
 		case from.Kind() == reflect.Pointer:
-			compare("change", strings.TrimSpace(where+" "+f.Name), orUsual(from), orUsual(to), tell)
+			compare(ctx, "change", strings.TrimSpace(where+" "+f.Name), orUsual(from), orUsual(to), tell)
 		}
 	}
 	if from, ok := a.Interface().(Switch); ok {
-		compareDNs(where, from, b.Interface().(Switch), tell)
+		compareDNs(ctx, where, from, b.Interface().(Switch), tell)
 	}
 }
 
@@ -94,7 +101,7 @@ func settingsThatDiffer(action string, was, is []setting.Field) string {
 	var how []string
 	for i, f := range was {
 		switch {
-		case f.Block || f.Label || f.Name == "" || f.Tag.Get("own") != "" || reflect.DeepEqual(f.Value.Interface(), is[i].Value.Interface()):
+		case f.Block || f.Label || f.Name == "" || f.Tag.Get("own") != "" || sameValue(f.Value, is[i].Value):
 		case action == "add":
 			how = append(how, f.Name+" "+shownAs(is[i]))
 		default:
@@ -116,11 +123,11 @@ func shownAs(f setting.Field) string {
 	if f.Value.Kind() == reflect.String && f.Value.Len() == 0 || f.Value.Kind() == reflect.Slice && f.Value.Len() == 0 {
 		return "none"
 	}
-	return string(hclwrite.TokensForValue(valueOf(f)).Bytes())
+	return literal(f)
 }
 
 // compareBlocks tells of blocks that have a name.
-func compareBlocks(where, kind string, a, b reflect.Value, tell func(Change)) {
+func compareBlocks(ctx context.Context, where, kind string, a, b reflect.Value, tell func(Change)) {
 	byName := func(all reflect.Value) map[string]reflect.Value {
 		m := make(map[string]reflect.Value)
 		for i := range all.Len() {
@@ -143,18 +150,15 @@ func compareBlocks(where, kind string, a, b reflect.Value, tell func(Change)) {
 		case !has:
 			tell(Change{"remove", what, ""})
 		case !had:
-			compare("add", what, fresh(reflect.New(to.Type()).Elem()), to, tell)
+			compare(ctx, "add", what, fresh(reflect.New(to.Type()).Elem()), to, tell)
 		default:
-			compare("change", what, from, to, tell)
+			compare(ctx, "change", what, from, to, tell)
 		}
 	}
 }
 
 // compareDNs tells of DNs, neighbours that change alike in one line.
-func compareDNs(where string, a, b Switch, tell func(Change)) {
-	was, is := a.Numbers(), b.Numbers()
-	both := maps.Clone(was)
-	maps.Copy(both, is)
+func compareDNs(ctx context.Context, where string, a, b Switch, tell func(Change)) {
 	var last Change
 	from, to, n := "", "", 0
 	flush := func() {
@@ -168,21 +172,26 @@ func compareDNs(where string, a, b Switch, tell func(Change)) {
 		}
 		n = 0
 	}
-	for _, number := range slices.SortedFunc(maps.Keys(both), byNumber) {
-		old, had := was[number]
-		now, has := is[number]
-		c := Change{Action: "change"}
-		if !had {
-			c.Action, old = "add", setting.Of[DN](nil)
+	var c Change
+	var before [2]DN // the pair that c describes: most neighbours change in the same way
+	usual := setting.Of[DN](nil)
+	for old, now := range pairs(a.all(), b.all()) {
+		if ctx.Err() != nil {
+			return
 		}
-		if !has {
-			c.Action = "remove"
-		} else {
-			c.How = settingsThatDiffer(c.Action, setting.Fields(reflect.ValueOf(&old).Elem()), setting.Fields(reflect.ValueOf(&now).Elem()))
+		number, action := cmp.Or(old.Number, now.Number), "change"
+		if old.Number == "" {
+			action, old = "add", usual
+		}
+		if now.Number == "" {
+			c = Change{Action: "remove"}
+		} else if action == "change" && sameSettings(old, now) {
+			continue
+		} else if c.Action != action || !sameSettings(old, before[0]) || !sameSettings(now, before[1]) {
+			before = [2]DN{old, now}
+			c = Change{Action: action, How: settingsThatDiffer(action, setting.Fields(reflect.ValueOf(&before[0]).Elem()), setting.Fields(reflect.ValueOf(&before[1]).Elem()))}
 		}
 		switch {
-		case c.Action == "change" && c.How == "":
-			continue
 		case n > 0 && c == last && follows(to, number):
 			to, n = number, n+1
 		default:
@@ -191,4 +200,30 @@ func compareDNs(where string, a, b Switch, tell func(Change)) {
 		}
 	}
 	flush()
+}
+
+// pairs joins two ordered sequences by number. A DN that one of them lacks is the zero DN.
+func pairs(a, b iter.Seq[DN]) iter.Seq2[DN, DN] {
+	return func(yield func(DN, DN) bool) {
+		next, stop := iter.Pull(a)
+		defer stop()
+		old, more := next()
+		for now := range b {
+			for ; more && byNumber(old.Number, now.Number) < 0; old, more = next() {
+				if !yield(old, DN{}) {
+					return
+				}
+			}
+			var match DN
+			if more && old.Number == now.Number {
+				match = old
+				old, more = next()
+			}
+			if !yield(match, now) {
+				return
+			}
+		}
+		for ; more && yield(old, DN{}); old, more = next() {
+		}
+	}
 }

@@ -4,12 +4,9 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
-	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 )
@@ -25,9 +22,17 @@ func (d *decoder) check(c *Config) {
 // checkShared looks at what all nodes have in common.
 func (d *decoder) checkShared(c *Config) {
 	d.checkClients(c)
-	for i := range c.Switches {
-		d.checkSwitch(c, &c.Switches[i])
+	switches := make(map[string]bool)
+	for _, s := range c.Switches {
+		switches[s.Name] = true
 	}
+	for i := range c.Switches {
+		d.checkSwitch(&c.Switches[i], switches)
+	}
+	if len(d.errs) == 0 { // counting needs valid ranges
+		d.checkDNCount(c)
+	}
+	d.checkOwnersExist(c)
 	d.checkLinkNames(c)
 	d.checkPeripherals(c)
 }
@@ -177,71 +182,11 @@ func (d *decoder) checkProtocol(s *Switch) {
 	}
 }
 
-// maxRange bounds how many numbers one dn_range may hold.
-const maxRange = 100_000
-
-func (d *decoder) checkSwitch(c *Config, s *Switch) {
+func (d *decoder) checkSwitch(s *Switch, switches map[string]bool) {
 	d.checkProtocol(s)
 	d.checkIsland(s)
 	if len(s.Links) == 0 {
 		d.errorf(d.at[s], "switch %q has no link: add link \"a\" { address = \"host:port\" }", s.Name)
 	}
-	names := make(map[string]string)
-	for i := range s.DNs {
-		dn := &s.DNs[i]
-		if dn.DefaultRoute != "" && dn.Kind != "route_point" {
-			d.errorf(d.at[&dn.DefaultRoute], "dn %q is a %s: default_route is for kind = \"route_point\"", dn.Number, dn.Kind)
-		}
-		if len(dn.FurtherRoutes) > 0 && dn.DefaultRoute == "" {
-			d.errorf(d.at[&dn.FurtherRoutes], "dn %q has further_routes and no default_route: name the first one there", dn.Number)
-		}
-		d.checkOwners(c, fmt.Sprintf("dn %q", dn.Number), dn.ServiceFrom, &dn.OwnerClients)
-		for _, to := range dn.FurtherRoutes {
-			if sw, _, other := strings.Cut(to, "/"); other && !slices.ContainsFunc(c.Switches, func(o Switch) bool { return o.Name == sw }) {
-				d.errorf(d.at[&dn.FurtherRoutes], "dn %q: its route %q leads to switch %q, which isn't in this file", dn.Number, to, sw)
-			}
-		}
-		claim := func(name string, at hcl.Range) {
-			if other, ok := names[name]; ok {
-				d.errorf(at, "dn %q: %q already names dn %q", dn.Number, name, other)
-			}
-			names[name] = dn.Number
-		}
-		claim(dn.Number, d.at[&dn.Number])
-		for _, a := range dn.Aliases {
-			claim(a, d.at[&dn.Aliases])
-			if r := slices.IndexFunc(s.Ranges, func(r Range) bool { return len(a) == len(r.From) && r.From <= a && a <= r.To }); r >= 0 {
-				d.errorf(d.at[&dn.Aliases], "dn %q: its alias %q is a DN of the range from %s to %s", dn.Number, a, s.Ranges[r].From, s.Ranges[r].To)
-			}
-		}
-	}
-	for i := range s.Ranges {
-		r := &s.Ranges[i]
-		switch {
-		case len(r.From) != len(r.To):
-			d.errorf(d.at[&r.To], "dn_range from %s to %s: both need the same number of digits", r.From, r.To)
-		case r.From > r.To:
-			d.errorf(d.at[&r.To], "dn_range from %s to %s runs backwards: exchange them", r.From, r.To)
-		case r.Size() > maxRange:
-			d.errorf(d.at[&r.To], "dn_range from %s to %s holds %d numbers: at most %d are allowed", r.From, r.To, r.Size(), maxRange)
-		}
-		d.checkOwners(c, fmt.Sprintf("dn_range from %s to %s", r.From, r.To), r.ServiceFrom, &r.OwnerClients)
-		for j := range i {
-			o := &s.Ranges[j]
-			if len(o.From) == len(r.From) && o.From <= r.To && r.From <= o.To {
-				d.errorf(d.at[&r.From], "dn_range from %s to %s overlaps the one from %s to %s in line %d", r.From, r.To, o.From, o.To, d.at[o].Start.Line)
-			}
-		}
-	}
-}
-
-func (d *decoder) checkOwners(c *Config, what, from string, owners *[]string) {
-	for _, name := range *owners {
-		if len(c.Clients) > 0 && !slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return k.Name == name }) {
-			d.errorf(d.at[owners], "%s: there is no client %q, so that nobody can put it into service", what, name)
-		}
-	}
-	if len(*owners) > 0 && from != "client" {
-		d.errorf(d.at[owners], "%s takes its service from %q: owner_clients is for service_from = \"client\"", what, from)
-	}
+	d.checkDNs(s, switches)
 }

@@ -1,20 +1,21 @@
 package config
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"os"
+	"io/fs"
 	"path/filepath"
 	"reflect"
 	"time"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/registrar"
 	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // Config is a node's whole file. Node, TLS, HTTPS, Cluster, Listeners, Cisco, IVRs, SIP, SIPCheck
@@ -162,9 +163,11 @@ func (c *Config) ClientPorts() (all []ClientPort) {
 func Load(path string) (*Config, error) { return load(path) }
 
 func load(path string, further ...func(*decoder, *Config)) (*Config, error) {
-	src, err := os.ReadFile(path)
-	if err != nil {
+	src, err := textfile.Read(path)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return nil, fmt.Errorf("read the configuration: %w", err)
+	} else if err != nil {
+		return nil, Errors{{path, 1, 1, errors.Unwrap(err).Error()}}
 	}
 	return parse(path, src, further...)
 }
@@ -174,14 +177,10 @@ func Parse(name string, src []byte) (*Config, error) { return parse(name, src) }
 
 // parse checks a file's content, and then further if all is well.
 func parse(name string, src []byte, further ...func(*decoder, *Config)) (*Config, error) {
-	d := &decoder{at: make(map[any]hcl.Range)}
-	file, diags := hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-	d.syntax(diags)
+	d := newDecoder(context.Background(), name)
+	file := d.read(src)
 	c := setting.Of[Config](nil)
-	read := func(d *decoder, c *Config) {
-		start := hcl.Range{Filename: name, Start: hcl.InitialPos, End: hcl.InitialPos}
-		d.body(file.Body.(*hclsyntax.Body), reflect.ValueOf(c).Elem(), "", start)
-	}
+	read := func(d *decoder, c *Config) { d.body(file, reflect.ValueOf(c).Elem(), "", fileStart) }
 	for _, step := range append([]func(*decoder, *Config){read, (*decoder).check, complete}, further...) {
 		if len(d.errs) == 0 {
 			step(d, &c)

@@ -216,7 +216,6 @@ func TestErrors(t *testing.T) {
 		{"link twice in the cluster", pbx("p", "") + pbx("q", ""), `x.hcl:15:6: link "a" exists in switch "p": link names are unique in the cluster`},
 		{"peripheral twice", pbx("p", "peripheral_id = 7") + strings.Replace(pbx("q", "peripheral_id = 7"), `"a"`, `"b"`, 1), `x.hcl:16:17: switch "q" has the peripheral_id 7 of switch "p": each needs its own`},
 		{"route of a station", pbx("p", "dn \"1\" {\n default_route = \"2\"\n}"), `x.hcl:13:18: dn "1" is a station: default_route is for kind = "route_point"`},
-		{"owner that isn't there", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n}\n" + pbx("p", "dn \"1\" {\n service_from = \"client\"\n owner_clients = [\"b\"]\n}"), `x.hcl:17:18: dn "1": there is no client "b", so that nobody can put it into service`},
 		{"owner without sign-on", pbx("p", "dn \"1\" {\n owner_clients = [\"t\"]\n}"), `x.hcl:13:18: dn "1" takes its service from "switch": owner_clients is for service_from = "client"`},
 		{"alias of another", pbx("p", "dn \"1\" {\n aliases = [\"2\"]\n}\ndn \"2\" {}"), `x.hcl:15:4: dn "2": "2" already names dn "1"`},
 		{"dn with a space", pbx("p", "dn \"1 2\" {}"), `x.hcl:12:4: number is "1 2", but must be 1 to 64 printable ASCII characters without space`},

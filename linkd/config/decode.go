@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/big"
 	"os"
@@ -10,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/zclconf/go-cty/cty"
@@ -20,22 +19,37 @@ import (
 // decoder fills structs from a file's body and remembers where each value
 // stands.
 type decoder struct {
-	errs Errors
-	at   map[any]hcl.Range // by pointer to the field
+	ctx     context.Context
+	file    string
+	lenient bool          // see doubt
+	at      map[any]place // by pointer to the field
+
+	errs, warnings Errors
+	warned         int // including the warnings that are not listed
 }
 
+var fileStart = place{1, 1}
+
+func newDecoder(ctx context.Context, file string) *decoder {
+	return &decoder{ctx: ctx, file: file, at: make(map[any]place)}
+}
+
+// isDN tells whether a struct is a DN or a range of DNs.
+func isDN(t reflect.Type) bool { return t == reflect.TypeFor[DN]() || t == reflect.TypeFor[Range]() }
+
 // body fills one struct. where names the block in errors, at is its header.
-func (d *decoder) body(b *hclsyntax.Body, v reflect.Value, where string, at hcl.Range) {
-	fields := setting.Fields(v)
+func (d *decoder) body(b *body, v reflect.Value, where string, at place) {
+	fields, dn := setting.Fields(v), isDN(v.Type())
 	d.strangers(b, fields, where)
 	d.at[v.Addr().Interface()] = at
 	for _, f := range fields {
-		switch {
+		switch a := b.attribute(f.Name); {
 		case f.Label || f.Name == "":
 		case f.Block:
 			d.blocks(b, f, where, at)
-		case b.Attributes[f.Name] != nil:
-			d.attribute(b.Attributes[f.Name], f)
+		case a != nil:
+			d.attribute(a, f, dn)
+		case dn && !f.Required: // no check refers to it, and there are many DNs
 		default:
 			d.at[f.Value.Addr().Interface()] = at
 			if text := os.Getenv(f.Tag.Get("env")); text != "" {
@@ -48,7 +62,7 @@ func (d *decoder) body(b *hclsyntax.Body, v reflect.Value, where string, at hcl.
 }
 
 // strangers reports what a body must not have.
-func (d *decoder) strangers(b *hclsyntax.Body, fields []setting.Field, where string) {
+func (d *decoder) strangers(b *body, fields []setting.Field, where string) {
 	var attrs, blocks []string
 	for _, f := range fields {
 		if f.Block {
@@ -57,18 +71,21 @@ func (d *decoder) strangers(b *hclsyntax.Body, fields []setting.Field, where str
 			attrs = append(attrs, f.Name)
 		}
 	}
-	check := func(at hcl.Range, kind, name string, mine, others []string, mixed string) {
+	check := func(at place, kind, name string, mine, others []string, mixed string) {
+		if len(d.errs) >= maxErrors {
+			return
+		}
 		if slices.Contains(others, name) {
 			d.errorf(at, mixed, name, name)
 		} else if !slices.Contains(mine, name) {
 			d.errorf(at, "%s has no %s %q%s", cmp.Or(where, "the file"), kind, name, hint(name, mine))
 		}
 	}
-	for name, a := range b.Attributes {
-		check(a.NameRange, "setting", name, attrs, blocks, "%s is a block: write %s { ... } without \"=\"")
+	for _, a := range b.attributes {
+		check(a.nameAt, "setting", a.name, attrs, blocks, "%s is a block: write %s { ... } without \"=\"")
 	}
-	for _, blk := range b.Blocks {
-		check(blk.TypeRange, "block", blk.Type, blocks, attrs, "%s is a setting: write %s = ...")
+	for _, blk := range b.blocks {
+		check(blk.at, "block", blk.kind, blocks, attrs, "%s is a setting: write %s = ...")
 	}
 }
 
@@ -92,13 +109,14 @@ func fresh(v reflect.Value) reflect.Value {
 }
 
 // blocks fills a field from all blocks of its type.
-func (d *decoder) blocks(b *hclsyntax.Body, f setting.Field, where string, at hcl.Range) {
-	found := slices.DeleteFunc(slices.Clone(b.Blocks), func(blk *hclsyntax.Block) bool { return blk.Type != f.Name })
+func (d *decoder) blocks(b *body, f setting.Field, where string, at place) {
+	found := slices.DeleteFunc(slices.Clone(b.blocks), func(blk *block) bool { return blk.kind != f.Name })
 	v := f.Value
 	if v.Kind() == reflect.Slice {
 		v.Set(reflect.MakeSlice(v.Type(), len(found), len(found)))
-		for i, blk := range found {
-			d.block(blk, fresh(v.Index(i)), where)
+		for i := 0; i < len(found) && !d.stopped(); i++ {
+			d.block(found[i], fresh(v.Index(i)), where)
+			found[i].body = body{} // free the syntax tree as the result grows
 		}
 		d.sameLabels(found)
 		return
@@ -107,12 +125,12 @@ func (d *decoder) blocks(b *hclsyntax.Body, f setting.Field, where string, at hc
 		if f.Required {
 			d.errorf(at, "%s has no block %s: add %s { ... }", cmp.Or(where, "the file"), f.Name, f.Name)
 		} else if v.Kind() == reflect.Struct {
-			d.body(new(hclsyntax.Body), v, where, at) // where its settings would stand
+			d.body(new(body), v, where, at) // where its settings would stand
 		}
 		return
 	}
 	for _, again := range found[1:] {
-		d.errorf(again.TypeRange, "second block %s: only one is allowed, the first is in line %d", f.Name, found[0].TypeRange.Start.Line)
+		d.errorf(again.at, "second block %s: only one is allowed, the first is in line %d", f.Name, found[0].at.line)
 	}
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
@@ -122,62 +140,94 @@ func (d *decoder) blocks(b *hclsyntax.Body, f setting.Field, where string, at hc
 }
 
 // block fills one struct from one block, its label first.
-func (d *decoder) block(blk *hclsyntax.Block, v reflect.Value, where string) {
+func (d *decoder) block(blk *block, v reflect.Value, where string) {
 	labels := slices.DeleteFunc(setting.Fields(v), func(f setting.Field) bool { return !f.Label })
-	here := strings.TrimSpace(where + " " + blk.Type)
-	if len(blk.Labels) != len(labels) {
-		want := blk.Type + " { ... }"
+	here := strings.TrimSpace(where + " " + blk.kind)
+	if len(blk.labels) != len(labels) {
+		want := blk.kind + " { ... }"
 		for _, f := range labels {
-			want = fmt.Sprintf("%s %q { ... }", blk.Type, f.Name)
+			want = fmt.Sprintf("%s %q { ... }", blk.kind, f.Name)
 		}
-		d.errorf(blk.TypeRange, "%s has %d labels: write %s", here, len(blk.Labels), want)
+		d.errorf(blk.at, "%s has %d labels: write %s", here, len(blk.labels), want)
 	} else {
 		for i, f := range labels {
-			here = fmt.Sprintf("%s %q", here, blk.Labels[i])
-			d.at[f.Value.Addr().Interface()] = blk.LabelRanges[i]
-			d.wrong(blk.LabelRanges[i], f.Set(blk.Labels[i]))
+			here = fmt.Sprintf("%s %q", here, blk.labels[i].text)
+			d.at[f.Value.Addr().Interface()] = blk.labels[i].at
+			d.set(blk.labels[i].at, f, []string{blk.labels[i].text}, isDN(v.Type()))
 		}
 	}
-	d.body(blk.Body, v, here, blk.TypeRange)
+	d.body(&blk.body, v, here, blk.at)
 }
 
-func (d *decoder) sameLabels(blocks []*hclsyntax.Block) {
-	first := make(map[string]hcl.Range)
+func (d *decoder) sameLabels(blocks []*block) {
+	first := make(map[string]place)
 	for _, blk := range blocks {
-		if len(blk.Labels) != 1 {
+		if len(blk.labels) != 1 {
 			continue
 		}
-		if f, ok := first[blk.Labels[0]]; ok {
-			d.errorf(blk.LabelRanges[0], "second %s %q: names must differ, the first is in line %d", blk.Type, blk.Labels[0], f.Start.Line)
+		if f, ok := first[blk.labels[0].text]; ok {
+			d.errorf(blk.labels[0].at, "second %s %q: names must differ, the first is in line %d", blk.kind, blk.labels[0].text, f.line)
 			continue
 		}
-		first[blk.Labels[0]] = blk.LabelRanges[0]
+		first[blk.labels[0].text] = blk.labels[0].at
 	}
 }
 
-// attribute fills one field.
-func (d *decoder) attribute(a *hclsyntax.Attribute, f setting.Field) {
-	at := a.Expr.Range()
-	d.at[f.Value.Addr().Interface()] = at
-	val, diags := a.Expr.Value(nil)
-	if diags.HasErrors() {
-		d.errorf(at, "%s must be written out: %s; variables and functions are not known here", f.Name, f.Kind())
+// attribute fills one field. dn is set for the settings of DNs.
+func (d *decoder) attribute(a *attribute, f setting.Field, dn bool) {
+	d.at[f.Value.Addr().Interface()] = a.at
+	if a.value.Type() == cty.NilType {
+		d.errorf(a.at, "%s must be written out: %s; variables and functions are not known here", f.Name, f.Kind())
 		return
 	}
-	texts, ok := textsOf(val, f)
+	texts, ok := textsOf(a.value, f)
 	switch {
+	case !ok && a.number != "" && f.Value.Kind() == reflect.String:
+		d.errorf(a.at, "%s is the number %s, but must be quoted: write %[1]s = %[2]q", f.Name, a.number)
 	case !ok:
-		d.errorf(at, "%s is %s, but must be %s", f.Name, shown(val), f.Must())
-	case f.Value.Kind() != reflect.Slice:
-		d.wrong(at, f.Set(texts[0]))
+		d.errorf(a.at, "%s is %s, but must be %s", f.Name, shown(a.value), f.Must())
 	default:
-		for i, text := range texts {
-			if slices.Contains(texts[:i], text) {
-				d.errorf(at, "%s has %q twice: once is enough", f.Name, text)
+		for i, exact := range a.exact {
+			if len(a.exact) == len(texts) && cty.NormalizeString(exact) == texts[i] {
+				texts[i] = exact
 			}
-			d.wrong(at, f.Fits(text))
 		}
+		d.set(a.at, f, texts, dn)
+	}
+}
+
+// set gives a field its value: the texts of a list, or one text.
+func (d *decoder) set(at place, f setting.Field, texts []string, dn bool) {
+	switch f.Value.Kind() {
+	case reflect.Slice:
+		d.fit(at, f, texts, dn)
 		f.SetList(texts)
+	case reflect.String:
+		d.fit(at, f, texts, dn)
+		f.Value.SetString(texts[0])
+	default:
+		d.wrong(at, f.Set(texts[0]))
+	}
+}
+
+// fit checks texts against their setting. The free-text settings of DNs are stored whatever
+// their form.
+func (d *decoder) fit(at place, f setting.Field, texts []string, dn bool) {
+	report, tolerated := d.errorf, d.lenient && dn && !f.Required && f.Tag.Get("form") != ""
+	if tolerated {
+		report = d.warnf
+	}
+	seen := make(map[string]bool)
+	for _, text := range texts {
+		if seen[text] {
+			report(at, "%s has %q twice: once is enough", f.Name, text)
+		}
+		seen[text] = true
+		if err := f.Fits(text); err != nil && tolerated {
+			report(at, "%s %q is accepted, but should be %s", f.Name, text, f.Allowed())
+		} else if err != nil {
+			report(at, "%v", err)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/raftnet"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // SecretVariable is the environment variable that has the cluster's secret, if no file does.
@@ -77,11 +78,11 @@ func (c *Config) Password(sw string) (string, error) {
 			continue
 		}
 		if own.PasswordPath() != "" {
-			text, err := os.ReadFile(own.PasswordPath())
+			text, err := textfile.ReadPassword(own.PasswordPath())
 			if err != nil {
 				return "", fmt.Errorf("read the password: %w", err)
 			}
-			return strings.TrimRight(string(text), "\r\n"), nil
+			return text, nil
 		}
 		block = ", " + string(s.Protocol) + ","
 	}

@@ -75,6 +75,9 @@ func (s *Setup) carry(ctx context.Context, v *fsm.State, steps []step) error {
 			all[i].Commands = append(all[i].Commands, data)
 		}
 	}
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	s.trying.Lock()
 	refused := fsm.TryPlan(v, all)
 	s.trying.Unlock()

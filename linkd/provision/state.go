@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -53,10 +52,7 @@ func Of(v *fsm.State) *config.Shared {
 		all := make(map[string]config.DN)
 		for d := range v.Devices(sw.Name) {
 			if d.Provisioned {
-				all[d.Id] = config.DN{
-					Number: d.Id, Kind: strings.ToLower(d.Kind.String()), Aliases: d.Aliases, ServiceFrom: strings.ToLower(strings.TrimPrefix(d.ServiceFrom.String(), "FROM_")),
-					OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
-				}
+				all[d.Id] = dnOf(fsm.SetupOf(d))
 			}
 		}
 		one.SetNumbers(all)

@@ -119,6 +119,7 @@ func storing(sw string, devices []*fsmpb.DeviceSetup) (out []step) {
 func givingUp(have, put []*fsmpb.DeviceSetup) (out []*fsmpb.DeviceSetup) {
 	to := make(map[string]string)
 	for _, d := range put {
+		to[d.Id] = d.Id // an alias may become a DN of its own
 		for _, a := range d.Aliases {
 			to[a] = d.Id
 		}

@@ -1,0 +1,173 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/setting"
+)
+
+// The cluster stores more than a hand-written file should contain: the API takes any text for
+// a DN's fields. Such values are errors in a node's file, and warnings in a file for apply,
+// so that every export can be restored. decoder.doubt makes the distinction.
+
+// maxStoredName is the state machine's limit for a DN or alias, in bytes.
+const maxStoredName = 256
+
+func storable(name string) bool {
+	return name != "" && len(name) <= maxStoredName && !strings.Contains(name, "\x00")
+}
+
+// Warnings lists the values of a DN that the cluster stores but that are probably mistakes.
+func (dn DN) Warnings() (all []string) {
+	d := &decoder{lenient: true}
+	for _, f := range setting.Fields(reflect.ValueOf(&dn).Elem()) {
+		texts, _ := f.Value.Interface().([]string)
+		if f.Value.Kind() == reflect.String && f.Value.Len() > 0 {
+			texts = []string{f.Value.String()}
+		}
+		d.fit(place{}, f, texts, true)
+	}
+	d.checkDN(&dn)
+	for _, w := range d.warnings {
+		all = append(all, w.Text)
+	}
+	return all
+}
+
+// Size returns the length of the DN's block in an export, in bytes.
+func (dn DN) Size() int {
+	w := &writer{defaults: make(map[reflect.Type][]setting.Field)}
+	w.block("dn", reflect.ValueOf(&dn).Elem(), "  ")
+	return w.Len()
+}
+
+// Warnings lists probable mistakes that do not stop a node from starting.
+func (c *Config) Warnings() (all []string) {
+	d := new(decoder)
+	d.checkOwnersExist(c)
+	for _, w := range d.allWarnings() {
+		all = append(all, w.Text)
+	}
+	return all
+}
+
+// checkDN checks the settings of one DN against each other.
+func (d *decoder) checkDN(dn *DN) {
+	if dn.DefaultRoute != "" && dn.Kind != "route_point" {
+		d.doubt(d.at[&dn.DefaultRoute], "dn %q is a %s: default_route is for kind = \"route_point\"", dn.Number, dn.Kind)
+	}
+	if len(dn.FurtherRoutes) > 0 && dn.DefaultRoute == "" {
+		d.doubt(d.at[&dn.FurtherRoutes], "dn %q has further_routes and no default_route: name the first one there", dn.Number)
+	}
+	if len(dn.OwnerClients) > 0 && dn.ServiceFrom != "client" {
+		d.doubt(d.at[&dn.OwnerClients], ownersUnused, dn.title(), dn.ServiceFrom)
+	}
+}
+
+const ownersUnused = "%s takes its service from %q: owner_clients is for service_from = \"client\""
+
+func (dn *DN) title() string   { return fmt.Sprintf("dn %q", dn.Number) }
+func (r *Range) title() string { return fmt.Sprintf("dn_range from %s to %s", r.From, r.To) }
+
+// checkDNs checks the DNs and ranges of a switch. switches has the names of all switches.
+func (d *decoder) checkDNs(s *Switch, switches map[string]bool) {
+	ranges := d.checkRanges(s)
+	names := make(map[string]string, len(s.DNs))
+	for i := 0; i < len(s.DNs) && !d.stopped(); i++ {
+		dn := &s.DNs[i]
+		d.checkDN(dn)
+		for _, to := range dn.FurtherRoutes {
+			if sw, _, other := strings.Cut(to, "/"); other && !switches[sw] {
+				d.doubt(d.at[&dn.FurtherRoutes], "dn %q: its route %q leads to switch %q, which isn't in this file", dn.Number, to, sw)
+			}
+		}
+		claim := func(name string, at place) {
+			if other, ok := names[name]; ok {
+				d.errorf(at, "dn %q: %q already names dn %q", dn.Number, name, other)
+			} else if !storable(name) {
+				d.errorf(at, "%.40q cannot name a DN: use 1 to %d bytes without NUL", name, maxStoredName)
+			}
+			names[name] = dn.Number
+		}
+		claim(dn.Number, d.at[&dn.Number])
+		for _, a := range dn.Aliases {
+			claim(a, d.at[&dn.Aliases])
+			if r := ranges.find(a); r != nil {
+				d.errorf(d.at[&dn.Aliases], "dn %q: its alias %q is a DN of the range from %s to %s", dn.Number, a, r.From, r.To)
+			}
+		}
+	}
+}
+
+// checkRanges checks the ranges of a switch, and returns them sorted.
+func (d *decoder) checkRanges(s *Switch) sortedRanges {
+	for i := range s.Ranges {
+		r := &s.Ranges[i]
+		switch {
+		case len(r.From) != len(r.To):
+			d.errorf(d.at[&r.To], "%s: both need the same number of digits", r.title())
+		case r.From > r.To:
+			d.errorf(d.at[&r.To], "%s runs backwards: exchange them", r.title())
+		case r.Size() > maxRange:
+			d.errorf(d.at[&r.To], "%s holds %d numbers: at most %d are allowed", r.title(), r.Size(), maxRange)
+		}
+		if len(r.OwnerClients) > 0 && r.ServiceFrom != "client" {
+			d.doubt(d.at[&r.OwnerClients], ownersUnused, r.title(), r.ServiceFrom)
+		}
+	}
+	ranges := s.sortedRanges()
+	var last *Range // of those so far, the one that ends last
+	for _, r := range ranges {
+		if last != nil && len(last.From) == len(r.From) && r.From <= last.To {
+			pair := []*Range{last, r}
+			slices.SortStableFunc(pair, func(a, b *Range) int { return cmp.Compare(d.at[a].line, d.at[b].line) })
+			d.errorf(d.at[&pair[1].From], "%s overlaps the one from %s to %s in line %d", pair[1].title(), pair[0].From, pair[0].To, d.at[pair[0]].line)
+		}
+		if last == nil || byNumber(r.To, last.To) > 0 {
+			last = r
+		}
+	}
+	return ranges
+}
+
+// checkDNCount enforces MaxDNs without expanding any range.
+func (d *decoder) checkDNCount(c *Config) {
+	total := 0
+	for i := range c.Switches {
+		s := &c.Switches[i]
+		if total += s.countDNs(); total > MaxDNs {
+			d.errorf(d.at[s], "switch %q brings the file to %d DNs, and the limit is %d: narrow its ranges", s.Name, total, MaxDNs)
+			return
+		}
+	}
+}
+
+// checkOwnersExist warns of owner_clients that match no client block.
+func (d *decoder) checkOwnersExist(c *Config) {
+	if len(c.Clients) == 0 {
+		return
+	}
+	known := make(map[string]bool)
+	for _, k := range c.Clients {
+		known[k.Name] = true
+	}
+	check := func(title func() string, owners *[]string) {
+		for _, name := range *owners {
+			if !known[name] {
+				d.warnf(d.at[owners], "%s: owner_clients names %q, which matches no client block: add client %[2]q { ... }", title(), name)
+			}
+		}
+	}
+	for _, s := range c.Switches {
+		for i := range s.DNs {
+			check(s.DNs[i].title, &s.DNs[i].OwnerClients)
+		}
+		for i := range s.Ranges {
+			check(s.Ranges[i].title, &s.Ranges[i].OwnerClients)
+		}
+	}
+}
