@@ -127,8 +127,11 @@ func outcome(res connect.AnyResponse, err error) string {
 	text := "done"
 	if res != nil {
 		if applied, ok := res.Any().(*apipb.ApplyResponse); ok {
-			for _, c := range applied.Changes {
+			for _, c := range applied.Changes[:min(len(applied.Changes), listed)] {
 				text += "; " + strings.TrimSuffix(c.Action+" "+c.What+": "+c.How, ": ")
+			}
+			if left := len(applied.Changes) - listed; left > 0 {
+				text += fmt.Sprintf("; and %d more", left)
 			}
 		}
 	}

@@ -77,6 +77,12 @@ func Sees(ctx context.Context) string {
 	return who.role.String()
 }
 
+// SeesNumbers tells whether the caller's role may see external numbers in events.
+func SeesNumbers(ctx context.Context) bool {
+	who, _ := ctx.Value(askerKey{}).(asker)
+	return who.role >= operator
+}
+
 // Hides takes out of answers what the asker may not see. It comes behind what gives one answer to several.
 func Hides() connect.Interceptor {
 	return connect.UnaryInterceptorFunc(func(next connect.UnaryFunc) connect.UnaryFunc {

@@ -48,12 +48,19 @@ func (s *Service) calls(v *fsm.State, q *apipb.CallsRequest) (*apipb.CallsRespon
 		return r, nil
 	}
 	device := v.DeviceID(q.Switch, q.Device)
+	inState, err := callsIn(q.State)
+	if err != nil {
+		return nil, err
+	}
 	var more bool
 	r.Calls, more = page(v.CallsAfter(q.After), q.PageSize, func(c *fsm.Call) bool {
-		return (q.Switch == "" || c.Switch == q.Switch) && (q.Device == "" || hasPart(c, device)) && (q.Site == "" || slices.Contains(v.SitesOf(c), q.Site))
+		return inState(c) && (q.Switch == "" || c.Switch == q.Switch) && (q.Device == "" || hasPart(c, device)) && (q.Site == "" || slices.Contains(v.SitesOf(c), q.Site))
 	}, func(c *fsm.Call) *apipb.CallInfo { return callInfo(v, c) })
 	if more {
 		r.Next = r.Calls[len(r.Calls)-1].Id
+	}
+	if len(r.Calls) == 0 && q.After == 0 {
+		r.EmptyBecause = whyIdle(v, q.Switch, q.Device)
 	}
 	return r, nil
 }

@@ -47,8 +47,12 @@ func (s *Service) devices(v *fsm.State, q *apipb.DevicesRequest) (*apipb.Devices
 	if sw, id, ok := strings.Cut(q.After, "/"); ok {
 		devices = v.DevicesAfter(q.Switch, sw, id)
 	}
+	inState, err := s.devicesIn(v, q.State)
+	if err != nil {
+		return nil, err
+	}
 	var more bool
-	r.Devices, more = page(devices, q.PageSize, func(d *fsm.Device) bool { return q.Site == "" || v.SiteOf(d) == q.Site }, info)
+	r.Devices, more = page(devices, q.PageSize, func(d *fsm.Device) bool { return (q.Site == "" || v.SiteOf(d) == q.Site) && inState(d) }, info)
 	if more {
 		last := r.Devices[len(r.Devices)-1]
 		r.Next = last.Switch + "/" + last.Id
@@ -128,18 +132,31 @@ func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.Put
 	for _, i := range q.Devices {
 		res := &apipb.DeviceResult{Id: i.Id}
 		r.Results = append(r.Results, res)
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
 		d, err := setup(i)
+		if err == nil {
+			res.Warnings, err = provision.CheckDevice(d)
+		}
 		if err != nil {
 			refused(res, err)
 			continue
 		}
-		res.Result = wouldChange(v, q.Switch, d)
+		if res.Result = wouldChange(v, q.Switch, d); res.Result == "created" {
+			res.Warnings = append(res.Warnings, lostPrefix(v, q.Switch, d.Id)...)
+		}
 		put.Devices = append(put.Devices, d)
 	}
 	if err := fsm.CheckDevices(v, put); err != nil {
 		refuseRows(v, put, r.Results, err)
 	}
 	count(r)
+	if r.Refused == 0 && r.Created+r.Changed > 0 {
+		if err := provision.CheckGrowth(v, put); err != nil {
+			return nil, connect.NewError(connect.CodeFailedPrecondition, err)
+		}
+	}
 	if r.Refused == 0 && !q.DryRun && r.Created+r.Changed > 0 {
 		// What is accepted and goes on, nothing can stop.
 		if err := s.setup.PutDevices(ctx, v, put); err != nil && !errors.Is(err, provision.ErrGoesOn) {
@@ -147,6 +164,17 @@ func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.Put
 		}
 	}
 	return connect.NewResponse(r), nil
+}
+
+// lostPrefix warns of a new DN that equals an existing one without its leading zeros or plus
+// sign, which spreadsheets drop.
+func lostPrefix(v *fsm.State, sw, id string) []string {
+	for _, prefix := range []string{"+", "0", "00", "000", "0000"} {
+		if d, ok := v.Device(sw, prefix+id); ok && d.Provisioned {
+			return []string{fmt.Sprintf("%s is a new DN, and %s exists: a spreadsheet may have dropped the leading %q", id, prefix+id, prefix)}
+		}
+	}
+	return nil
 }
 
 // refuseRows finds the devices for which all would be refused: those that would be
@@ -199,21 +227,31 @@ func wouldChange(v *fsm.State, sw string, d *fsmpb.DeviceSetup) string {
 func (s *Service) DeleteDevices(ctx context.Context, req *connect.Request[apipb.DeleteDevicesRequest]) (*connect.Response[apipb.DeleteDevicesResponse], error) {
 	v := s.o.Replica.View()
 	r := &apipb.DeleteDevicesResponse{}
+	var found []*apipb.DeviceResult
+	var ids []string
 	for _, id := range req.Msg.Ids {
 		res := &apipb.DeviceResult{Id: id, Result: "deleted"}
 		r.Results = append(r.Results, res)
-		d, ok := v.Device(req.Msg.Switch, id)
-		if !ok || !d.Provisioned {
+		if d, ok := v.Device(req.Msg.Switch, id); ok && d.Provisioned {
+			found, ids = append(found, res), append(ids, d.Id)
+		} else {
 			res.Result, res.Error = "refused", "it is not provisioned"
-			continue
 		}
+	}
+	const perEntry = 250 // DNs: at most 64 KiB of one Raft log entry
+	for from := 0; from < len(ids); from += perEntry {
+		to := min(from+perEntry, len(ids))
+		var err error
 		if !req.Msg.DryRun {
-			if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DeleteDevices{DeleteDevices: &fsmpb.DeleteDevices{Switch: req.Msg.Switch, Devices: []string{d.Id}}}}); err != nil {
-				res.Result, res.Error = "refused", err.Error()
-				continue
+			_, err = s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DeleteDevices{DeleteDevices: &fsmpb.DeleteDevices{Switch: req.Msg.Switch, Devices: ids[from:to]}}})
+		}
+		for _, res := range found[from:to] {
+			if err != nil {
+				refused(res, err)
+			} else {
+				r.Deleted++
 			}
 		}
-		r.Deleted++
 	}
 	return connect.NewResponse(r), nil
 }

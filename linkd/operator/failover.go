@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
+	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -30,6 +31,20 @@ func (s *Service) Failover(ctx context.Context, req *connect.Request[apipb.Failo
 	})
 	slices.Sort(r.Unreachable)
 	return connect.NewResponse(r), nil
+}
+
+// electedMS returns when this node was elected for a term, or 0 if that is unknown.
+func (s *Service) electedMS(term uint64) int64 {
+	if s.o.Failover == nil {
+		return 0
+	}
+	t, _ := s.o.Failover()
+	for _, m := range t.Marks {
+		if t.Term == term && m.Step == failover.Elected {
+			return m.At.UnixMilli()
+		}
+	}
+	return 0
 }
 
 // lastFailover is this node's own; nil if it never led.

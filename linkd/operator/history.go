@@ -23,31 +23,12 @@ func (s *Service) CallHistory(ctx context.Context, req *connect.Request[apipb.Ca
 }
 
 func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest) (*apipb.CallHistoryResponse, error) {
-	r := &apipb.CallHistoryResponse{Applied: s.applied(v)}
-	calls := make(map[uint64]*endedCall)
-	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
-		r.SinceMs = cmp.Or(r.SinceMs, x.TimeMs)
-		if q.Switch != "" && x.Switch != q.Switch {
-			return true
-		}
-		mask := s.mask(v, x.Switch, q.Numbers)
-		for _, id := range slices.Compact([]uint64{cmp.Or(x.GetCall().GetCall(), x.GetRenamed().GetCall()), x.GetCall().GetSecondaryCall()}) {
-			if id == 0 || q.Id != 0 && q.Id != id {
-				continue
-			}
-			if calls[id] == nil {
-				calls[id] = &endedCall{EndedCall: &apipb.EndedCall{Id: id, Switch: x.Switch}}
-			}
-			calls[id].happened(x, mask)
-		}
-		if q.Id != 0 {
-			if e := watchEvent(x); e.Call == q.Id || wanted(&apipb.WatchRequest{Call: q.Id}, x) {
-				e.Device = mask.Device(e.Device)
-				r.Events = append(r.Events, e)
-			}
-		}
-		return true
-	})
+	after, before, err := historyCursors(q)
+	if err != nil {
+		return nil, connect.NewError(connect.CodeInvalidArgument, err)
+	}
+	r := &apipb.CallHistoryResponse{Applied: s.applied(v), CursorTooOld: q.After != "" && after.Before(v.Feed().Floor())}
+	calls, err := s.replay(ctx, v, q, r)
 	if err != nil {
 		return nil, err
 	}
@@ -55,22 +36,121 @@ func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHi
 	if q.LastMs > 0 {
 		since = s.o.Replica.NowMS() - q.LastMs
 	}
+	var ended []*endedCall
 	for id, c := range calls {
 		_, alive := v.Call(id)
-		if !alive && c.EndedMs >= since && (q.Device == "" || slices.Contains(c.ids, v.DeviceID(c.Switch, q.Device))) {
-			r.Calls = append(r.Calls, c.EndedCall)
+		if !alive && c.EndedMs >= since && after.Before(c.last) && (q.Before == "" || c.last.Before(before)) &&
+			(q.Device == "" || slices.Contains(c.ids, v.DeviceID(c.Switch, q.Device))) {
+			ended = append(ended, c)
 		}
 	}
-	slices.SortFunc(r.Calls, func(a, b *apipb.EndedCall) int {
-		return cmp.Or(cmp.Compare(b.EndedMs, a.EndedMs), cmp.Compare(b.Id, a.Id))
-	})
-	if most := int(min(cmp.Or(q.Most, mostEnded), mostAsked)); len(r.Calls) > most {
-		r.Calls = r.Calls[:most]
+	r.Cursor = v.Feed().Last().String()
+	if v.Feed().Last().Before(after) { // this node is behind the one that issued the cursor
+		r.Cursor = q.After
 	}
+	historyPage(r, ended, int(min(cmp.Or(q.Most, mostEnded), mostAsked)), q.After != "")
 	if q.Id != 0 && len(r.Calls) == 0 {
 		return nil, connect.NewError(connect.CodeNotFound, notOver(v, q.Id, r.SinceMs))
 	}
+	if len(r.Calls) == 0 {
+		r.EmptyBecause = whyIdle(v, q.Switch, q.Device)
+	}
 	return r, nil
+}
+
+func historyCursors(q *apipb.CallHistoryRequest) (after, before fsm.Position, err error) {
+	if q.After != "" {
+		after, err = parsePosition(q.After)
+	}
+	if q.Before != "" && err == nil {
+		before, err = parsePosition(q.Before)
+	}
+	return after, before, err
+}
+
+// historyPage puts up to most calls into r, newest first: the oldest ones if forward, else
+// the newest. Calls that ended with the same record share a cursor and stay on one page.
+func historyPage(r *apipb.CallHistoryResponse, ended []*endedCall, most int, forward bool) {
+	slices.SortFunc(ended, func(a, b *endedCall) int {
+		return cmp.Or(cmp.Compare(a.last.Index, b.last.Index), cmp.Compare(a.last.Offset, b.last.Offset), cmp.Compare(a.Id, b.Id))
+	})
+	if !forward {
+		slices.Reverse(ended)
+	}
+	for most < len(ended) && ended[most].last == ended[most-1].last {
+		most++
+	}
+	if r.More = most < len(ended); r.More {
+		if ended = ended[:most]; forward {
+			r.Cursor = ended[most-1].last.String()
+		} else {
+			r.Older = ended[most-1].last.String()
+		}
+	}
+	for _, c := range ended {
+		r.Calls = append(r.Calls, c.EndedCall)
+	}
+	if forward {
+		slices.Reverse(r.Calls)
+	}
+}
+
+// replay builds the calls that the feed has records of, ended or not. It sets r.SinceMs and
+// r.Events.
+func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) (map[uint64]*endedCall, error) {
+	calls, agents := make(map[uint64]*endedCall), make(agentLog)
+	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
+		r.SinceMs = cmp.Or(r.SinceMs, x.TimeMs)
+		if q.Switch != "" && x.Switch != q.Switch {
+			return true
+		}
+		if a := x.GetAgent(); a != nil {
+			agents.changed(x.Switch, a)
+		}
+		mask, c := s.mask(v, x.Switch, q.Numbers), x.GetCall()
+		for _, id := range slices.Compact([]uint64{cmp.Or(c.GetCall(), x.GetRenamed().GetCall()), c.GetSecondaryCall()}) {
+			if id == 0 || q.Id != 0 && q.Id != id {
+				continue
+			}
+			e := calls[id]
+			if e == nil {
+				e = &endedCall{EndedCall: &apipb.EndedCall{Id: id, Switch: x.Switch}}
+				calls[id] = e
+			}
+			if e.Agent == "" && c != nil {
+				e.Queue = cmp.Or(mask.Device(queueOf(v, x.Switch, c)), e.Queue)
+			}
+			if c.GetType() == fsmpb.EventType_ESTABLISHED {
+				agents.answered(e, c.Device)
+			}
+			e.happened(x, mask)
+		}
+		if q.Id != 0 {
+			if e := watchEvent(x); e.Call == q.Id || wanted(&apipb.WatchRequest{Call: q.Id}, x) {
+				e.Device = mask.Device(e.Device)
+				addParties(e, c, mask)
+				r.Events = append(r.Events, e)
+			}
+		}
+		return true
+	})
+	agents.finish(v)
+	return calls, err
+}
+
+// queueOf returns the ACD queue that an event shows its call to pass, or "".
+func queueOf(v *fsm.State, sw string, c *fsmpb.CallChange) string {
+	if c.Type == fsmpb.EventType_QUEUED && c.Cause != "park" && c.Cause != "campOn" {
+		return c.Device
+	}
+	if c.Type == fsmpb.EventType_DELIVERED { // an agent was free, so the call was never queued
+		for _, id := range []string{c.Device, c.GetLastRedirection().GetId()} {
+			if d, ok := v.Device(sw, id); ok && d.Kind == fsmpb.DeviceKind_ACD {
+				return d.Id
+			}
+		}
+	}
+	return ""
 }
 
 const mostEnded = 1000 // calls, if nobody says how many
@@ -85,7 +165,8 @@ func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 // endedCall is put together from a call's records.
 type endedCall struct {
 	*apipb.EndedCall
-	ids      []string // its devices, as they are
+	ids      []string     // its devices, as they are
+	last     fsm.Position // of its last call record
 	answered bool
 }
 
@@ -97,18 +178,12 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 	if c == nil {
 		return
 	}
-	e.EndedMs = x.TimeMs
+	e.EndedMs, e.last = x.TimeMs, fsm.PositionOf(x.Position)
 	if c.Named != nil && c.Call == e.Id {
 		e.BeganMs = x.TimeMs
 		e.Names = append(e.Names, &apipb.CallName{Link: c.Named.Link, Call: c.Named.Call})
 	}
-	shown := func(p *fsmpb.Party) string {
-		if p.GetKind() == fsmpb.Party_DEVICE {
-			return mask.Device(p.Id)
-		}
-		return party(p)
-	}
-	e.Calling, e.Called = cmp.Or(e.Calling, shown(c.Calling)), cmp.Or(e.Called, shown(c.Called))
+	e.Calling, e.Called = cmp.Or(e.Calling, maskedParty(c.Calling, mask)), cmp.Or(e.Called, maskedParty(c.Called, mask))
 	left := 0
 	for _, h := range c.Heard {
 		if !slices.Contains(e.ids, h.Device) {
@@ -119,7 +194,9 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 			left++
 		}
 	}
-	e.answered = e.answered || c.Type == fsmpb.EventType_ESTABLISHED
+	if !e.answered && c.Type == fsmpb.EventType_ESTABLISHED {
+		e.answered, e.AnsweredMs = true, x.TimeMs
+	}
 	switch {
 	case c.ResultCall != 0 && c.ResultCall != e.Id:
 		e.Into, e.How = c.ResultCall, fmt.Sprintf("%s: it went on as call %d", standard(c.Type), c.ResultCall)

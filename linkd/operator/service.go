@@ -95,12 +95,13 @@ type Service struct {
 
 	feedTurn  chan struct{} // one slot: for who reads the feed
 	traceTurn chan struct{} // one slot: for who looks through the trace
+	fileTurn  chan struct{} // one slot: files are parsed one at a time, which bounds memory
 }
 
 // New makes the service.
 func New(o Options) *Service {
 	return &Service{
-		o: o, setup: provision.Setup{Log: o.Log, Replica: o.Replica}, traceTurn: make(chan struct{}, 1), feedTurn: make(chan struct{}, 1),
+		o: o, setup: provision.Setup{Log: o.Log, Replica: o.Replica}, traceTurn: make(chan struct{}, 1), feedTurn: make(chan struct{}, 1), fileTurn: make(chan struct{}, 1),
 		watches: room{in: access.Shares{What: "open streams of the feed", Most: watchesMax, Each: watchesEach}},
 		follows: room{in: access.Shares{What: "traces that go on", Most: followsMax, Each: followsEach}},
 		traces: room{

@@ -34,21 +34,9 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 		}
 	}
 	r := &apipb.ApplyResponse{Applied: s.applied(v), MadeFor: seen(v)}
-	to, err := config.ParseShared(q.Name, []byte(q.Text))
-	var wrong config.Errors
-	if errors.As(err, &wrong) {
-		for _, e := range wrong {
-			r.Errors = append(r.Errors, e.Error())
-		}
-		return connect.NewResponse(r), nil
-	}
+	to, err := s.review(ctx, v, q, r)
 	if err != nil {
-		return nil, connect.NewError(connect.CodeInvalidArgument, err)
-	}
-	now := provision.Of(v)
-	to = to.Over(now)
-	for _, c := range now.Changes(to) {
-		r.Changes = append(r.Changes, &apipb.SetupChange{Action: c.Action, What: c.What, How: cmp.Or(c.How, loses(v, c))})
+		return nil, err
 	}
 	if q.DryRun || len(r.Changes) == 0 {
 		return connect.NewResponse(r), nil
@@ -62,9 +50,51 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 	return connect.NewResponse(r), nil
 }
 
+// review parses a file and adds its errors, warnings and changes to r. It returns the whole
+// configuration that the file leads to. Its only error is that ctx has ended.
+func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyRequest, r *apipb.ApplyResponse) (*config.Shared, error) {
+	select {
+	case s.fileTurn <- struct{}{}:
+		defer func() { <-s.fileTurn }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	to, warnings, err := config.ReadShared(ctx, q.Name, []byte(q.Text))
+	if wrong, ok := errors.AsType[config.Errors](err); ok {
+		for _, e := range wrong {
+			r.Errors = append(r.Errors, e.Error())
+		}
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range warnings {
+		w.Text = "warning: " + w.Text
+		r.Warnings = append(r.Warnings, w.Error())
+	}
+	now := provision.Of(v)
+	to = to.Over(now)
+	changes, err := now.ChangesContext(ctx, to)
+	if err != nil || len(changes) == 0 {
+		return to, err
+	}
+	if err := to.CheckGrowth(now); err != nil {
+		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: err.Error()}.Error()}
+		return nil, nil
+	}
+	for _, c := range changes {
+		r.Changes = append(r.Changes, &apipb.SetupChange{Action: c.Action, What: c.What, How: cmp.Or(c.How, loses(v, c))})
+	}
+	return to, nil
+}
+
 // loses says what the removal of a client or a switch would cut off.
 func loses(v *fsm.State, c config.Change) string {
-	if sw, ok := strings.CutPrefix(c.What, "switch "); ok && c.Action == "remove" {
+	if c.Action != "remove" || strings.Contains(c.What, `" `) { // a link or a DN of a switch
+		return ""
+	}
+	if sw, ok := strings.CutPrefix(c.What, "switch "); ok {
 		calls, clients := 0, 0
 		for k := range v.Calls() {
 			if fmt.Sprintf("%q", k.Switch) == sw {
@@ -81,7 +111,7 @@ func loses(v *fsm.State, c config.Change) string {
 		}
 	}
 	for s := range v.Sessions() {
-		if c.Action == "remove" && c.What == fmt.Sprintf("client %q", s.Name) && s.Attachment != 0 {
+		if c.What == fmt.Sprintf("client %q", s.Name) && s.Attachment != 0 {
 			n := 0
 			for m := range v.Monitors() {
 				if m.Session == s.Id {

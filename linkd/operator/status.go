@@ -165,7 +165,10 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 			hash, index := v.Hash()
 			m.State, m.Leader, m.Term = raftStates[s.o.Raft().State()], r.Leader, s.o.Raft().CurrentTerm()
 			if n, _ := v.Node(m.Id); n.GetDrained() && s.o.Raft().State() == raft.Follower {
-				m.State = "drained"
+				m.State, m.StateSinceMs = "drained", n.DrainedMs
+			}
+			if m.State == "leader" {
+				m.StateSinceMs = s.electedMS(m.Term)
 			}
 			if r.Applied.ClusterId == "" {
 				m.State = "waiting"

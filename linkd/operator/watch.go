@@ -12,6 +12,8 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
@@ -42,6 +44,12 @@ func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*a
 		}
 		at = p
 	}
+	if why := whyIdle(v, q.Switch, q.Device); why != "" {
+		if err := tell(&apipb.WatchEvent{Position: at.String(), Text: why}); err != nil {
+			return err
+		}
+	}
+	numbers := access.SeesNumbers(ctx)
 	for {
 		changed := s.o.Replica.Changed()
 		v := s.o.Replica.View()
@@ -52,6 +60,7 @@ func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*a
 				return true
 			}
 			e := watchEvent(r)
+			addParties(e, r.GetCall(), s.mask(v, r.Switch, numbers))
 			if q.Records {
 				e.Record, _ = proto.Marshal(r)
 			}
@@ -139,6 +148,22 @@ func about(r *fsm.Record) (kind, device string) {
 	return "", ""
 }
 
+// addParties adds the parties of a call record, which may be nil, to its event.
+func addParties(e *apipb.WatchEvent, c *fsmpb.CallChange, mask trace.Mask) {
+	e.Calling, e.Called = maskedParty(c.GetCalling(), mask), maskedParty(c.GetCalled(), mask)
+	e.LastRedirection, e.NewDestination = maskedParty(c.GetLastRedirection(), mask), maskedParty(c.GetNewDestination(), mask)
+	for _, h := range c.GetHeard() {
+		e.Parties = append(e.Parties, &apipb.EventParty{Device: mask.Device(h.Device), State: word(connectionStates, h.State)})
+	}
+}
+
+func maskedParty(p *fsmpb.Party, mask trace.Mask) string {
+	if p.GetKind() == fsmpb.Party_DEVICE {
+		return mask.Device(p.Id)
+	}
+	return party(p)
+}
+
 func watchEvent(r *fsm.Record) *apipb.WatchEvent {
 	e := &apipb.WatchEvent{Position: fsm.PositionOf(r.Position).String(), TimeMs: r.TimeMs, Switch: r.Switch}
 	e.Kind, e.Device = about(r)
@@ -152,6 +177,7 @@ func watchEvent(r *fsm.Record) *apipb.WatchEvent {
 		}
 	case *fsmpb.Record_Agent:
 		e.Event, e.Cause, e.Reconstructed = standard(k.Agent.Type), k.Agent.Cause, k.Agent.Reconstructed
+		e.Agent, e.Group = k.Agent.AgentId, k.Agent.Group
 		e.Text = strings.Trim(k.Agent.AgentId+" "+k.Agent.Group, " ")
 	case *fsmpb.Record_Feature:
 		e.Event, e.Cause, e.Reconstructed = standard(k.Feature.Type), k.Feature.Cause, k.Feature.Reconstructed

@@ -23,6 +23,7 @@ type request struct {
 	op     string
 	change bool // must not reach two nodes that might both do it
 	stream bool // has no time limit of its own
+	bulk   bool // may be costly: it gets the whole timeout, and is not repeated on another node
 	do     func(context.Context, apipbconnect.OperatorClient) error
 }
 
@@ -96,6 +97,9 @@ func (c *Client) round(ctx, limit context.Context, r request, f *Error) (done bo
 		case r.change && sent && !connect.IsWireError(err):
 			f.Kind = ErrOutcomeUnknown
 			return true, f
+		case r.bulk && sent && (limit.Err() != nil || !connect.IsWireError(err) || connect.CodeOf(err) == connect.CodeDeadlineExceeded):
+			f.Kind, f.advice = ErrFailed, "Nothing was changed. A large file may need a longer --timeout; the request is not repeated on other nodes"
+			return true, f
 		case limit.Err() != nil:
 			f.Kind = f.verdict()
 			return true, f
@@ -122,7 +126,7 @@ func (c *Client) wantsTLS(ctx context.Context, e endpoint) bool {
 func (c *Client) one(ctx, limit context.Context, share time.Duration, r request, e endpoint) (sent bool, err error) {
 	switch {
 	case r.stream:
-	case r.change:
+	case r.change, r.bulk:
 		ctx = limit
 	default:
 		// A frozen node must not use up the time of those after it.

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"crypto/tls"
-	"encoding/base64"
 	"net"
 	"net/http"
 	"strings"
@@ -75,9 +74,7 @@ func guard(h http.Handler, admit Admit) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who, _ := r.Context().Value(callerKey{}).(Caller)
 		q := Question{Caller: who, Method: r.URL.Path[strings.LastIndexByte(r.URL.Path, '/')+1:]}
-		if text, ok := strings.CutPrefix(r.Header.Get("Authorization"), bearer); ok {
-			q.Token, _ = base64.RawURLEncoding.DecodeString(text)
-		}
+		q.Token = bearerSecret(r.Header.Get("Authorization"))
 		ctx, err := admit(r.Context(), q)
 		if err != nil {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Second)) // the rest of it is nobody's

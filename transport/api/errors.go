@@ -105,6 +105,7 @@ type Error struct {
 	Op       string    // what was being done
 	Kind     error     // one of the errors above
 	Attempts []Attempt // in the order they were made; the last one decided
+	advice   string    // replaces the advice for Kind
 }
 
 // Error names the endpoints in the order they were asked.
@@ -125,6 +126,9 @@ func (e *Error) Error() string {
 }
 
 func (e *Error) next() string {
+	if e.advice != "" {
+		return e.advice
+	}
 	if n := len(e.Attempts); e.Kind == ErrUnreachable && n > 0 {
 		switch last := e.Attempts[n-1]; {
 		case errors.Is(last.Err, os.ErrPermission):

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // DefaultPort is the API's port where an address names none.
@@ -18,7 +19,7 @@ const DefaultPort = "7500"
 // Bounds of one request, in bytes. The largest have 50,000 devices; all others are questions, which may
 // be open for long.
 const (
-	maxMessage  = 16 << 20
+	maxMessage  = textfile.MaxBytes + maxQuestion // a file and the request around it
 	maxQuestion = 64 << 10
 )
 

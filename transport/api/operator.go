@@ -2,9 +2,11 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -13,6 +15,9 @@ import (
 type method[Q, R any] func(apipbconnect.OperatorClient, context.Context, *connect.Request[Q]) (*connect.Response[R], error)
 
 func unary[Q, R any](ctx context.Context, c *Client, r request, m method[Q, R], q *Q) (*R, error) {
+	if why := unsendable(any(q).(proto.Message)); why != "" {
+		return nil, &Error{Op: r.op, Kind: ErrInvalid, advice: why}
+	}
 	var res *connect.Response[R]
 	r.do = func(ctx context.Context, oc apipbconnect.OperatorClient) (err error) {
 		res, err = m(oc, ctx, connect.NewRequest(q))
@@ -22,6 +27,17 @@ func unary[Q, R any](ctx context.Context, c *Client, r request, m method[Q, R], 
 		return nil, err
 	}
 	return res.Msg, nil
+}
+
+// unsendable explains why no node could accept a request, so that the network is not blamed.
+func unsendable(q proto.Message) string {
+	switch data, err := proto.Marshal(q); {
+	case err != nil:
+		return "An argument is not valid UTF-8"
+	case len(data) > maxMessage:
+		return fmt.Sprintf("The request has %d bytes, and the limit is %d MiB: split it", len(data), maxMessage>>20)
+	}
+	return ""
 }
 
 // Status tells how the cluster is. A node that knows no leader may only be cut
@@ -94,7 +110,7 @@ func (c *Client) Devices(ctx context.Context, q *apipb.DevicesRequest) (*apipb.D
 
 // PutDevices creates and changes provisioned devices.
 func (c *Client) PutDevices(ctx context.Context, q *apipb.PutDevicesRequest) (*apipb.PutDevicesResponse, error) {
-	return unary(ctx, c, request{op: "store devices", change: !q.DryRun}, apipbconnect.OperatorClient.PutDevices, q)
+	return unary(ctx, c, request{op: "store devices", change: !q.DryRun, bulk: true}, apipbconnect.OperatorClient.PutDevices, q)
 }
 
 // DeleteDevices removes provisioned devices.
@@ -124,7 +140,7 @@ func (c *Client) Intents(ctx context.Context, q *apipb.IntentsRequest) (*apipb.I
 
 // Apply makes the cluster's configuration what a file says.
 func (c *Client) Apply(ctx context.Context, q *apipb.ApplyRequest) (*apipb.ApplyResponse, error) {
-	return unary(ctx, c, request{op: "apply " + q.Name, change: !q.DryRun}, apipbconnect.OperatorClient.Apply, q)
+	return unary(ctx, c, request{op: "apply " + q.Name, change: !q.DryRun, bulk: true}, apipbconnect.OperatorClient.Apply, q)
 }
 
 // Export gives the cluster's configuration as a file.

@@ -46,6 +46,20 @@ func ParseToken(text string) (Token, error) {
 	return Token{Secret: b[:secretBytes], Pin: b[secretBytes:]}, nil
 }
 
+// bearerSecret returns the secret of an Authorization header, which has either a whole token
+// as linkctl prints it or only its secret. It returns nil if there is no Bearer credential.
+func bearerSecret(header string) []byte {
+	if len(header) < len(bearer) || !strings.EqualFold(header[:len(bearer)], bearer) {
+		return nil
+	}
+	text := strings.TrimSpace(header[len(bearer):])
+	if t, err := ParseToken(text); err == nil {
+		return t.Secret
+	}
+	secret, _ := base64.RawURLEncoding.DecodeString(text)
+	return secret
+}
+
 // Pin is what tokens have of a certificate's key.
 func Pin(cert *x509.Certificate) []byte {
 	sum := sha256.Sum256(cert.RawSubjectPublicKeyInfo)

@@ -589,7 +589,8 @@ type Member struct {
 	Term          uint64                 `protobuf:"varint,17,opt,name=term,proto3" json:"term,omitempty"`
 	Unreached     []*Unreached           `protobuf:"bytes,18,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	Findings      []*Finding             `protobuf:"bytes,19,rep,name=findings,proto3" json:"findings,omitempty"`
-	SinceMs       int64                  `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // that its process has been a member
+	SinceMs       int64                  `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`                  // that its process has been a member
+	StateSinceMs  int64                  `protobuf:"varint,31,opt,name=state_since_ms,json=stateSinceMs,proto3" json:"state_since_ms,omitempty"` // when it became leader or was drained; 0: another state, or unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -760,6 +761,13 @@ func (x *Member) GetFindings() []*Finding {
 func (x *Member) GetSinceMs() int64 {
 	if x != nil {
 		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *Member) GetStateSinceMs() int64 {
+	if x != nil {
+		return x.StateSinceMs
 	}
 	return 0
 }
@@ -2453,6 +2461,7 @@ type CallsRequest struct {
 	PageSize      uint32                 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	After         uint64                 `protobuf:"varint,6,opt,name=after,proto3" json:"after,omitempty"`
 	Site          string                 `protobuf:"bytes,7,opt,name=site,proto3" json:"site,omitempty"`
+	State         string                 `protobuf:"bytes,18,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2536,11 +2545,19 @@ func (x *CallsRequest) GetSite() string {
 	return ""
 }
 
+func (x *CallsRequest) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
 type CallsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	Calls         []*CallInfo            `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
 	Next          uint64                 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
+	EmptyBecause  string                 `protobuf:"bytes,14,opt,name=empty_because,json=emptyBecause,proto3" json:"empty_because,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2594,6 +2611,13 @@ func (x *CallsResponse) GetNext() uint64 {
 		return x.Next
 	}
 	return 0
+}
+
+func (x *CallsResponse) GetEmptyBecause() string {
+	if x != nil {
+		return x.EmptyBecause
+	}
+	return ""
 }
 
 type CallInfo struct {
@@ -2924,6 +2948,7 @@ func (x *PartyInfo) GetSinceMs() int64 {
 	return 0
 }
 
+// state: in_service, out_of_service, in_call, idle, monitored, unmonitored, or an agent state.
 type DevicesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Read          *Read                  `protobuf:"bytes,1,opt,name=read,proto3" json:"read,omitempty"`
@@ -2932,6 +2957,7 @@ type DevicesRequest struct {
 	PageSize      uint32                 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	After         string                 `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	Site          string                 `protobuf:"bytes,6,opt,name=site,proto3" json:"site,omitempty"`
+	State         string                 `protobuf:"bytes,17,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3004,6 +3030,13 @@ func (x *DevicesRequest) GetAfter() string {
 func (x *DevicesRequest) GetSite() string {
 	if x != nil {
 		return x.Site
+	}
+	return ""
+}
+
+func (x *DevicesRequest) GetState() string {
+	if x != nil {
+		return x.State
 	}
 	return ""
 }
@@ -3636,6 +3669,7 @@ type DeviceResult struct {
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Result        string                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	Warnings      []string               `protobuf:"bytes,14,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3689,6 +3723,13 @@ func (x *DeviceResult) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *DeviceResult) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // DeleteDevices answers deleted, absent (which is fine) or refused.
@@ -3883,6 +3924,7 @@ type ApplyResponse struct {
 	Changes       []*SetupChange         `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
 	MadeFor       uint64                 `protobuf:"varint,4,opt,name=made_for,json=madeFor,proto3" json:"made_for,omitempty"`
 	GoesOn        bool                   `protobuf:"varint,5,opt,name=goes_on,json=goesOn,proto3" json:"goes_on,omitempty"` // it is accepted, and not finished yet
+	Warnings      []string               `protobuf:"bytes,16,rep,name=warnings,proto3" json:"warnings,omitempty"`           // in the format of errors; they do not prevent the change
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3950,6 +3992,13 @@ func (x *ApplyResponse) GetGoesOn() bool {
 		return x.GoesOn
 	}
 	return false
+}
+
+func (x *ApplyResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type SetupChange struct {
@@ -5310,8 +5359,8 @@ func (x *WatchRequest) GetRecords() bool {
 }
 
 // WatchEvent is one record of the feed that passed the filters. One without a
-// kind carries only its position: a node sends it first, and now and then while
-// the filters drop everything, so that a reader always has a cursor.
+// kind carries only its position, and as its text the reason why no call events
+// can be expected: a node sends it first if there is such a reason.
 // cursor_too_old: the records after the reader's cursor are gone; position is
 // where the feed goes on, and what was missed must be read as state.
 type WatchEvent struct {
@@ -5328,8 +5377,16 @@ type WatchEvent struct {
 	Record        []byte                 `protobuf:"bytes,10,opt,name=record,proto3" json:"record,omitempty"`
 	Reconstructed bool                   `protobuf:"varint,11,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"`
 	CursorTooOld  bool                   `protobuf:"varint,12,opt,name=cursor_too_old,json=cursorTooOld,proto3" json:"cursor_too_old,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The parties of a call event. External numbers are masked for role reader.
+	Calling         string        `protobuf:"bytes,23,opt,name=calling,proto3" json:"calling,omitempty"`
+	Called          string        `protobuf:"bytes,24,opt,name=called,proto3" json:"called,omitempty"`
+	LastRedirection string        `protobuf:"bytes,25,opt,name=last_redirection,json=lastRedirection,proto3" json:"last_redirection,omitempty"`
+	NewDestination  string        `protobuf:"bytes,26,opt,name=new_destination,json=newDestination,proto3" json:"new_destination,omitempty"`
+	Parties         []*EventParty `protobuf:"bytes,27,rep,name=parties,proto3" json:"parties,omitempty"`
+	Agent           string        `protobuf:"bytes,28,opt,name=agent,proto3" json:"agent,omitempty"`
+	Group           string        `protobuf:"bytes,29,opt,name=group,proto3" json:"group,omitempty"` // of an agent event
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WatchEvent) Reset() {
@@ -5446,6 +5503,107 @@ func (x *WatchEvent) GetCursorTooOld() bool {
 	return false
 }
 
+func (x *WatchEvent) GetCalling() string {
+	if x != nil {
+		return x.Calling
+	}
+	return ""
+}
+
+func (x *WatchEvent) GetCalled() string {
+	if x != nil {
+		return x.Called
+	}
+	return ""
+}
+
+func (x *WatchEvent) GetLastRedirection() string {
+	if x != nil {
+		return x.LastRedirection
+	}
+	return ""
+}
+
+func (x *WatchEvent) GetNewDestination() string {
+	if x != nil {
+		return x.NewDestination
+	}
+	return ""
+}
+
+func (x *WatchEvent) GetParties() []*EventParty {
+	if x != nil {
+		return x.Parties
+	}
+	return nil
+}
+
+func (x *WatchEvent) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *WatchEvent) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type EventParty struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventParty) Reset() {
+	*x = EventParty{}
+	mi := &file_api_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventParty) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventParty) ProtoMessage() {}
+
+func (x *EventParty) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
+func (*EventParty) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *EventParty) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *EventParty) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
 // Actions tells what operators did, oldest first: the last ones, or those after an ID.
 type ActionsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5458,7 +5616,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5470,7 +5628,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5483,7 +5641,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -5522,7 +5680,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5534,7 +5692,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5547,7 +5705,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -5609,7 +5767,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5621,7 +5779,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5634,7 +5792,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 type TokensResponse struct {
@@ -5647,7 +5805,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5659,7 +5817,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5672,7 +5830,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -5702,7 +5860,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5714,7 +5872,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5727,7 +5885,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -5776,7 +5934,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5788,7 +5946,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5801,7 +5959,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -5835,7 +5993,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5847,7 +6005,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5860,7 +6018,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -5886,7 +6044,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5898,7 +6056,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5911,7 +6069,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -5930,7 +6088,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6100,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6113,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -5990,7 +6148,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6002,7 +6160,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6015,7 +6173,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -6121,7 +6279,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6133,7 +6291,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6146,7 +6304,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -6181,7 +6339,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6193,7 +6351,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6206,7 +6364,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -6254,7 +6412,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6266,7 +6424,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6279,7 +6437,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -6404,7 +6562,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6416,7 +6574,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6429,7 +6587,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TraceField) GetName() string {
@@ -6455,14 +6613,16 @@ type CallHistoryRequest struct {
 	Id            uint64                 `protobuf:"varint,4,opt,name=id,proto3" json:"id,omitempty"`
 	LastMs        int64                  `protobuf:"varint,5,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"`
 	Most          uint32                 `protobuf:"varint,6,opt,name=most,proto3" json:"most,omitempty"`
-	Numbers       bool                   `protobuf:"varint,7,opt,name=numbers,proto3" json:"numbers,omitempty"`
+	Numbers       bool                   `protobuf:"varint,7,opt,name=numbers,proto3" json:"numbers,omitempty"` // most: 0 for 1,000
+	After         string                 `protobuf:"bytes,18,opt,name=after,proto3" json:"after,omitempty"`     // a response's cursor: only calls that ended later, and of too many the oldest
+	Before        string                 `protobuf:"bytes,19,opt,name=before,proto3" json:"before,omitempty"`   // a response's older: only calls that ended earlier
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6474,7 +6634,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6487,7 +6647,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -6539,19 +6699,38 @@ func (x *CallHistoryRequest) GetNumbers() bool {
 	return false
 }
 
+func (x *CallHistoryRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *CallHistoryRequest) GetBefore() string {
+	if x != nil {
+		return x.Before
+	}
+	return ""
+}
+
 type CallHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Applied       *Applied               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	Calls         []*EndedCall           `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
 	SinceMs       int64                  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	Events        []*WatchEvent          `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
+	Events        []*WatchEvent          `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`                                     // since: what was before is forgotten
+	Cursor        string                 `protobuf:"bytes,15,opt,name=cursor,proto3" json:"cursor,omitempty"`                                    // for after, to continue with newer calls; valid on every node
+	Older         string                 `protobuf:"bytes,16,opt,name=older,proto3" json:"older,omitempty"`                                      // for before, if older calls were left out
+	More          bool                   `protobuf:"varint,17,opt,name=more,proto3" json:"more,omitempty"`                                       // calls were left out because of most
+	CursorTooOld  bool                   `protobuf:"varint,18,opt,name=cursor_too_old,json=cursorTooOld,proto3" json:"cursor_too_old,omitempty"` // the feed no longer reaches back to after: calls may be missing
+	EmptyBecause  string                 `protobuf:"bytes,19,opt,name=empty_because,json=emptyBecause,proto3" json:"empty_because,omitempty"`    // as in CallsResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6563,7 +6742,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6576,7 +6755,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -6607,6 +6786,41 @@ func (x *CallHistoryResponse) GetEvents() []*WatchEvent {
 	return nil
 }
 
+func (x *CallHistoryResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *CallHistoryResponse) GetOlder() string {
+	if x != nil {
+		return x.Older
+	}
+	return ""
+}
+
+func (x *CallHistoryResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+func (x *CallHistoryResponse) GetCursorTooOld() bool {
+	if x != nil {
+		return x.CursorTooOld
+	}
+	return false
+}
+
+func (x *CallHistoryResponse) GetEmptyBecause() string {
+	if x != nil {
+		return x.EmptyBecause
+	}
+	return ""
+}
+
 type EndedCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -6618,14 +6832,17 @@ type EndedCall struct {
 	Called        string                 `protobuf:"bytes,7,opt,name=called,proto3" json:"called,omitempty"`
 	Devices       []string               `protobuf:"bytes,8,rep,name=devices,proto3" json:"devices,omitempty"`
 	How           string                 `protobuf:"bytes,9,opt,name=how,proto3" json:"how,omitempty"`
-	Into          uint64                 `protobuf:"varint,10,opt,name=into,proto3" json:"into,omitempty"` // how: it ended, for people; into: the call that it became
+	Into          uint64                 `protobuf:"varint,10,opt,name=into,proto3" json:"into,omitempty"`                               // how: it ended, for people; into: the call that it became
+	AnsweredMs    int64                  `protobuf:"varint,21,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"` // of its first Established event; 0: none since since_ms
+	Queue         string                 `protobuf:"bytes,22,opt,name=queue,proto3" json:"queue,omitempty"`                              // the last ACD queue that it passed before an agent answered
+	Agent         string                 `protobuf:"bytes,23,opt,name=agent,proto3" json:"agent,omitempty"`                              // the first agent who answered
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6637,7 +6854,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6650,7 +6867,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -6723,6 +6940,27 @@ func (x *EndedCall) GetInto() uint64 {
 	return 0
 }
 
+func (x *EndedCall) GetAnsweredMs() int64 {
+	if x != nil {
+		return x.AnsweredMs
+	}
+	return 0
+}
+
+func (x *EndedCall) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *EndedCall) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
 // LogLevel shows or changes what nodes log, until that time is over or they end.
 type LogLevelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6736,7 +6974,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6748,7 +6986,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6761,7 +6999,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -6801,7 +7039,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6813,7 +7051,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6826,7 +7064,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -6849,7 +7087,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6861,7 +7099,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6874,7 +7112,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -6923,7 +7161,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6935,7 +7173,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6948,7 +7186,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -6977,7 +7215,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6989,7 +7227,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7002,7 +7240,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -7078,7 +7316,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xba\x04\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\xe0\x04\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x18\n" +
@@ -7103,7 +7341,8 @@ const file_api_proto_rawDesc = "" +
 	"\x04term\x18\x11 \x01(\x04R\x04term\x128\n" +
 	"\tunreached\x18\x12 \x03(\v2\x1a.holdline.api.v1.UnreachedR\tunreached\x124\n" +
 	"\bfindings\x18\x13 \x03(\v2\x18.holdline.api.v1.FindingR\bfindings\x12\x19\n" +
-	"\bsince_ms\x18\x14 \x01(\x03R\asinceMs\"K\n" +
+	"\bsince_ms\x18\x14 \x01(\x03R\asinceMs\x12$\n" +
+	"\x0estate_since_ms\x18\x1f \x01(\x03R\fstateSinceMs\"K\n" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -7244,7 +7483,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x18\n" +
 	"\aalready\x18\x04 \x01(\bR\aalready\x12\x16\n" +
-	"\x06active\x18\x05 \x01(\tR\x06active\"\xc0\x01\n" +
+	"\x06active\x18\x05 \x01(\tR\x06active\"\xd6\x01\n" +
 	"\fCallsRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -7252,11 +7491,13 @@ const file_api_proto_rawDesc = "" +
 	"\x02id\x18\x04 \x01(\x04R\x02id\x12\x1b\n" +
 	"\tpage_size\x18\x05 \x01(\rR\bpageSize\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\x04R\x05after\x12\x12\n" +
-	"\x04site\x18\a \x01(\tR\x04site\"\x88\x01\n" +
+	"\x04site\x18\a \x01(\tR\x04site\x12\x14\n" +
+	"\x05state\x18\x12 \x01(\tR\x05state\"\xad\x01\n" +
 	"\rCallsResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
 	"\x05calls\x18\x02 \x03(\v2\x19.holdline.api.v1.CallInfoR\x05calls\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\x04R\x04next\"\x80\x04\n" +
+	"\x04next\x18\x03 \x01(\x04R\x04next\x12#\n" +
+	"\rempty_because\x18\x0e \x01(\tR\femptyBecause\"\x80\x04\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -7287,14 +7528,15 @@ const file_api_proto_rawDesc = "" +
 	"\tPartyInfo\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x19\n" +
-	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\xaa\x01\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\"\xc0\x01\n" +
 	"\x0eDevicesRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1b\n" +
 	"\tpage_size\x18\x04 \x01(\rR\bpageSize\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x12\x12\n" +
-	"\x04site\x18\x06 \x01(\tR\x04site\"\x90\x01\n" +
+	"\x04site\x18\x06 \x01(\tR\x04site\x12\x14\n" +
+	"\x05state\x18\x11 \x01(\tR\x05state\"\x90\x01\n" +
 	"\x0fDevicesResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
 	"\adevices\x18\x02 \x03(\v2\x1b.holdline.api.v1.DeviceInfoR\adevices\x12\x12\n" +
@@ -7354,11 +7596,12 @@ const file_api_proto_rawDesc = "" +
 	"\acreated\x18\x02 \x01(\rR\acreated\x12\x18\n" +
 	"\achanged\x18\x03 \x01(\rR\achanged\x12\x1c\n" +
 	"\tunchanged\x18\x04 \x01(\rR\tunchanged\x12\x18\n" +
-	"\arefused\x18\x05 \x01(\rR\arefused\"L\n" +
+	"\arefused\x18\x05 \x01(\rR\arefused\"h\n" +
 	"\fDeviceResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"Y\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x1a\n" +
+	"\bwarnings\x18\x0e \x03(\tR\bwarnings\"Y\n" +
 	"\x14DeleteDevicesRequest\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x10\n" +
 	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x17\n" +
@@ -7370,13 +7613,14 @@ const file_api_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x19\n" +
-	"\bmade_for\x18\x04 \x01(\x04R\amadeFor\"\xc7\x01\n" +
+	"\bmade_for\x18\x04 \x01(\x04R\amadeFor\"\xe3\x01\n" +
 	"\rApplyResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06errors\x18\x02 \x03(\tR\x06errors\x126\n" +
 	"\achanges\x18\x03 \x03(\v2\x1c.holdline.api.v1.SetupChangeR\achanges\x12\x19\n" +
 	"\bmade_for\x18\x04 \x01(\x04R\amadeFor\x12\x17\n" +
-	"\agoes_on\x18\x05 \x01(\bR\x06goesOn\"K\n" +
+	"\agoes_on\x18\x05 \x01(\bR\x06goesOn\x12\x1a\n" +
+	"\bwarnings\x18\x10 \x03(\tR\bwarnings\"K\n" +
 	"\vSetupChange\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12\x12\n" +
 	"\x04what\x18\x02 \x01(\tR\x04what\x12\x10\n" +
@@ -7487,7 +7731,7 @@ const file_api_proto_rawDesc = "" +
 	"\n" +
 	"from_start\x18\x06 \x01(\bR\tfromStart\x12\x14\n" +
 	"\x05local\x18\a \x01(\bR\x05local\x12\x18\n" +
-	"\arecords\x18\b \x01(\bR\arecords\"\xbd\x02\n" +
+	"\arecords\x18\b \x01(\bR\arecords\"\xa6\x04\n" +
 	"\n" +
 	"WatchEvent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\tR\bposition\x12\x17\n" +
@@ -7502,7 +7746,18 @@ const file_api_proto_rawDesc = "" +
 	"\x06record\x18\n" +
 	" \x01(\fR\x06record\x12$\n" +
 	"\rreconstructed\x18\v \x01(\bR\rreconstructed\x12$\n" +
-	"\x0ecursor_too_old\x18\f \x01(\bR\fcursorTooOld\"R\n" +
+	"\x0ecursor_too_old\x18\f \x01(\bR\fcursorTooOld\x12\x18\n" +
+	"\acalling\x18\x17 \x01(\tR\acalling\x12\x16\n" +
+	"\x06called\x18\x18 \x01(\tR\x06called\x12)\n" +
+	"\x10last_redirection\x18\x19 \x01(\tR\x0flastRedirection\x12'\n" +
+	"\x0fnew_destination\x18\x1a \x01(\tR\x0enewDestination\x125\n" +
+	"\aparties\x18\x1b \x03(\v2\x1b.holdline.api.v1.EventPartyR\aparties\x12\x14\n" +
+	"\x05agent\x18\x1c \x01(\tR\x05agent\x12\x14\n" +
+	"\x05group\x18\x1d \x01(\tR\x05group\":\n" +
+	"\n" +
+	"EventParty\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\"R\n" +
 	"\x0eActionsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\rR\x04last\x12\x16\n" +
@@ -7582,7 +7837,7 @@ const file_api_proto_rawDesc = "" +
 	"\n" +
 	"TraceField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xc6\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xf4\x01\n" +
 	"\x12CallHistoryRequest\x12)\n" +
 	"\x04read\x18\x01 \x01(\v2\x15.holdline.api.v1.ReadR\x04read\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -7590,12 +7845,19 @@ const file_api_proto_rawDesc = "" +
 	"\x02id\x18\x04 \x01(\x04R\x02id\x12\x17\n" +
 	"\alast_ms\x18\x05 \x01(\x03R\x06lastMs\x12\x12\n" +
 	"\x04most\x18\x06 \x01(\rR\x04most\x12\x18\n" +
-	"\anumbers\x18\a \x01(\bR\anumbers\"\xcb\x01\n" +
+	"\anumbers\x18\a \x01(\bR\anumbers\x12\x14\n" +
+	"\x05after\x18\x12 \x01(\tR\x05after\x12\x16\n" +
+	"\x06before\x18\x13 \x01(\tR\x06before\"\xd8\x02\n" +
 	"\x13CallHistoryResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x120\n" +
 	"\x05calls\x18\x02 \x03(\v2\x1a.holdline.api.v1.EndedCallR\x05calls\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x123\n" +
-	"\x06events\x18\x04 \x03(\v2\x1b.holdline.api.v1.WatchEventR\x06events\"\x8c\x02\n" +
+	"\x06events\x18\x04 \x03(\v2\x1b.holdline.api.v1.WatchEventR\x06events\x12\x16\n" +
+	"\x06cursor\x18\x0f \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05older\x18\x10 \x01(\tR\x05older\x12\x12\n" +
+	"\x04more\x18\x11 \x01(\bR\x04more\x12$\n" +
+	"\x0ecursor_too_old\x18\x12 \x01(\bR\fcursorTooOld\x12#\n" +
+	"\rempty_because\x18\x13 \x01(\tR\femptyBecause\"\xd9\x02\n" +
 	"\tEndedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -7607,7 +7869,11 @@ const file_api_proto_rawDesc = "" +
 	"\adevices\x18\b \x03(\tR\adevices\x12\x10\n" +
 	"\x03how\x18\t \x01(\tR\x03how\x12\x12\n" +
 	"\x04into\x18\n" +
-	" \x01(\x04R\x04into\"h\n" +
+	" \x01(\x04R\x04into\x12\x1f\n" +
+	"\vanswered_ms\x18\x15 \x01(\x03R\n" +
+	"answeredMs\x12\x14\n" +
+	"\x05queue\x18\x16 \x01(\tR\x05queue\x12\x14\n" +
+	"\x05agent\x18\x17 \x01(\tR\x05agent\"h\n" +
 	"\x0fLogLevelRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\tR\x05level\x12\x15\n" +
@@ -7675,7 +7941,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -7747,28 +8013,29 @@ var file_api_proto_goTypes = []any{
 	(*ResyncProgress)(nil),         // 67: holdline.api.v1.ResyncProgress
 	(*WatchRequest)(nil),           // 68: holdline.api.v1.WatchRequest
 	(*WatchEvent)(nil),             // 69: holdline.api.v1.WatchEvent
-	(*ActionsRequest)(nil),         // 70: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 71: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 72: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 73: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 74: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 75: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 76: holdline.api.v1.CreateTokenResponse
-	(*RevokeTokenRequest)(nil),     // 77: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 78: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 79: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 80: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 81: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 82: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 83: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 84: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 85: holdline.api.v1.CallHistoryResponse
-	(*EndedCall)(nil),              // 86: holdline.api.v1.EndedCall
-	(*LogLevelRequest)(nil),        // 87: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 88: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 89: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 90: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 91: holdline.api.v1.DebugFile
+	(*EventParty)(nil),             // 70: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 71: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 72: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 73: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 74: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 75: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 76: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 77: holdline.api.v1.CreateTokenResponse
+	(*RevokeTokenRequest)(nil),     // 78: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 79: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 80: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 81: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 82: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 83: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 84: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 85: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 86: holdline.api.v1.CallHistoryResponse
+	(*EndedCall)(nil),              // 87: holdline.api.v1.EndedCall
+	(*LogLevelRequest)(nil),        // 88: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 89: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 90: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 91: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 92: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -7820,81 +8087,82 @@ var file_api_proto_depIdxs = []int32{
 	2,  // 46: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
 	3,  // 47: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
 	65, // 48: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	3,  // 49: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	74, // 50: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	74, // 51: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	81, // 52: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	82, // 53: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	83, // 54: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,  // 55: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 56: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	86, // 57: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	69, // 58: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	36, // 59: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	89, // 60: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,  // 61: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	11, // 62: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	14, // 63: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	16, // 64: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	18, // 65: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	20, // 66: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	24, // 67: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	27, // 68: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	30, // 69: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	32, // 70: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	38, // 71: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	44, // 72: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	47, // 73: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	54, // 74: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	57, // 75: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	60, // 76: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	63, // 77: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	49, // 78: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	52, // 79: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	66, // 80: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	68, // 81: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	70, // 82: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	72, // 83: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	75, // 84: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	77, // 85: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	79, // 86: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	84, // 87: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	87, // 88: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	90, // 89: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	5,  // 90: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	12, // 91: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	15, // 92: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	17, // 93: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	19, // 94: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	21, // 95: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	25, // 96: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	28, // 97: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	31, // 98: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	33, // 99: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	39, // 100: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	45, // 101: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	48, // 102: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	55, // 103: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	58, // 104: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	61, // 105: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	64, // 106: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	50, // 107: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	53, // 108: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	67, // 109: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	69, // 110: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	71, // 111: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	73, // 112: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	76, // 113: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	78, // 114: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	80, // 115: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	85, // 116: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	88, // 117: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	91, // 118: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	90, // [90:119] is the sub-list for method output_type
-	61, // [61:90] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	70, // 49: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,  // 50: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	75, // 51: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	75, // 52: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	82, // 53: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	83, // 54: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	84, // 55: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,  // 56: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 57: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	87, // 58: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	69, // 59: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	36, // 60: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	90, // 61: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,  // 62: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	11, // 63: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	14, // 64: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	16, // 65: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	18, // 66: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	20, // 67: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	24, // 68: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	27, // 69: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	30, // 70: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	32, // 71: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	38, // 72: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	44, // 73: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	47, // 74: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	54, // 75: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	57, // 76: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	60, // 77: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	63, // 78: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	49, // 79: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	52, // 80: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	66, // 81: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	68, // 82: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	71, // 83: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	73, // 84: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	76, // 85: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	78, // 86: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	80, // 87: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	85, // 88: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	88, // 89: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	91, // 90: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	5,  // 91: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	12, // 92: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	15, // 93: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	17, // 94: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	19, // 95: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	21, // 96: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	25, // 97: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	28, // 98: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	31, // 99: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	33, // 100: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	39, // 101: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	45, // 102: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	48, // 103: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	55, // 104: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	58, // 105: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	61, // 106: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	64, // 107: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	50, // 108: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	53, // 109: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	67, // 110: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	69, // 111: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	72, // 112: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	74, // 113: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	77, // 114: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	79, // 115: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	81, // 116: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	86, // 117: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	89, // 118: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	92, // 119: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	91, // [91:120] is the sub-list for method output_type
+	62, // [62:91] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -7908,7 +8176,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   91,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,61 @@
+package api_test
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// crashing drops the request, as a node does that exits while it reads a file.
+type crashing struct{ node }
+
+func (c *crashing) Apply(context.Context, *connect.Request[apipb.ApplyRequest]) (*connect.Response[apipb.ApplyResponse], error) {
+	c.count()
+	panic(http.ErrAbortHandler)
+}
+
+func TestAFileReachesOneNodeOnly(t *testing.T) {
+	var first, second crashing
+	a, _ := serve(t, &first, api.ServerConfig{})
+	b, _ := serve(t, &second, api.ServerConfig{})
+	c := client(t, api.ClientConfig{Endpoints: []string{closedPort(t), a, b}})
+	_, err := c.Apply(t.Context(), &apipb.ApplyRequest{DryRun: true})
+	if !errors.Is(err, api.ErrFailed) || first.times() != 1 || second.times() != 0 {
+		t.Errorf("%v after %d and %d requests", err, first.times(), second.times())
+	}
+	for _, text := range []string{"\xfc", strings.Repeat("#", 17<<20)} {
+		if _, err := c.Apply(t.Context(), &apipb.ApplyRequest{Text: text}); !errors.Is(err, api.ErrInvalid) {
+			t.Errorf("%.10q: %v", text, err)
+		}
+	}
+}
+
+func TestPrintedTokenIsABearerToken(t *testing.T) {
+	shown := make(chan []byte, 1)
+	addr, _ := serve(t, &node{}, api.ServerConfig{Admit: func(_ context.Context, q api.Question) (context.Context, error) {
+		shown <- q.Token
+		return nil, errors.New("enough")
+	}})
+	token := api.NewToken([]byte("sixteen bytes..."))
+	for _, header := range []string{"Bearer " + token.String(), "bearer " + token.String(), "Bearer " + base64.RawURLEncoding.EncodeToString(token.Secret)} {
+		q, _ := http.NewRequest(http.MethodPost, "http://"+addr+"/holdline.api.v1.Operator/Status", strings.NewReader("{}"))
+		q.Header.Set("Authorization", header)
+		q.Close = true
+		r, err := http.DefaultClient.Do(q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Body.Close()
+		if got := <-shown; string(got) != string(token.Secret) {
+			t.Errorf("%.16s...: the node sees another secret", header)
+		}
+	}
+}
