@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -60,23 +59,21 @@ func exportCommand() *cli.Command {
 
 func apply(ctx context.Context, c *cmd) error {
 	name := c.Args().First()
-	text, err := c.readAll(name)
+	text, err := c.readText(name)
 	if err != nil {
 		return err
 	}
-	q := &apipb.ApplyRequest{Name: name, Text: string(text), DryRun: true}
+	q := &apipb.ApplyRequest{Name: strings.ToValidUTF8(name, "?"), Text: string(text), DryRun: true}
 	r, err := c.api.Apply(ctx, q)
 	if err != nil {
 		return err
 	}
 	if len(r.Errors) > 0 {
-		for _, line := range r.Errors {
-			fmt.Fprintln(c.std.Err, clean(line))
-		}
-		return statusError{exitFailed, plural(len(r.Errors), "error") + " in " + name + ": nothing was changed"}
+		return c.rejected(name, r.Errors)
 	}
+	c.warn(r.Warnings)
 	answer := func(done, goesOn bool) reply {
-		o := object{{"dry_run", c.Bool("dry-run")}, {"changes", objectsOf(r.Changes)}, {"done", done}, {"goes_on", goesOn}}
+		o := object{{"dry_run", c.Bool("dry-run")}, {"changes", objectsOf(r.Changes)}, {"done", done}, {"goes_on", goesOn}, {"warnings", list(r.Warnings)}}
 		return reply{o, func(s *screen) { showChanges(s, r.Changes, done, goesOn) }}
 	}
 	if c.Bool("dry-run") || len(r.Changes) == 0 {
@@ -113,11 +110,4 @@ func showChanges(s *screen, all []*apipb.SetupChange, done, goesOn bool) {
 	case done:
 		s.linef("%s made", plural(len(all), "change"))
 	}
-}
-
-func (c *cmd) readAll(file string) ([]byte, error) {
-	if file == "-" {
-		return io.ReadAll(c.std.In)
-	}
-	return os.ReadFile(file)
 }

@@ -21,6 +21,7 @@ func callsCommand() *cli.Command {
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			&cli.StringFlag{Name: "device", Usage: "filter by device (DN or alias)"},
 			&cli.StringFlag{Name: "site", Usage: "filter by site"},
+			&cli.StringFlag{Name: "state", Usage: "filter by connection state: initiated, alerting, connected, hold, queued or fail"},
 			limitFlag(),
 		},
 		Subcommands: []*cli.Command{historyCommand()},
@@ -29,7 +30,7 @@ func callsCommand() *cli.Command {
 }
 
 func calls(ctx context.Context, c *cmd) (err error) {
-	q := &apipb.CallsRequest{Read: c.read(), Switch: c.String("switch"), Device: c.String("device"), Site: c.String("site")}
+	q := &apipb.CallsRequest{Read: c.read(), Switch: c.String("switch"), Device: c.String("device"), Site: c.String("site"), State: c.String("state")}
 	v := &listing[*apipb.CallInfo]{
 		name: "calls", titles: "CALL SWITCH PARTIES CALLING CALLED AGE VERIFIED",
 		row: func(k *apipb.CallInfo, now when) []string {
@@ -47,6 +48,7 @@ func calls(ctx context.Context, c *cmd) (err error) {
 		q.PageSize = size
 		r, err := c.api.Calls(ctx, q)
 		v.applied, q.After = appliedOf(r.GetApplied()), r.GetNext()
+		v.emptyBecause = new(r.GetEmptyBecause())
 		return r.GetCalls(), q.After == 0, err
 	})
 }

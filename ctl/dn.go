@@ -20,8 +20,13 @@ func dnCommand() *cli.Command {
 				Name:        "list",
 				Usage:       "list DNs and their state",
 				Description: examples("linkctl dn list", "linkctl dn list --switch pbx1 --limit 0"),
-				Flags:       []cli.Flag{onSwitch("filter by switch"), &cli.StringFlag{Name: "site", Usage: "filter by current site"}, limitFlag()},
-				Action:      do(dnList),
+				Flags: []cli.Flag{
+					onSwitch("filter by switch"),
+					&cli.StringFlag{Name: "site", Usage: "filter by current site"},
+					&cli.StringFlag{Name: "state", Usage: "filter by state: in_service, out_of_service, in_call, idle, monitored, unmonitored, or an agent state such as ready"},
+					limitFlag(),
+				},
+				Action: do(dnList),
 			},
 			{
 				Name:        "show",
@@ -73,7 +78,7 @@ func dnList(ctx context.Context, c *cmd) error {
 				upstreamOf(d), yesNo(d.Verified)}
 		},
 	}
-	return showPages(c, v, c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch"), Site: c.String("site")}, &v.applied))
+	return showPages(c, v, c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch"), Site: c.String("site"), State: c.String("state")}, &v.applied))
 }
 
 func dnShow(ctx context.Context, c *cmd) error {

@@ -1,15 +1,12 @@
 package ctl
 
 import (
-	"bufio"
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"io"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -20,74 +17,70 @@ import (
 // API's DeviceInfo, texts or lists of texts.
 var columns = []string{"switch", "id", "kind", "aliases", "service_from", "site", "default_route", "owner_clients", "further_routes", "dialled_as"}
 
-func columnField(d *apipb.DeviceInfo, column string) protoreflect.FieldDescriptor {
-	return d.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(column))
+// keywords are the values of the columns that take only some. The first is the default.
+var keywords = map[string][]string{
+	"kind":         {"station", "acd", "route_point", "trunk", "other"},
+	"service_from": {"switch", "register", "client"},
 }
 
+func columnNames() string { return strings.Join(columns, ", ") }
+
+func columnField(column string) protoreflect.FieldDescriptor {
+	return (*apipb.DeviceInfo)(nil).ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(column))
+}
+
+func isList(column string) bool { return columnField(column).IsList() }
+
+func valuesOf(d *apipb.DeviceInfo, column string) (values []string) {
+	v := d.ProtoReflect().Get(columnField(column))
+	if !isList(column) {
+		return []string{v.String()}
+	}
+	for i := range v.List().Len() {
+		values = append(values, v.List().Get(i).String())
+	}
+	return values
+}
+
+// cellOf is a column's value for display.
 func cellOf(d *apipb.DeviceInfo, column string) string {
-	f := columnField(d, column)
-	v := d.ProtoReflect().Get(f)
-	if !f.IsList() {
-		return v.String()
+	if isList(column) {
+		return joinList(valuesOf(d, column))
 	}
-	values := make([]string, v.List().Len())
-	for i := range values {
-		values[i] = v.List().Get(i).String()
-	}
-	return joinList(values)
+	return valuesOf(d, column)[0]
 }
 
-func cellsOf(d *apipb.DeviceInfo) []string {
-	return each(columns, func(c string) string { return cellOf(d, c) })
+// cellsOf is a device's row in an export.
+func cellsOf(d *apipb.DeviceInfo, forSpreadsheet bool) []string {
+	return each(columns, func(c string) string { return writeCell(c, valuesOf(d, c), forSpreadsheet) })
 }
 
+// setCell replaces a column's value by the content of a cell.
 func setCell(d *apipb.DeviceInfo, column, cell string) error {
-	f := columnField(d, column)
-	if f.IsList() {
-		values, err := splitList(cell)
-		for _, v := range values {
-			d.ProtoReflect().Mutable(f).List().Append(protoreflect.ValueOfString(v))
-		}
-		return err
+	values, err := readCell(column, cell)
+	if err != nil {
+		return fmt.Errorf("%s: %w", column, err)
 	}
-	d.ProtoReflect().Set(f, protoreflect.ValueOfString(cell))
-	switch {
-	case column == "id" && cell == "":
+	if column == "id" && len(values) == 0 {
 		return errors.New("the id is empty")
-	case column == "service_from" && !slices.Contains([]string{"", "switch", "register", "client"}, cell):
-		return fmt.Errorf("service_from is %q: write switch, register or client, or leave it empty", cell)
+	}
+	f, m := columnField(column), d.ProtoReflect()
+	m.Clear(f)
+	for _, v := range values {
+		if words, ok := keywords[column]; ok {
+			i := slices.IndexFunc(words, func(w string) bool { return w == v || fold(w) == fold(v) })
+			if i < 0 {
+				return fmt.Errorf("%s is %q: write %s or %s, or leave it empty", column, v, strings.Join(words[:len(words)-1], ", "), words[len(words)-1])
+			}
+			v = words[i]
+		}
+		if f.IsList() {
+			m.Mutable(f).List().Append(protoreflect.ValueOfString(v))
+		} else {
+			m.Set(f, protoreflect.ValueOfString(v))
+		}
 	}
 	return nil
-}
-
-// joinList writes several values into one cell: a|b, with \| and \\ inside them.
-func joinList(values []string) string {
-	escape := strings.NewReplacer(`\`, `\\`, `|`, `\|`)
-	return strings.Join(each(values, escape.Replace), "|")
-}
-
-func splitList(cell string) ([]string, error) {
-	if cell == "" {
-		return nil, nil
-	}
-	values := []string{""}
-	for rest := cell; rest != ""; {
-		last := &values[len(values)-1]
-		switch {
-		case rest[0] == '|':
-			values, rest = append(values, ""), rest[1:]
-		case rest[0] != '\\':
-			*last, rest = *last+rest[:1], rest[1:]
-		case len(rest) > 1 && (rest[1] == '\\' || rest[1] == '|'):
-			*last, rest = *last+rest[1:2], rest[2:]
-		default:
-			return nil, errors.New(`a \ may only stand before | or another \`)
-		}
-	}
-	if slices.Contains(values, "") {
-		return nil, errors.New("there is an empty value between two |")
-	}
-	return values, nil
 }
 
 // row is one DN as a file has it.
@@ -96,148 +89,155 @@ type row struct {
 	device *apipb.DeviceInfo
 }
 
-// fileErrors are all that is wrong in a file, in its order.
+// fileErrors are the errors of a file, in its order.
 type fileErrors []error
 
-// shownErrors is how many of them are told.
-const shownErrors = 20
+const (
+	shownErrors = 20   // lines of errors or warnings that are printed
+	mostErrors  = 1000 // reading stops after so many
+)
 
-func (e fileErrors) Error() string {
-	lines := each(e[:min(len(e), shownErrors)], error.Error)
-	if left := len(e) - len(lines); left > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", left))
-	}
-	return strings.Join(lines, "\n")
-}
+func (e fileErrors) Error() string { return errors.Join(e...).Error() }
 
-// readDNs reads a whole file. sw is the switch of the rows that name none. An
-// error is a fileErrors, or what reading gave.
-func readDNs(file string, r io.Reader, delimiter rune, sw string) ([]row, error) {
-	in := bufio.NewReader(r)
-	if bom, _ := in.Peek(3); string(bom) == "\uFEFF" {
-		_, _ = in.Discard(3) // spreadsheets write it
+// readDNs parses a decoded CSV file. notes describe the parts that were skipped. Rows keep an
+// empty switch if neither they nor the options name one. An error is a fileErrors.
+func readDNs(file string, text []byte, o csvOptions) (rows []row, notes []string, err error) {
+	d := &dnReader{csvOptions: o, file: file, seen: map[[2]string]int{}}
+	h, ok := findHeader(text, o)
+	if !ok {
+		d.fail(1, 1, noHeader(text, o))
+		return nil, nil, d.errs
 	}
-	c := csv.NewReader(in)
-	c.Comma = delimiter
-	d := &dnReader{file: file, csv: c, sw: sw, seen: map[[2]string]int{}}
-	if err := d.header(); err != nil {
-		return nil, err
+	if h.skipped > 0 {
+		d.notes = append(d.notes, fmt.Sprintf("%s above the header in line %d ignored", plural(h.skipped, "line"), h.line))
 	}
-	var rows []row
-	for {
-		record, err := c.Read()
-		if err == io.EOF {
+	d.text, d.linesAbove = text[h.offset:], h.line-1
+	d.csv = newCSVReader(d.text, h.delimiter)
+	if d.header(); len(d.errs) > 0 {
+		return nil, nil, d.errs
+	}
+	for len(d.errs) < mostErrors {
+		rec, err := d.next()
+		if err != nil {
 			break
 		}
-		if err != nil && !errors.Is(err, csv.ErrFieldCount) {
-			var syntax *csv.ParseError
-			if !errors.As(err, &syntax) {
-				return nil, fmt.Errorf("read %s: %w", file, err)
-			}
-			d.fail(syntax.Line, syntax.Column, syntax.Err)
-			break // after a stray quote nothing is where it seems
-		}
-		if row, ok := d.row(record); ok {
+		if row, ok := d.row(rec); ok {
 			rows = append(rows, row)
 		}
 	}
 	if len(d.errs) > 0 {
-		return nil, d.errs
+		return nil, nil, d.errs
 	}
-	return rows, nil
+	d.noteIgnored()
+	return rows, d.notes, nil
 }
 
 type dnReader struct {
-	file  string
-	csv   *csv.Reader
-	sw    string
-	order []string
-	seen  map[[2]string]int // switch and ID: line
+	csvOptions
+	file       string
+	text       []byte // from the header on
+	linesAbove int
+	csv        *csv.Reader
+
+	titles   []string
+	order    []string // the column of each title; "" if it is ignored
+	otherIDs []int    // further columns whose titles also suggest DNs
+	ignored  []bool   // the column is ignored and has values
+
+	seen  map[[2]string]int // switch and DN or alias: line
+	notes []string
 	errs  fileErrors
 }
 
-func (d *dnReader) header() error {
-	names, err := d.csv.Read()
-	if err == io.EOF {
-		d.fail(1, 1, fmt.Errorf("the file is empty: its first line must name the columns: %s", columnNames()))
-		return d.errs
-	}
-	if err != nil {
-		return fmt.Errorf("read %s: %w", d.file, err)
-	}
-	for i, name := range names {
-		line, at := d.csv.FieldPos(i)
-		column := strings.TrimSpace(name)
-		known := slices.Contains(columns, column)
-		switch {
-		case !known && len(names) == 1 && strings.ContainsAny(name, ";\t"):
-			d.fail(line, at, errors.New("the columns are separated by another character: name it with --delimiter"))
-		case !known:
-			d.fail(line, at, fmt.Errorf("no column is called %q: there are %s", name, columnNames()))
-		case slices.Contains(d.order, column):
-			d.fail(line, at, fmt.Errorf("the column %s is there twice", name))
-		default:
-			d.order = append(d.order, column)
-		}
-	}
-	if len(d.errs) == 0 && !slices.Contains(d.order, "id") {
-		d.fail(1, 1, errors.New("the column id is missing"))
-	}
-	if len(d.errs) > 0 {
-		return d.errs
-	}
-	return nil
+// record is one row of cells. It is valid until the next one is read.
+type record struct {
+	cells      []string
+	from       *csv.Reader
+	linesAbove int
 }
 
-func columnNames() string { return strings.Join(columns, ", ") }
+func (r record) position(cell int) (line, column int) {
+	line, column = r.from.FieldPos(min(cell, len(r.cells)-1))
+	return r.linesAbove + line, column
+}
+
+// next reads a record. After an error, which it notes unless it is io.EOF, reading must stop.
+func (d *dnReader) next() (record, error) {
+	start := d.csv.InputOffset()
+	cells, err := d.csv.Read()
+	syntax, ok := errors.AsType[*csv.ParseError](err)
+	if !ok {
+		return record{cells, d.csv, d.linesAbove}, err
+	}
+	// A quote inside an unquoted cell, as in ="0042", is tolerated for this record alone: for a
+	// whole file that would let one unclosed quote swallow the remaining rows.
+	if errors.Is(err, csv.ErrBareQuote) {
+		lazy := newCSVReader(d.text[start:d.csv.InputOffset()], d.csv.Comma)
+		lazy.LazyQuotes = true
+		if cells, err := lazy.Read(); err == nil && !strings.HasSuffix(cells[len(cells)-1], "\n") {
+			line, _ := lazy.FieldPos(0)
+			return record{cells, lazy, d.linesAbove + syntax.StartLine - line}, nil
+		}
+	}
+	d.fail(d.linesAbove+syntax.StartLine, 1, errors.New(`a quoted cell in this row is not closed, or has text after its closing quote: write a quote inside a cell as ""`))
+	return record{}, err
+}
+
+var commentRow = regexp.MustCompile(`^(#|//)\s`)
 
 // row makes a device of a record, or notes what is wrong with it.
-func (d *dnReader) row(record []string) (row, bool) {
-	line, at := d.csv.FieldPos(0)
-	if len(record) != len(d.order) {
-		d.fail(line, at, fmt.Errorf("%s, where the first line has %d", plural(len(record), "column"), len(d.order)))
+func (d *dnReader) row(rec record) (row, bool) {
+	cells := each(rec.cells, trimCell)
+	for len(cells) > 0 && cells[len(cells)-1] == "" {
+		cells = cells[:len(cells)-1]
+	}
+	line, at := rec.position(0)
+	idAt := slices.Index(d.order, "id")
+	cell := func(i int) string { // spreadsheets omit empty cells at the end of a row
+		if i < len(cells) {
+			return cells[i]
+		}
+		return ""
+	}
+	switch {
+	case len(cells) == 0, commentRow.MatchString(cells[0]):
 		return row{}, false
+	case len(cells) > len(d.order):
+		d.fail(line, at, fmt.Errorf("%s, where the header has %d: quote a cell that contains the delimiter", plural(len(cells), "column"), len(d.order)))
+		return row{}, false
+	case cell(idAt) != "" && slices.EqualFunc(cells, d.titles[:len(cells)], func(a, b string) bool { return a == trimCell(b) }):
+		return row{}, false // the header again, as in concatenated files
 	}
 	before := len(d.errs)
 	dev := &apipb.DeviceInfo{Provisioned: true}
-	for i, cell := range record {
-		line, at := d.csv.FieldPos(i)
-		err := legible(cell)
-		if err == nil {
-			err = setCell(dev, d.order[i], cell)
-		}
-		if err != nil {
+	for i, column := range d.order {
+		if column == "" {
+			d.ignored[i] = d.ignored[i] || cell(i) != ""
+		} else if err := setCell(dev, column, cell(i)); err != nil {
+			line, at := rec.position(i)
 			d.fail(line, at, err)
 		}
 	}
-	if dev.Switch == "" {
-		dev.Switch = d.sw
+	for _, i := range d.otherIDs {
+		if cell(i) != "" && cell(i) != cell(idAt) && d.mapped["id"] == "" {
+			d.fail(line, at, fmt.Errorf("the columns %q and %q differ: choose the one that has the DNs with --column id=TITLE", d.titles[idAt], d.titles[i]))
+			d.otherIDs = nil
+			break
+		}
 	}
-	if dev.Switch == "" {
-		d.fail(line, at, errors.New("no switch: fill the column switch, or give --switch"))
+	dev.Switch = or(dev.Switch, d.sw)
+	for _, name := range slices.Concat([]string{dev.Id}, dev.Aliases) {
+		key := [2]string{dev.Switch, name}
+		if first, twice := d.seen[key]; twice && name != "" {
+			d.fail(line, at, fmt.Errorf("%s is already in line %d", name, first))
+		} else {
+			d.seen[key] = line
+		}
 	}
-	key := [2]string{dev.Switch, dev.Id}
-	if first, twice := d.seen[key]; twice && dev.Id != "" {
-		d.fail(line, at, fmt.Errorf("%s is already in line %d", dev.Id, first))
-	}
-	d.seen[key] = line
 	return row{line, dev}, len(d.errs) == before
 }
 
-// fail notes what is wrong, and where.
+// fail notes an error and its position.
 func (d *dnReader) fail(line, column int, err error) {
-	d.errs = append(d.errs, fmt.Errorf("%s:%d:%d: %w", d.file, line, column, err))
-}
-
-// legible refuses what no name holds.
-func legible(s string) error {
-	switch {
-	case !utf8.ValidString(s):
-		return errors.New("it isn't UTF-8")
-	case strings.ContainsFunc(s, unicode.IsControl):
-		return errors.New("there is a line break or another control character in it")
-	case strings.TrimSpace(s) != s:
-		return errors.New("there is a blank before or behind it")
-	}
-	return nil
+	d.errs = append(d.errs, fmt.Errorf("%s:%d:%d: %.400s", d.file, line, column, err))
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +15,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/textfile"
 )
+
+func parseCSV(file string) ([]row, error) {
+	text, err := textfile.Decode([]byte(file))
+	if err != nil {
+		return nil, fmt.Errorf("f.csv: %w", err)
+	}
+	rows, _, err := readDNs("f.csv", text, csvOptions{sw: "sw"})
+	return rows, err
+}
 
 func TestReadDNs(t *testing.T) {
 	station := func(id string) *apipb.DeviceInfo {
@@ -34,9 +46,19 @@ func TestReadDNs(t *testing.T) {
 		"one DN on two":      {"id,switch,kind\n1,pbx1,station\n1,,\n", []*apipb.DeviceInfo{station("1"), {Switch: "sw", Id: "1", Provisioned: true}}},
 		"lists": {"id,aliases,owner_clients\n1,+49|sip:1@x;user=phone,\"a\\|b|c\\\\|d, e\"\n", []*apipb.DeviceInfo{
 			{Switch: "sw", Id: "1", Provisioned: true, Aliases: []string{"+49", "sip:1@x;user=phone"}, OwnerClients: []string{"a|b", `c\`, "d, e"}}}},
-		"nothing": {"id\n", nil},
+		"header case":      {"ID,Switch,KIND\n1,pbx1,Station\n", []*apipb.DeviceInfo{station("1")}},
+		"title rows":       {"Extension,,\n\"My \"list,,\n,,\nid,switch,kind\n1,pbx1,station\n", []*apipb.DeviceInfo{station("1")}},
+		"empty rows":       {",id,,switch,kind,\n,,,,,\n,1,,pbx1,station,\n , \n", []*apipb.DeviceInfo{station("1")}},
+		"semicolons":       {"\"id\";\"switch\";\"kind\"\n\"1\";\"pbx1\";\"station\"\n", []*apipb.DeviceInfo{station("1")}},
+		"tabs":             {"id\tsite\tswitch\tkind\n1\t\tpbx1\tstation\n", []*apipb.DeviceInfo{station("1")}},
+		"separator line":   {"sep=:\nid:switch:kind\n1:pbx1:station\n", []*apipb.DeviceInfo{station("1")}},
+		"typed by hand":    {"id, switch, kind, site\n# desks\n1 , \"pbx1\", station\n", []*apipb.DeviceInfo{station("1")}},
+		"foreign columns":  {"Extension,name,id,switch,kind\n1,\"a\nb\",1,pbx1,station\n", []*apipb.DeviceInfo{station("1")}},
+		"header again":     {"id,switch,kind\n1,pbx1,station\nid,switch,kind\n2,pbx1,station\n", []*apipb.DeviceInfo{station("1"), station("2")}},
+		"unquoted formula": {"id,switch,kind\n=\"01\",pbx1,station\n2,pbx1,station\n", []*apipb.DeviceInfo{station("01"), station("2")}},
+		"nothing":          {"id\n", nil},
 	} {
-		rows, err := readDNs("f.csv", strings.NewReader(tc.file), ',', "sw")
+		rows, err := parseCSV(tc.file)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -51,26 +73,21 @@ func TestReadDNs(t *testing.T) {
 func TestWrongFiles(t *testing.T) {
 	for name, tc := range map[string]struct{ file, want string }{
 		"empty":             {"", "f.csv:1:1: the file is empty: its first line must name the columns: switch, id, kind,"},
-		"unknown column":    {"id,name\n", `f.csv:1:4: no column is called "name": there are switch, id,`},
-		"column twice":      {"id,id\n", "f.csv:1:4: the column id is there twice"},
-		"no id":             {"switch,kind\n", "f.csv:1:1: the column id is missing"},
-		"semicolons":        {"id;kind\n1;station\n", "f.csv:1:1: the columns are separated by another character: name it with --delimiter"},
+		"column twice":      {"id,ID\n", "f.csv:1:4: the column id is there twice"},
+		"no id":             {"switch,kind\n", `f.csv:1:1: the column id is missing; the first line is "switch,kind": add a header row, or name the column that has the DNs with --column id=`},
+		"two ids":           {"id,extension\n7,2001\n", `f.csv:2:1: the columns "id" and "extension" differ`},
 		"empty id":          {"kind,id\nstation,\n", "f.csv:2:9: the id is empty"},
-		"too few columns":   {"id,kind\n1,station\n2\n", "f.csv:3:1: 1 column, where the first line has 2"},
-		"too many columns":  {"id,kind\n1,station,x\n", "f.csv:2:1: 3 columns, where the first line has 2"},
+		"too many columns":  {"id,kind\n1,station,x\n", "f.csv:2:1: 3 columns, where the header has 2"},
 		"service from":      {"id,service_from\n1,phone\n", `f.csv:2:3: service_from is "phone": write switch, register or client`},
 		"DN twice":          {"id\n1\n2\n1\n", "f.csv:4:1: 1 is already in line 2"},
-		"stray quote":       {"id,kind\n1,sta\"tion\n", `f.csv:2:6: bare " in non-quoted-field`},
-		"quote that stays":  {"id\n\"1\n2\n", `f.csv:`},
-		"line break inside": {"id,kind\n1,\"a\nb\"\n", "f.csv:2:3: there is a line break or another control character in it"},
-		"control character": {"id\n1\x07\n", "f.csv:2:1: there is a line break or another control character"},
-		"not UTF-8":         {"id\n1\xff\n", "f.csv:2:1: it isn't UTF-8"},
-		"blank":             {"id,site\n1, berlin\n", "f.csv:2:3: there is a blank before or behind it"},
-		"bad escape":        {"id,aliases\n1,a\\b\n", `f.csv:2:3: a \ may only stand before | or another \`},
-		"empty alias":       {"id,aliases\n1,a||b\n", "f.csv:2:3: there is an empty value between two |"},
-		"alias at the end":  {"id,aliases\n1,a|\n", "f.csv:2:3: there is an empty value between two |"},
+		"alias twice":       {"id,aliases\n1,x\n2,x\n", "f.csv:3:1: x is already in line 2"},
+		"stray quote":       {"Title\nid,kind\n\n1,\n2,x\"\n", `f.csv:5:3: kind is "x\""`},
+		"unclosed quote":    {"id,name\n1,\"Ada\n2,Bob\n", `f.csv:2:1: a quoted cell in this row is not closed`},
+		"line break inside": {"id,site\n1,\"a\nb\"\n", "f.csv:2:3: site: there is a line break or another control character in it"},
+		"bad escape":        {"id,aliases\n1,a\\b\n", `f.csv:2:3: aliases: a \ may only stand before | or another \`},
+		"below a title":     {"sep=;\nTitle\n\nid;kind\n1.00E+03;\n", `f.csv:5:1: id: "1.00E+03" is a spreadsheet's scientific notation`},
 	} {
-		rows, err := readDNs("f.csv", strings.NewReader(tc.file), ',', "sw")
+		rows, err := parseCSV(tc.file)
 		var wrong fileErrors
 		if !errors.As(err, &wrong) || !strings.HasPrefix(err.Error(), tc.want) {
 			t.Errorf("%s: err = %v, want %s", name, err, tc.want)
@@ -79,58 +96,73 @@ func TestWrongFiles(t *testing.T) {
 			t.Errorf("%s: rows came out of a wrong file", name)
 		}
 	}
-	if _, err := readDNs("f.csv", strings.NewReader("id\n1\n"), ',', ""); err == nil || err.Error() != "f.csv:2:1: no switch: fill the column switch, or give --switch" {
-		t.Errorf("err = %v", err)
+}
+
+func TestSpreadsheetDamage(t *testing.T) {
+	for cell, want := range map[string]string{
+		"1.001E+03": "1001", "1,001E+03": "1001", "1.00100e3": "1001", "4.93012342001E+11": "493012342001", "1001.0": "1001", "0042,00": "0042",
+		`="0042"`: "0042", "'0042": "0042", "'0042'": "0042", "=+4930111": "+4930111", "\u00a00042\u200b": "0042", "'1.5": "1.5",
+		"+4930111, +4930112": "+4930111|+4930112", "2001;2002": "2001|2002", "2001\n2002": "2001|2002", "1.001E+03 | 1002.0|": "1001|1002",
+		"+49 30 1234": "+49 30 1234", "+49-30-1234": "+49-30-1234", "sip:1@x;user=phone": "sip:1@x;user=phone", "10.100.200.100": "10.100.200.100",
+		"12E4": "12E4", "#31#": "#31#", "*97": "*97", "'s-x": "'s-x",
+	} {
+		if got, err := readCell("aliases", cell); err != nil || joinList(got) != want {
+			t.Errorf("%q: %q, %v; want %s", cell, got, err, want)
+		}
+	}
+	for cause, cells := range map[string][]string{
+		"scientific":  {"4.93012E+11", "1.00E+03", "1E+03", "1.2345E+02", "1.234567890123456E+15", "1.5E-03", "1.0E+99999999999999999999"},
+		"formula":     {"=1+1", "@SUM(A1)", "-1215", "+cmd|' /C calc'!A0", "+1+1", `="1"&"2"`},
+		"error value": {"#NAME?", "#REF!", "#N/A", "#DIV/0!", "#####", "Err:502"},
+		"thousands":   {"1,001", "1.001", "1.000", "1'001", "1 001", "1\u00a0001", "1,001.00"},
+		"date":        {"01.02.2001", "1/2/01", "2001-01-02 00:00:00", "1-Feb", "Jan-01"},
+		"fraction":    {"1001.5", "1001,5"},
+		"total":       {"Total", "Total: 3"},
+	} {
+		for _, cell := range cells {
+			if got, err := readCell("id", cell); err == nil || !strings.Contains(err.Error(), cause) {
+				t.Errorf("%q: %q, %v; want an error about %s", cell, got, err, cause)
+			}
+		}
 	}
 }
 
-func TestAllErrorsOfAFileAreTold(t *testing.T) {
-	file := "id,service_from\n" + strings.Repeat(",x\n", 30)
-	_, err := readDNs("f.csv", strings.NewReader(file), ',', "sw")
-	lines := strings.Split(err.Error(), "\n")
-	if len(lines) != shownErrors+1 || lines[0] != "f.csv:2:1: the id is empty" || lines[20] != "and 40 more" {
-		t.Errorf("%d lines:\n%s", len(lines), err)
+func TestWriteCell(t *testing.T) {
+	for value, want := range map[string][2]string{ // by default, and for a spreadsheet
+		"0042": {"0042", "'0042"}, "+4930111": {"+4930111", "'+4930111"}, "sip:1@x": {"sip:1@x", "sip:1@x"},
+		"=1+1": {"'=1+1", "'=1+1"}, "@x": {"'@x", "'@x"}, "+49-30-1234": {"'+49-30-1234", "'+49-30-1234"}, "1.001E+03": {"'1.001E+03", "'1.001E+03"},
+		"\t=1": {`'"\t=1"`, `'"\t=1"`}, "a;=1": {`'"a\x3b=1"`, `'"a\x3b=1"`},
+	} {
+		if got := [2]string{writeCell("id", []string{value}, false), writeCell("id", []string{value}, true)}; got != want {
+			t.Errorf("%q: %q, want %q", value, got, want)
+		}
 	}
 }
 
-type failing struct{}
-
-func (failing) Read([]byte) (int, error) { return 0, errors.New("the disk is on fire") }
-
-func TestUnreadableFile(t *testing.T) {
-	if _, err := readDNs("f.csv", failing{}, ',', "sw"); err == nil || !strings.Contains(err.Error(), "the disk is on fire") {
-		t.Errorf("err = %v", err)
-	}
-}
-
-// What is written is read as it was, whatever the names are made of.
+// Both forms of an export import unchanged and have no formula, whatever the values are.
 func TestCSVRoundTrip(t *testing.T) {
-	name := rapid.StringMatching(`[\pL\pN|\\",;'+@:.= -]{1,12}`).Filter(func(s string) bool { return legible(s) == nil })
+	name := rapid.OneOf(rapid.StringMatching(`[aé0-9E|\\",;'+@:.=#(!\t\n\r -]{1,8}`), rapid.SampledFrom([]string{"id", "Total", "1.0", "1,001", "1-Feb", "# a", "#REF!", "1, 2"}))
+	formula := regexp.MustCompile(`^([=@\t\r-]|\+[^|]*[^\d |][^|]*($|\|)|\+.*[!(])`)
 	rapid.Check(t, func(t *rapid.T) {
-		var want []*apipb.DeviceInfo
 		var file bytes.Buffer
-		w := csv.NewWriter(&file)
-		if err := w.Write(columns); err != nil {
+		w, forSpreadsheet := csv.NewWriter(&file), rapid.Bool().Draw(t, "spreadsheet")
+		names := rapid.SliceOfNDistinct(name, 1, 4, rapid.ID).Draw(t, "names")
+		want := &apipb.DeviceInfo{
+			Switch: name.Draw(t, "switch"), Id: names[0], Aliases: names[1:], Kind: rapid.SampledFrom(keywords["kind"]).Draw(t, "kind"), Site: name.Draw(t, "site"),
+			DefaultRoute: name.Draw(t, "route"), OwnerClients: rapid.SliceOfN(name, 0, 3).Draw(t, "clients"), Provisioned: true,
+		}
+		cells := cellsOf(want, forSpreadsheet)
+		if i := slices.IndexFunc(cells, formula.MatchString); i >= 0 {
+			t.Fatalf("%q is a formula", cells[i])
+		}
+		if err := w.WriteAll([][]string{columns, cells}); err != nil {
 			t.Fatal(err)
 		}
-		for i := range rapid.IntRange(0, 5).Draw(t, "devices") {
-			d := &apipb.DeviceInfo{
-				Switch: name.Draw(t, "switch"), Id: fmt.Sprint(i) + name.Draw(t, "id"), Kind: name.Draw(t, "kind"), Site: name.Draw(t, "site"),
-				Aliases: rapid.SliceOfN(name, 0, 3).Draw(t, "aliases"), OwnerClients: rapid.SliceOfN(name, 0, 3).Draw(t, "clients"),
-				ServiceFrom: rapid.SampledFrom([]string{"", "switch", "register", "client"}).Draw(t, "from"), Provisioned: true,
-			}
-			if err := w.Write(cellsOf(d)); err != nil {
-				t.Fatal(err)
-			}
-			want = append(want, d)
+		rows, err := parseCSV(file.String())
+		if err != nil || len(rows) != 1 {
+			t.Fatalf("%d rows, %v in\n%s", len(rows), err, &file)
 		}
-		w.Flush()
-		rows, err := readDNs("f.csv", &file, ',', "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := each(rows, func(r row) *apipb.DeviceInfo { return r.device })
-		if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" && len(want)+len(got) > 0 {
+		if diff := cmp.Diff(want, rows[0].device, protocmp.Transform()); diff != "" {
 			t.Fatalf("(-want +got):\n%s", diff)
 		}
 	})
@@ -141,9 +173,9 @@ func FuzzReadDNs(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		rows, err := readDNs("f.csv", strings.NewReader(s), ',', "sw")
+		rows, err := parseCSV(s)
 		if err != nil {
-			if len(rows) > 0 || !strings.HasPrefix(err.Error(), "f.csv:") && !strings.HasPrefix(err.Error(), "read f.csv: ") {
+			if len(rows) > 0 || !strings.HasPrefix(err.Error(), "f.csv:") {
 				t.Fatalf("%d rows and %v", len(rows), err)
 			}
 			return

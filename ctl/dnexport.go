@@ -19,9 +19,13 @@ func dnExportCommand() *cli.Command {
 		Name:      "export",
 		Usage:     "export the configured DNs as CSV",
 		ArgsUsage: "[FILE]",
-		Description: "Writes to standard output, or replaces FILE atomically. linkctl dn import reads the same format.\n\n" +
-			examples("linkctl dn export", "linkctl dn export --switch pbx1 dns.csv"),
-		Flags:  []cli.Flag{&cli.StringFlag{Name: "switch", Usage: "filter by switch"}},
+		Description: "Writes to standard output, or replaces FILE atomically. linkctl dn import reads the same format.\n" +
+			"A value that a spreadsheet would run as a formula gets a leading apostrophe, which import removes.\n\n" +
+			examples("linkctl dn export", "linkctl dn export --switch pbx1 dns.csv", "linkctl dn export --spreadsheet dns.csv"),
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "spreadsheet", Usage: "mark numbers as text ('0042, '+4930111) so that a spreadsheet keeps them unchanged"},
+		},
 		Action: do(dnExport),
 	}
 }
@@ -70,7 +74,12 @@ func replaceFile(file string, write func(io.Writer) error) (err error) {
 }
 
 func (c *cmd) exportTo(ctx context.Context, w io.Writer) (n int, err error) {
-	out := csv.NewWriter(w)
+	out, forSpreadsheet := csv.NewWriter(w), c.Bool("spreadsheet")
+	if out.UseCRLF = forSpreadsheet; forSpreadsheet {
+		if _, err := io.WriteString(w, "\uFEFF"); err != nil { // Excel otherwise assumes a legacy code page
+			return 0, err
+		}
+	}
 	if err := out.Write(columns); err != nil {
 		return 0, err
 	}
@@ -84,7 +93,7 @@ func (c *cmd) exportTo(ctx context.Context, w io.Writer) (n int, err error) {
 			if !d.Provisioned {
 				continue // the switch named it; nobody configured it
 			}
-			if err := out.Write(cellsOf(d)); err != nil {
+			if err := out.Write(cellsOf(d, forSpreadsheet)); err != nil {
 				return n, err
 			}
 			n++

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -19,103 +19,144 @@ func dnImportCommand() *cli.Command {
 		Name:      "import",
 		Usage:     "create and update DNs from a CSV file",
 		ArgsUsage: "FILE.csv",
-		Description: "The first line names the columns: " + columnNames() + ".\n" +
-			"Only id is required. A row replaces the DN's whole configuration, so an empty cell clears a setting.\n" +
-			"Separate multiple values with |. DNs that the file omits are left unchanged. Nothing changes if a\n" +
-			"line is invalid or the cluster rejects a DN. Use - to read standard input. An interrupted import can\n" +
-			"be repeated.\n\n" +
-			examples("linkctl dn import --dry-run dns.csv", "linkctl dn import dns.csv", "linkctl dn import --switch pbx1 --delimiter ';' dns.csv"),
+		Description: "A header row names the columns: " + columnNames() + ".\n" +
+			"Only id is required; other columns are ignored. A row replaces the DN's whole configuration, so an\n" +
+			"empty or missing cell clears a setting, which is reported. Separate multiple values with |. DNs that\n" +
+			"the file omits are left unchanged. Nothing changes if a line is invalid or the cluster rejects a DN.\n" +
+			"The encoding and delimiter are detected. Use - to read standard input. An interrupted import can be\n" +
+			"repeated.\n\n" +
+			examples("linkctl dn import --dry-run dns.csv", "linkctl dn import dns.csv", "linkctl dn import --switch pbx1 --column aliases=DID extensions.csv"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "switch", Usage: "default switch for rows that name none"},
-			&cli.StringFlag{Name: "delimiter", Value: ",", Usage: "the `character` that separates columns"},
+			&cli.StringFlag{Name: "switch", Usage: "default switch for rows that name none; optional if the cluster has one switch"},
+			&cli.StringFlag{Name: "delimiter", DefaultText: "detected", Usage: "the `character` that separates columns, or tab"},
+			&cli.GenericFlag{Name: "column", Value: columnFlag{}, Usage: "read a column from another title, as `NAME=TITLE`; NAME= ignores the column; may be repeated"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "show the changes without making them"},
 		},
 		Action: do(dnImport),
 	}
 }
 
+// columnFlag collects --column. A string slice flag would split titles at commas.
+type columnFlag map[string]string
+
+func (f columnFlag) String() string { return "" }
+
+func (f columnFlag) Set(text string) error {
+	name, title, ok := strings.Cut(text, "=")
+	if title = trimCell(title); !ok || !slices.Contains(columns, name) || name == "id" && title == "" {
+		return fmt.Errorf("write NAME=TITLE, where NAME is one of %s", columnNames())
+	}
+	f[name] = title
+	return nil
+}
+
+func delimiterOf(flag string) (rune, error) {
+	switch flag {
+	case "":
+		return 0, nil
+	case "tab", `\t`:
+		return '\t', nil
+	}
+	r, size := utf8.DecodeRuneInString(flag)
+	if size != len(flag) || strings.ContainsRune("\r\n\"\\\uFFFD", r) {
+		return 0, usagef("--delimiter %q: give one character, not a quote or \\", flag)
+	}
+	return r, nil
+}
+
 func dnImport(ctx context.Context, c *cmd) error {
 	file := c.Args().First()
-	delimiter, size := utf8.DecodeRuneInString(c.String("delimiter"))
-	if size == 0 || size != len(c.String("delimiter")) || strings.ContainsRune("\r\n\"|\\\uFFFD", delimiter) {
-		return usagef("--delimiter %q: give one character, not a quote, | or \\", c.String("delimiter"))
-	}
-	rows, err := c.readFile(file, delimiter)
+	rows, notes, err := c.readRows(ctx, file)
 	if err != nil {
 		return err
 	}
-	v := &importView{DryRun: c.Bool("dry-run"), File: file, Rows: len(rows), Results: []importResult{}}
-	err = c.importRows(ctx, v, rows)
-	if err != nil {
+	v := newImportView(c, file, len(rows))
+	for _, note := range notes {
+		v.Warnings = append(v.Warnings, file+": "+note)
+	}
+	if err = c.importRows(ctx, v, rows); err != nil {
 		v.Error = err.Error()
 	}
+	c.warn(v.Warnings)
 	if err := c.out.show(v); err != nil {
 		return err
 	}
 	switch {
+	case err != nil && (v.DryRun || !v.sent):
+		return fmt.Errorf("nothing was changed: %w", err)
 	case err != nil:
 		return fmt.Errorf("%d of %d rows were imported; run it again for the rest: %w", v.done, len(rows), err)
+	case v.Refused > 0 && v.done > 0 && !v.DryRun:
+		return statusError{exitFailed, fmt.Sprintf("%s refused after the configuration changed: %d of %d rows were imported", plural(int(v.Refused), "row"), v.done, len(rows))}
 	case v.Refused > 0:
-		return statusError{exitFailed, plural(int(v.Refused), "row") + " refused: nothing was imported"}
+		return statusError{exitFailed, plural(int(v.Refused), "row") + " refused: nothing was changed"}
 	}
 	return nil
 }
 
-func (c *cmd) readFile(file string, delimiter rune) ([]row, error) {
-	in := c.std.In
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, fmt.Errorf("import: %w", err)
-		}
-		defer f.Close()
-		in = f
+// readRows reads the file of dn import, and gives every row a switch.
+func (c *cmd) readRows(ctx context.Context, file string) (rows []row, notes []string, err error) {
+	o := csvOptions{sw: c.String("switch"), mapped: c.Generic("column").(columnFlag)}
+	if o.delimiter, err = delimiterOf(c.String("delimiter")); err != nil {
+		return nil, nil, err
 	}
-	rows, err := readDNs(file, in, delimiter, c.String("switch"))
-	var wrong fileErrors
-	if errors.As(err, &wrong) {
-		for line := range strings.SplitSeq(wrong.Error(), "\n") {
-			fmt.Fprintln(c.std.Err, clean(line))
-		}
-		return nil, statusError{exitFailed, plural(len(wrong), "error") + " in " + file + ": nothing was imported"}
+	text, err := c.readText(file)
+	if err != nil {
+		return nil, nil, fmt.Errorf("import: %w", err)
 	}
-	return rows, err
+	rows, notes, err = readDNs(file, text, o)
+	if wrong, ok := errors.AsType[fileErrors](err); ok {
+		return nil, nil, c.rejected(file, each(wrong, error.Error))
+	}
+	only := ""
+	for _, r := range rows {
+		if r.device.Switch == "" && only == "" {
+			if only, err = c.theSwitch(ctx); err != nil {
+				return nil, nil, fmt.Errorf("%s:%d names no switch: %w", file, r.line, err)
+			}
+		}
+		r.device.Switch = or(r.device.Switch, only)
+	}
+	return rows, notes, nil
 }
 
-// importRows has the cluster check all rows before it sends the first one.
+// importRows has the cluster check all rows before it stores the first one.
 func (c *cmd) importRows(ctx context.Context, v *importView, rows []row) error {
 	slices.SortStableFunc(rows, func(a, b row) int { return strings.Compare(a.device.Switch, b.device.Switch) })
+	had := map[string]map[string]*apipb.DeviceInfo{} // by switch and ID, before the import
 	if v.DryRun {
-		return c.sendRows(ctx, v, rows, true)
+		return c.sendRows(ctx, v, rows, had)
 	}
-	try := &importView{File: v.File}
-	if err := c.sendRows(ctx, try, rows, true); err != nil {
+	try := &importView{DryRun: true, File: v.File}
+	if err := c.sendRows(ctx, try, rows, had); err != nil {
 		return err
 	}
 	if try.Refused > 0 {
-		v.Refused = try.Refused
-		v.Results = slices.DeleteFunc(try.Results, func(r importResult) bool { return r.Result != "refused" })
+		v.Refused, v.Results = try.Refused, try.refusals()
 		return nil
 	}
-	return c.sendRows(ctx, v, rows, false)
+	v.sent = true
+	return c.sendRows(ctx, v, rows, had)
 }
 
-// sendRows sends the rows and collects in v what became of them, or would.
-func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, dry bool) error {
-	had := map[string]map[string]*apipb.DeviceInfo{} // by switch, for the dry run
+// sendRows sends the rows and collects their results in v. A dry run also fills had.
+func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, had map[string]map[string]*apipb.DeviceInfo) error {
 	for _, batch := range bySwitch(rows) {
 		sw := batch[0].device.Switch
-		q := &apipb.PutDevicesRequest{Switch: sw, DryRun: dry,
+		q := &apipb.PutDevicesRequest{Switch: sw, DryRun: v.DryRun,
 			Devices: each(batch, func(r row) *apipb.DeviceInfo { return r.device })}
 		r, err := c.api.PutDevices(ctx, q)
-		if err != nil {
+		if errors.Is(err, api.ErrNotFound) {
+			r = &apipb.PutDevicesResponse{Refused: uint32(len(batch)), Results: slices.Repeat(
+				[]*apipb.DeviceResult{{Result: "refused", Error: fmt.Sprintf("switch %q is not configured", sw)}}, len(batch))}
+		} else if err != nil {
 			return err
 		}
 		if len(r.Results) != len(batch) {
 			return fmt.Errorf("the node answered for %d of %d rows from %s:%d on", len(r.Results), len(batch), v.File, batch[0].line)
 		}
-		if v.DryRun && r.Changed > 0 && had[sw] == nil {
-			if had[sw], err = c.configured(ctx, sw); err != nil {
+		if v.DryRun && r.Changed > 0 {
+			if had[sw], err = c.configured(ctx, sw, batch); err != nil {
 				return err
 			}
 		}
@@ -125,8 +166,12 @@ func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, dry bool)
 }
 
 // configured reads the switch's devices as they are.
-func (c *cmd) configured(ctx context.Context, sw string) (map[string]*apipb.DeviceInfo, error) {
-	all, _, err := pages(0, c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: sw}, &applied{}))
+func (c *cmd) configured(ctx context.Context, sw string, batch []row) (map[string]*apipb.DeviceInfo, error) {
+	q := &apipb.DevicesRequest{Read: c.read(), Switch: sw}
+	if len(batch) == 1 {
+		q.Id = batch[0].device.Id
+	}
+	all, _, err := pages(0, c.devices(ctx, q, &applied{}))
 	byID := make(map[string]*apipb.DeviceInfo, len(all))
 	for _, d := range all {
 		byID[d.Id] = d
@@ -143,81 +188,4 @@ func bySwitch(rows []row) (all [][]row) {
 		all[len(all)-1] = append(all[len(all)-1], r)
 	}
 	return all
-}
-
-type importView struct {
-	DryRun    bool           `json:"dry_run"`
-	File      string         `json:"file"`
-	Rows      int            `json:"rows"`
-	Created   uint32         `json:"created"`
-	Changed   uint32         `json:"changed"`
-	Unchanged uint32         `json:"unchanged"`
-	Refused   uint32         `json:"refused"`
-	Error     string         `json:"error"`
-	Results   []importResult `json:"results"` // all but the unchanged
-
-	done int
-}
-
-type importResult struct {
-	Line    int          `json:"line"`
-	Switch  string       `json:"switch"`
-	ID      string       `json:"id"`
-	Result  string       `json:"result"`
-	Error   string       `json:"error"`
-	Changes []changeView `json:"changes"`
-}
-
-type changeView struct {
-	Field string `json:"field"`
-	From  string `json:"from"`
-	To    string `json:"to"`
-}
-
-func (v *importView) add(batch []row, r *apipb.PutDevicesResponse, had map[string]*apipb.DeviceInfo) {
-	v.Created += r.Created
-	v.Changed += r.Changed
-	v.Unchanged += r.Unchanged
-	v.Refused += r.Refused
-	v.done += len(batch)
-	for i, result := range r.Results {
-		if result.Result == "unchanged" {
-			continue
-		}
-		row := batch[i]
-		out := importResult{row.line, row.device.Switch, row.device.Id, result.Result, result.Error, []changeView{}}
-		if old := had[row.device.Id]; old != nil && result.Result == "changed" {
-			out.Changes = changes(old, row.device)
-		}
-		v.Results = append(v.Results, out)
-	}
-}
-
-// changes compares what the CSV file can say.
-func changes(old, new *apipb.DeviceInfo) []changeView {
-	diff := []changeView{}
-	for _, c := range columns {
-		if from, to := cellOf(old, c), cellOf(new, c); from != to {
-			diff = append(diff, changeView{c, from, to})
-		}
-	}
-	return diff
-}
-
-// text lists every row in a dry run; else only those that were refused.
-func (v *importView) text(s *screen) {
-	shown := v.Results
-	if !v.DryRun {
-		shown = slices.DeleteFunc(slices.Clone(shown), func(r importResult) bool { return r.Result != "refused" })
-	}
-	if len(shown) > 0 {
-		s.table("LINE DN SWITCH RESULT CHANGES ERROR", each(shown, func(r importResult) []string {
-			diff := each(r.Changes, func(c changeView) string { return fmt.Sprintf("%s %q -> %q", c.Field, c.From, c.To) })
-			return []string{fmt.Sprintf("%s:%d", v.File, r.Line), r.ID, r.Switch, r.Result, strings.Join(diff, ", "), r.Error}
-		}))
-	}
-	s.linef("%s: %d created, %d changed, %d unchanged, %d refused", plural(v.Rows, "row"), v.Created, v.Changed, v.Unchanged, v.Refused)
-	if v.DryRun {
-		s.linef("(dry run: nothing was changed)")
-	}
 }

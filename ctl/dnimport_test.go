@@ -87,7 +87,7 @@ func TestAWrongFileChangesNothing(t *testing.T) {
 	file := write(t, "id,service_from\n2003,\n,phone\n")
 	r := run(t, []string{serve(t, f)}, "dn", "import", "--switch", "pbx1", file)
 	r.want(t, exitFailed, file+":3:1: the id is empty\n"+file+":3:2: service_from is")
-	if !strings.Contains(r.err, "linkctl: 2 errors in "+file+": nothing was imported") || r.out != "" || f.times("PutDevices") != 0 {
+	if !strings.Contains(r.err, "linkctl: 2 errors in "+file+": nothing was changed") || r.out != "" || f.times("PutDevices") != 0 {
 		t.Errorf("%+v", r)
 	}
 	run(t, []string{serve(t, f)}, "dn", "import", "none.csv").want(t, exitFailed, "import: open none.csv: no such file")
@@ -96,10 +96,10 @@ func TestAWrongFileChangesNothing(t *testing.T) {
 // What the cluster refuses is found before the first row is stored.
 func TestARefusedRowChangesNothing(t *testing.T) {
 	f := newFake()
-	file := write(t, "id,kind\n"+strings.ReplaceAll(strings.TrimPrefix(rowsOf(250), "id\n"), "\n", ",station\n")+"2004,toaster\n")
+	file := write(t, "id,kind\n"+strings.ReplaceAll(strings.TrimPrefix(rowsOf(250), "id\n"), "\n", ",station\n")+"2004,trunk\n")
 	r := run(t, []string{serve(t, f)}, "dn", "import", "--switch", "pbx1", file)
-	r.want(t, exitFailed, "1 row refused: nothing was imported")
-	want := file + ":252  2004  pbx1    refused  there is no kind toaster\n251 rows: 0 created, 0 changed, 0 unchanged, 1 refused\n"
+	r.want(t, exitFailed, "1 row refused: nothing was changed")
+	want := file + ":252  2004  pbx1    refused  this switch has no trunks\n251 rows: 0 created, 0 changed, 0 unchanged, 1 refused\n"
 	if !strings.HasSuffix(r.out, want) || len(f.puts) != 0 || f.devices["pbx1/10000"] != nil {
 		t.Errorf("%d requests that change something; %s, want at its end\n%s", len(f.puts), r.out, want)
 	}
@@ -166,5 +166,62 @@ func TestImportBreaksOff(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(r.out), &got); err != nil || got.Rows != 3 || got.Created != 2 || got.Error == "" {
 		t.Errorf("%v %+v", err, got)
+	}
+}
+
+func TestOnlyTheFirstErrorsArePrinted(t *testing.T) {
+	r := run(t, []string{closedPort(t)}, "dn", "import", write(t, "id,service_from\n"+strings.Repeat(",x\n", 30)))
+	r.want(t, exitFailed, "and 40 more\nlinkctl: 60 errors in")
+	if n := strings.Count(r.err, "\n"); n != shownErrors+2 {
+		t.Errorf("%d lines", n)
+	}
+}
+
+func TestImportReportsClearedFields(t *testing.T) {
+	addr, file := serve(t, newFake()), write(t, "id\n1800\n")
+	for _, tc := range []struct{ dry, verb string }{{"true", "would clear"}, {"false", "cleared"}} {
+		r := run(t, []string{addr}, "dn", "import", "--switch", "pbx1", "--dry-run="+tc.dry, file)
+		for _, field := range []string{"kind", "site", "default_route"} {
+			if want := tc.verb + " " + field + " of 1 DN: 1800\n"; !strings.Contains(r.out, want) {
+				t.Errorf("%q is missing in\n%s%s", want, r.out, r.err)
+			}
+		}
+	}
+}
+
+func TestForeignColumns(t *testing.T) {
+	f := newFake()
+	file := write(t, "id;Durchwahl;\"Nr, extern\";kind;stie;sites\n7;3001;+4930111;phone;;x\n")
+	r := run(t, []string{serve(t, f)}, "dn", "import", "--switch", "pbx1", "--column", "id=durchwahl", "--column", "aliases=Nr, extern", "--column", "kind=", file)
+	r.want(t, exitOK, "did you mean site?\n"+file+": 3 columns ignored: id, kind, sites;")
+	if d := f.devices["pbx1/3001"]; d == nil || cellOf(d, "aliases") != "+4930111" {
+		t.Errorf("stored %v", d)
+	}
+}
+
+func TestDryRunNeverReportsAnImport(t *testing.T) {
+	r := run(t, []string{serve(t, newFake())}, "dn", "import", "--dry-run", write(t, "switch,id\npbx1,1\nunknown,2\n"))
+	r.want(t, exitFailed, "1 row refused: nothing was changed")
+	if !strings.Contains(r.out, `dns.csv:3  2   unknown  refused  switch "unknown" is not configured`) {
+		t.Error(r.out)
+	}
+	run(t, []string{closedPort(t)}, "dn", "import", "--dry-run", write(t, twoSwitches)).want(t, exitUnreachable, "linkctl: nothing was changed: ")
+}
+
+func TestBadFilesAreNotBlamedOnTheNetwork(t *testing.T) {
+	addr := serve(t, newFake())
+	run(t, []string{addr}, "apply", "--dry-run", write(t, "# B\xfcro\r\n")).want(t, exitOK, "")
+	run(t, []string{addr}, "apply", "--dry-run", write(t, "PK\x03\x04\xff")).want(t, exitFailed, "dns.csv: the file is a ZIP archive")
+	run(t, []string{addr}, "dn", "import", "--switch", "\xfc", write(t, "id\n1\n")).want(t, exitUsage, "not valid UTF-8")
+}
+
+func TestSpreadsheetExportImportsUnchanged(t *testing.T) {
+	addr := serve(t, newFake())
+	export := run(t, []string{addr}, "dn", "export", "--spreadsheet")
+	if !strings.Contains(export.out, "\r\npbx1,'2001,station,'+493012342001|") {
+		t.Error(export.out)
+	}
+	if r := run(t, []string{addr}, "dn", "import", write(t, export.out)); !strings.Contains(r.out, "4 unchanged") {
+		t.Errorf("%+v", r)
 	}
 }

@@ -41,24 +41,22 @@ func dnSet(ctx context.Context, c *cmd) error {
 	case len(r.Devices) > 1:
 		return usagef("--switch is needed: %d switches have a device %s", len(r.Devices), id)
 	}
-	d := &apipb.DeviceInfo{Provisioned: true}
-	for _, column := range columns {
-		_ = setCell(d, column, cellOf(r.Devices[0], column)) // as it is
-	}
+	d := r.Devices[0] // the node ignores the fields that are not configuration
+	d.Provisioned = true
 	for _, s := range settings {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok || !slices.Contains(columns[2:], name) {
 			return usagef("%s: write SETTING=VALUE; there are %s", s, strings.Join(columns[2:], ", "))
 		}
-		d.ProtoReflect().Clear(columnField(d, name))
 		if err := setCell(d, name, value); err != nil {
-			return usagef("%s: %v", name, err)
+			return usageError{err.Error()}
 		}
 	}
-	v := &importView{DryRun: c.Bool("dry-run"), File: id, Rows: 1, Results: []importResult{}}
+	v := newImportView(c, id, 1)
 	if err := c.importRows(ctx, v, []row{{1, d}}); err != nil {
 		return fmt.Errorf("change device %s: %w", id, err)
 	}
+	c.warn(v.Warnings)
 	if err := c.out.show(v); err != nil {
 		return err
 	}

@@ -237,6 +237,9 @@ func (f *fake) PutDevices(_ context.Context, q *connect.Request[apipb.PutDevices
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if q.Msg.Switch == "unknown" {
+		return nil, connect.NewError(connect.CodeNotFound, nil)
+	}
 	if !q.Msg.DryRun {
 		f.puts = append(f.puts, q.Msg)
 	}
@@ -245,8 +248,8 @@ func (f *fake) PutDevices(_ context.Context, q *connect.Request[apipb.PutDevices
 		key := q.Msg.Switch + "/" + d.Id
 		old, result := f.devices[key], &apipb.DeviceResult{Id: d.Id}
 		switch {
-		case d.Kind == "toaster":
-			result.Result, result.Error = "refused", "there is no kind toaster"
+		case d.Kind == "trunk":
+			result.Result, result.Error = "refused", "this switch has no trunks"
 			r.Refused++
 		case old == nil:
 			result.Result = "created"

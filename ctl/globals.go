@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 const globalCategory = "For every command:"
@@ -106,11 +107,15 @@ func do(run func(context.Context, *cmd) error) cli.ActionFunc {
 func tokenOf(file string) (api.Token, error) {
 	text := os.Getenv("LINKCTL_TOKEN")
 	if file != "" {
-		data, err := os.ReadFile(file)
+		data, err := textfile.Read(file)
 		if err != nil {
 			return api.Token{}, fmt.Errorf("read the token: %w", err)
 		}
-		text = string(data)
+		token, err := api.ParseToken(string(data))
+		if err != nil {
+			return token, fmt.Errorf("%s: %w", file, err)
+		}
+		return token, nil
 	}
 	if text == "" {
 		return api.Token{}, nil

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -16,12 +17,15 @@ func historyCommand() *cli.Command {
 		Usage:     "list ended calls, or show the events of one",
 		ArgsUsage: "[ID]",
 		Description: "Lists calls newest first, as far back as the feed reaches (limits.feed_records, limits.feed_bytes).\n" +
-			"The last line shows that time. External numbers are masked.\n\n" +
-			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history 4709"),
+			"The last line shows that time. External numbers are masked. To collect each call once, pass the\n" +
+			"cursor of one run to --after in the next.\n\n" +
+			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history --json --after 184201.1", "linkctl calls history 4709"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dn", Usage: "filter by `NUMBER` (DN or alias)"},
 			&cli.DurationFlag{Name: "last", Usage: "only calls that ended within this time (0 = all)"},
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
+			&cli.StringFlag{Name: "after", Usage: "only calls that ended after this `CURSOR`; --limit then keeps the oldest"},
+			&cli.StringFlag{Name: "before", Usage: "only calls that ended before this `CURSOR`, to page back"},
 			numbersFlag(),
 			newestFlag("calls"),
 		},
@@ -32,7 +36,7 @@ func historyCommand() *cli.Command {
 func history(ctx context.Context, c *cmd) (err error) {
 	q := &apipb.CallHistoryRequest{
 		Read: c.read(), Device: c.String("dn"), LastMs: c.Duration("last").Milliseconds(), Switch: c.String("switch"), Numbers: c.Bool("numbers"),
-		Most: uint32(c.Uint("limit")),
+		Most: uint32(c.Uint("limit")), After: c.String("after"), Before: c.String("before"),
 	}
 	if arg := c.Args().First(); arg != "" {
 		if q.Id, err = positive("call", arg); err != nil {
@@ -43,7 +47,15 @@ func history(ctx context.Context, c *cmd) (err error) {
 	if err != nil {
 		return err
 	}
-	return c.out.show(historyOf(r, q.Id != 0))
+	if r.Cursor == "" && q.After+q.Before != "" {
+		return statusError{exitFailed, "the node's release does not support --after and --before: upgrade it"}
+	}
+	if r.CursorTooOld {
+		fmt.Fprintln(c.std.Err, "linkctl: cursor too old: the feed no longer reaches back to it, so calls may be missing")
+	}
+	err = c.out.show(historyOf(r, q.Id != 0))
+	c.explainEmpty(r.EmptyBecause)
+	return err
 }
 
 // historyOf shows calls in a table, or one with its events.
@@ -52,6 +64,8 @@ func historyOf(r *apipb.CallHistoryResponse, one bool) reply {
 	o := object{{"applied", at}, {"since", when(r.SinceMs)}, {"calls", objectsOf(r.Calls)}}
 	if one {
 		o = append(o, pair{"events", objectsOf(r.Events)})
+	} else {
+		o = append(o, object{{"cursor", r.Cursor}, {"older", r.Older}, {"more", r.More}, {"cursor_too_old", r.CursorTooOld}, {"empty_because", r.EmptyBecause}}...)
 	}
 	return reply{o, func(s *screen) {
 		if one && len(r.Calls) == 1 {
@@ -61,9 +75,15 @@ func historyOf(r *apipb.CallHistoryResponse, one bool) reply {
 				showEvent(s, e)
 			}
 		} else {
-			s.table("CALL SWITCH BEGAN LASTED CALLING CALLED DEVICES ENDED", each(r.Calls, func(e *apipb.EndedCall) []string {
-				return []string{number(e.Id), e.Switch, when(e.BeganMs).local(), lasted(e), e.Calling, e.Called, strings.Join(e.Devices, ", "), e.How}
+			s.table("CALL SWITCH BEGAN ANSWERED LASTED CALLING CALLED QUEUE AGENT DEVICES ENDED", each(r.Calls, func(e *apipb.EndedCall) []string {
+				return []string{number(e.Id), e.Switch, when(e.BeganMs).local(), answered(e), lasted(e), e.Calling, e.Called, e.Queue, e.Agent, strings.Join(e.Devices, ", "), e.How}
 			}))
+			if r.Older != "" {
+				s.linef("(older calls: --before %s)", r.Older)
+			}
+			if r.Cursor != "" {
+				s.linef("(newer calls: --after %s)", r.Cursor)
+			}
 		}
 		s.linef("(the feed reaches back to %s)", or(when(r.SinceMs).local(), "no event yet"))
 		at.footnote(s)
@@ -77,6 +97,9 @@ func endedCall(s *screen, e *apipb.EndedCall) {
 		"calling", e.Calling,
 		"called", e.Called,
 		"began", or(when(e.BeganMs).local(), "before the feed's oldest event"),
+		"answered", answered(e),
+		"queue", e.Queue,
+		"agent", e.Agent,
 		"lasted", lasted(e),
 		"ended", e.How,
 		"devices", strings.Join(e.Devices, ", "),
@@ -84,9 +107,19 @@ func endedCall(s *screen, e *apipb.EndedCall) {
 	)
 }
 
-func lasted(e *apipb.EndedCall) string {
-	if e.BeganMs == 0 {
+func lasted(e *apipb.EndedCall) string { return span(e.BeganMs, e.EndedMs) }
+
+// answered is the time to answer, or the time of the answer if the call's beginning is unknown.
+func answered(e *apipb.EndedCall) string {
+	if wait := span(e.BeganMs, e.AnsweredMs); wait != "" {
+		return "after " + wait
+	}
+	return when(e.AnsweredMs).local()
+}
+
+func span(fromMS, toMS int64) string {
+	if fromMS == 0 || toMS == 0 {
 		return ""
 	}
-	return (time.Duration(e.EndedMs-e.BeganMs) * time.Millisecond).Round(100 * time.Millisecond).String()
+	return (time.Duration(toMS-fromMS) * time.Millisecond).Round(100 * time.Millisecond).String()
 }

@@ -14,7 +14,7 @@ import (
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
 	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches",
-	"Member": "id site state voter since error applied last_index behind hash hash_index version boot_id address api_address " +
+	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
 		"http_address leader term unreached",
 	"Unreached":    "id address error",
 	"Finding":      "name object health node text todo",
@@ -46,9 +46,11 @@ var jsonKeys = map[protoreflect.Name]string{
 	"ResyncProgress": "switch total done cleared found unsynced finished error unheard",
 	"TraceMessage":   "time node switch link client peer sent standby name answers call switch_call device text fields",
 	"TraceField":     "name value",
-	"EndedCall":      "id switch began ended calling called devices how into names",
+	"EndedCall":      "id switch began answered ended calling called queue agent devices how into names",
 	"NodeLogLevel":   "node level file until error",
-	"WatchEvent":     "position time switch kind event call device cause text reconstructed cursor_too_old record",
+	"WatchEvent": "position time switch kind event call device cause text calling called last_redirection new_destination parties agent group " +
+		"reconstructed cursor_too_old record",
+	"EventParty": "device state",
 }
 
 // object is a JSON object whose members keep their order.
@@ -132,6 +134,8 @@ type listing[M proto.Message] struct {
 	paged   bool // whether rows may be left out, which more tells
 	more    bool
 
+	emptyBecause *string // the node's reason for an empty list; nil: this listing has none
+
 	titles string
 	row    func(m M, now when) []string
 	full   func(s *screen, m M, now when) // instead of the table
@@ -143,6 +147,9 @@ func (v *listing[M]) MarshalJSON() ([]byte, error) {
 	o := object{{"applied", v.applied}, {v.name, objectsOf(v.rows)}}
 	if v.paged {
 		o = append(o, pair{"more", v.more})
+	}
+	if v.emptyBecause != nil {
+		o = append(o, pair{"empty_because", *v.emptyBecause})
 	}
 	return o.MarshalJSON()
 }

@@ -56,6 +56,9 @@ func showPages[M proto.Message](c *cmd, v *listing[M], fetch func(size uint32) (
 	if err := c.out.show(v); err != nil {
 		return err
 	}
+	if v.emptyBecause != nil {
+		c.explainEmpty(*v.emptyBecause)
+	}
 	if v.more {
 		fmt.Fprintf(c.std.Err, "linkctl: the first %d %s; --limit 0 shows all\n", len(v.rows), v.name)
 	}

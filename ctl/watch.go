@@ -80,6 +80,9 @@ func (w *watcher) take(e *apipb.WatchEvent) error {
 		w.lost = false
 		fmt.Fprintln(w.std.Err, "linkctl: back, going on after", clean(or(w.q.After, "now")))
 	}
+	if e.Kind == "" && !e.CursorTooOld && !w.began {
+		w.explainEmpty(e.Text)
+	}
 	w.seen, w.began = true, true
 	if e.CursorTooOld {
 		fmt.Fprintf(w.std.Err, "linkctl: cursor too old: the records after %s are gone; going on at %s. linkctl calls and dn list show what was missed\n",

@@ -16,7 +16,8 @@ import (
 )
 
 func event(position string, kind string) *apipb.WatchEvent {
-	return &apipb.WatchEvent{Position: position, TimeMs: now, Switch: "pbx1", Kind: kind, Event: "Delivered", Call: 4712, Device: "2002", Cause: "newCall"}
+	return &apipb.WatchEvent{Position: position, TimeMs: now, Switch: "pbx1", Kind: kind, Event: "Delivered", Call: 4712, Device: "2002", Cause: "newCall",
+		Calling: "2001", Called: "2002", Parties: []*apipb.EventParty{{Device: "2001", State: "connected"}, {Device: "2002", State: "alerting"}}}
 }
 
 // watches plays one script per stream; the last one cancels and waits.
