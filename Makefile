@@ -30,7 +30,7 @@ ROUNDS   ?= 1
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build dist test-packages test test-page race lint fmt generate fuzz release-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
+.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz release-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -59,6 +59,10 @@ test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 
 race: ## the tests of what runs concurrently, under the race detector
 	go test -race -timeout 30m $(RACE)
+
+cross: ## check that the programs compile for Windows and macOS
+	GOOS=windows GOARCH=amd64 CGO_ENABLED=0 go build ./cmd/...
+	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build ./cmd/...
 
 test-packages: ## the package on three clean Debian hosts, as docs/getting-started/install.md says; root, minutes
 	$(MAKE) dist ARCHS=$$(go env GOARCH)

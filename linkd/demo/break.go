@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
 	"connectrpc.com/connect"
@@ -23,13 +22,13 @@ const (
 	notice   = 2 * time.Second // for people to see calls that are stuck
 )
 
-var errBusy = errors.New("wait until all is whole again")
+var errBusy = errors.New("wait until the cluster has recovered from the last fault")
 
 // destroy breaks something, and returns at once.
 func (d *Demo) destroy(ctx context.Context, what string) error {
 	does := map[string]func(context.Context){"kill": d.kill, "link": d.pull, "forget": d.forget, "freeze": d.freeze}[what]
 	if does == nil {
-		return errors.New("break what? kill, link, forget or freeze")
+		return errors.New("unknown fault: use kill, link, forget or freeze")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -55,11 +54,13 @@ func (d *Demo) kill(context.Context) { d.leads().Kill() } // keep sees it
 // freeze has the leader stand still, with all its connections open.
 func (d *Demo) freeze(ctx context.Context) {
 	n, began := d.leads(), time.Now()
+	if n.Freeze() != nil {
+		return
+	}
 	d.set(func() { d.away[n.ID] = "frozen" })
-	_ = n.Signal(syscall.SIGSTOP)
 	d.measure(ctx, began, d.another(n))
 	_ = sleep(ctx, frozen-time.Since(began))
-	_ = n.Signal(syscall.SIGCONT)
+	_ = n.Thaw()
 	d.back(ctx, n)
 }
 

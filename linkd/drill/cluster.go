@@ -251,8 +251,10 @@ func (c *Cluster) Start(ctx context.Context) error {
 // Stop ends every node as an operator would, and kills what doesn't end.
 func (c *Cluster) Stop() {
 	for _, n := range c.Nodes {
-		_ = n.Signal(syscall.SIGCONT)
-		_ = n.Signal(syscall.SIGTERM)
+		_ = n.Thaw()
+		if n.Signal(syscall.SIGTERM) != nil { // it has exited, or the platform has no such signal
+			n.Kill()
+		}
 	}
 	deadline := time.After(15 * time.Second)
 	for _, n := range c.Nodes {
