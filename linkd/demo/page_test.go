@@ -69,7 +69,7 @@ func stage(t *testing.T, linkd string, do func(context.Context, *drill.Scene) er
 	return s
 }
 
-var wentOn = regexp.MustCompile(`^(Next event|Free) after ([0-9.]+) s; \d+ calls, 0 lost, 0 stuck$`)
+var wentOn = regexp.MustCompile(`^(Next event|Cleared) after ([0-9.]+) s; \d+ calls, 0 lost, 0 stuck$`)
 
 // Each button again and again: everything goes on, your caller's timer runs, and the console has
 // nothing to say.
@@ -173,8 +173,8 @@ func TestPage_OfANode(t *testing.T) {
 		t.Error("what a switch says becomes markup")
 	}
 	b.eval(`location.hash = ""`)
-	b.until(`/All is well/.test(view.innerText)`)
-	if text := b.eval("view.innerText"); strings.Contains(text, "Take out") {
+	b.until(`/Healthy/.test(view.innerText)`)
+	if text := b.eval("view.innerText"); strings.Contains(text, "Drain") {
 		t.Errorf("a reader is offered to change something: %s", text)
 	}
 	s.Cluster.Nodes[0].Kill()
@@ -203,7 +203,7 @@ func TestPage_OfACall(t *testing.T) {
 	rest := told
 	for _, want := range []string{
 		"Delivered 1900", "Delivered 1900", "Delivered 1900", "Established 1900", "Established 1900", "Established 1900", // the switch, and two T-Servers
-		"The leader was lost", "SingleStepTransferCall 1900", "Transfered 1900", "Transfered 1900", "Transfered 1900",
+		"Failover to", "SingleStepTransferCall 1900", "Transfered 1900", "Transfered 1900", "Transfered 1900",
 	} {
 		_, after, ok := strings.Cut(rest, want)
 		if !ok {
@@ -221,7 +221,7 @@ func TestPage_Picture(t *testing.T) {
 	b.open(url)
 	b.until(`parseInt(said.children[1].textContent) >= 50`)
 	b.eval(`document.querySelector("[data-break=kill]").click()`)
-	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent) && /dead/.test(chain.textContent)`)
+	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent) && /down/.test(chain.textContent)`)
 	name := filepath.Join(t.TempDir(), "page.png")
 	if *update {
 		name = "../../docs/page.png"

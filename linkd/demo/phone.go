@@ -50,7 +50,7 @@ func (d *Demo) request(ctx context.Context, service, call, more string) (err err
 		now := d.seen.You
 		d.mu.Unlock()
 		if now.Call == 0 {
-			return errors.New("you have no call")
+			return errors.New("your phone has no call to transfer")
 		}
 		connection := fmt.Sprintf("<%s><callID>%d</callID><deviceID>%s</deviceID></%[1]s>", call, now.Call, you)
 		if err = d.scene.TServers[0].Ask(ctx, service, connection+more); err == nil {
@@ -73,7 +73,7 @@ func (d *Demo) transfer(ctx context.Context) error {
 	}
 	d.mu.Unlock()
 	if to == "" {
-		return errors.New("nobody is free just now")
+		return errors.New("no agent is ready")
 	}
 	if err := d.request(ctx, "SingleStepTransferCall", "activeCall", "<transferredTo>"+to+"</transferredTo>"); err != nil {
 		return err

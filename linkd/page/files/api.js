@@ -22,7 +22,7 @@ export function know(addresses) {
 /** isToken tells whether a text looks as linkctl token create prints one. */
 const isToken = text => /^holdline_([\w-]{43}|[\w-]{64})$/.test(text);
 
-/** secret is what nodes want of a token: its first 32 bytes. */
+/** secret is the Authorization header. It has only the token's first 32 bytes, which nodes of every release accept. */
 function secret() {
   const token = sessionStorage.getItem("token");
   if (!token) return {};
@@ -49,7 +49,7 @@ async function post(method, type, body, signal) {
     }
     return answer;
   }
-  throw Object.assign(new Error("No node answers this page. Trying again."), {nodes: nodes.filter(n => n)});
+  throw Object.assign(new Error("No node is reachable. Retrying."), {nodes: nodes.filter(n => n)});
 }
 
 /** ask asks a question that has one answer; what the API refuses is an error with its reason. */
@@ -112,7 +112,7 @@ function login(why) {
   if (!asking || why) $("who").querySelector(".bad").textContent = why || ""; // several may be refused at once
   asking ??= new Promise(done => {
     const form = $("who").querySelector("form");
-    form.token.oninput = () => form.token.setCustomValidity(isToken(form.token.value.trim()) ? "" : "This is no token, or not all of it: linkctl token create prints one.");
+    form.token.oninput = () => form.token.setCustomValidity(isToken(form.token.value.trim()) ? "" : "The token is invalid or incomplete. Create one with linkctl token create.");
     $("who").addEventListener("close", () => {
       sessionStorage.setItem("token", form.token.value.trim());
       form.reset();

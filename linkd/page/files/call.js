@@ -1,13 +1,13 @@
 // One call's life: what the switch said, what each client was told and asked for, in order.
 import {ask, hear} from "./api.js";
-import {el, number, time} from "./page.js";
+import {clock, el, number, time} from "./page.js";
 
 const row = 36, top = 44;
 
 export async function showCall(id) {
   const messages = [], nodes = [];
   const [about, {sessions = []}, {failover}, events] = await Promise.all([
-    ask("Calls", {id}).then(said => summary(said.calls[0]), e => e.message + "."),
+    ask("Calls", {id}).then(said => summary(said.calls[0]), () => ask("CallHistory", {id}).then(said => endedSummary(said.calls[0]), e => e.message + ".")),
     ask("Sessions"), ask("Failover"), inFeed(id),
     (async () => {
       for await (const said of hear("Trace", {call: id, most: 1000, fields: true}, 40000)) { // it may have to wait for others
@@ -20,13 +20,21 @@ export async function showCall(id) {
   const clients = [...new Set(all.map(m => m.client).filter(Boolean))].sort();
   return [
     el("section", {}, el("h1", {}, `Call ${id}`), el("p", {}, about)),
-    all.length ? el("div", {class: "diagram", tabindex: 0}, diagram(all, clients, failover)) : el("p", {}, "Nobody remembers what was said of it."),
-    all.some(m => m.remembered) && el("p", {class: "more"}, "Dashed: told by a node that has ended since, as the cluster's own record has it."),
+    all.length ? el("div", {class: "diagram", tabindex: 0}, diagram(all, clients, failover)) : el("p", {}, "No trace messages are available for this call."),
+    all.some(m => m.remembered) && el("p", {class: "more"}, "Dashed lines are reconstructed from the feed: the node that delivered them has restarted or is unreachable."),
   ];
 }
 
 function summary(c) {
-  return `From ${c.calling || "somebody"} to ${c.called}, since ${time(c.beganMs)}: ` + (c.parties ?? []).map(p => `${p.device} ${p.state}`).join(", ") + ".";
+  return `From ${c.calling || "unknown"} to ${c.called || "unknown"}, active since ${time(c.beganMs)}: ` + (c.parties ?? []).map(p => `${p.device} ${p.state}`).join(", ") + ".";
+}
+
+function endedSummary(c) {
+  const answered = c.answeredMs ? `answered at ${time(c.answeredMs)}${c.agent ? " by agent " + c.agent : ""}` : "not answered";
+  return [
+    `From ${c.calling || "unknown"} to ${c.called || "unknown"}`, c.queue && `queue ${c.queue}`, answered, `ended at ${time(c.endedMs, true)}`,
+    c.beganMs && `duration ${clock(number(c.endedMs) - number(c.beganMs))}`,
+  ].filter(Boolean).join(", ") + (c.how ? `: ${c.how}.` : ".");
 }
 
 async function inFeed(call) {
@@ -75,7 +83,7 @@ function diagram(messages, clients, failover) {
   const lines = [...messages];
   const broke = number(failover?.beganMs);
   if (broke > messages[0].timeMs && broke < messages.at(-1).timeMs) {
-    lines.splice(lines.findIndex(m => m.timeMs > broke), 0, {timeMs: broke, failover: `${failover.kind == "planned" ? "The leader handed over" : "The leader was lost"}; ${failover.node} took over`});
+    lines.splice(lines.findIndex(m => m.timeMs > broke), 0, {timeMs: broke, failover: `${failover.kind == "planned" ? "Planned switchover" : "Failover"} to ${failover.node}`});
   }
   const height = top + lines.length * row + 10, width = x(lanes.length - 1) + 90;
   const picture = svg("svg", {viewBox: `0 0 ${width} ${height}`, width, height, role: "img"});
@@ -99,6 +107,6 @@ function diagram(messages, clients, failover) {
 }
 
 function label(m) {
-  const name = m.name.replace(/Event$/, ""), answers = m.answers ? `${m.answers} done` : name;
+  const name = m.name.replace(/Event$/, ""), answers = m.answers ? `${m.answers} response` : name;
   return (answers + (m.device ? " " + m.device : "")).slice(0, 34);
 }

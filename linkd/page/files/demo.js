@@ -14,8 +14,8 @@ function who(number) {
 }
 
 const states = {
-  initiated: "dialling", alerting: "rings: ", connected: "", hold: "on hold: ", queued: "waits for ", fail: "busy: ",
-  ready: "free", notReady: "on a break", workingAfterCall: "writes it up", busy: "hangs up", "": "no call",
+  initiated: "dialling", alerting: "ringing: ", connected: "", hold: "on hold: ", queued: "queued: ", fail: "busy: ",
+  ready: "ready", notReady: "not ready", workingAfterCall: "after-call work", busy: "busy", "": "no call",
 };
 
 const began = new Map(); // call → when it began, by this page's clock
@@ -28,8 +28,8 @@ function timer(agent) {
 }
 
 function doing(agent) {
-  if (agent.stuck) return "the PBX forgot this call";
-  return states[agent.state] + (agent.with && agent.state != "initiated" ? who(agent.with) : "") || "talks";
+  if (agent.stuck) return "stuck call";
+  return states[agent.state] + (agent.with && agent.state != "initiated" ? who(agent.with) : "") || "connected";
 }
 
 function showAgents(agents) {
@@ -46,16 +46,16 @@ function showAgents(agents) {
 function showYou(you) {
   const talks = you.state == "connected";
   $("you").querySelector("[data-timer]").began = timer(you);
-  $("you").querySelector(".state").textContent = !you.call ? "The next caller comes in a moment." :
-    `${talks ? "You talk with" : "It rings:"} ${who(you.with)}.`;
+  $("you").querySelector(".state").textContent = !you.call ? "Waiting for the next call." :
+    `${talks ? "Connected to" : "Incoming call from"} ${who(you.with)}.`;
   $("transfer").disabled = !talks || transferring;
 }
 
 function showChain(look) {
-  const words = {leads: "leads", ready: "ready", dead: "dead", frozen: "frozen", starting: "starts again"};
-  const link = look.last.what == "link" && !look.whole && look.link == look.last.object ? "pulled" : "link " + look.link;
+  const words = {leads: "leader", ready: "follower", dead: "down", frozen: "frozen", starting: "restarting"};
+  const link = look.last.what == "link" && !look.whole && look.link == look.last.object ? "link down" : "link " + look.link;
   $("chain").replaceChildren(
-    el("li", {class: link == "pulled" ? "off" : "on"}, "PBX", el("small", {}, link)),
+    el("li", {class: link == "link down" ? "off" : "on"}, "PBX", el("small", {}, link)),
     ...look.nodes.map(n => el("li", {class: {leads: "on", dead: "off", frozen: "off"}[n.state]}, nodeOf(n.id), el("small", {}, words[n.state]))),
     el("li", {class: "on"}, "T-Servers", el("small", {}, "two")));
 }
@@ -63,12 +63,12 @@ function showChain(look) {
 /** story says what was broken, and what has come of it. */
 function story({what, object, seconds}, leader) {
   const after = {
-    kill: [`${nodeOf(object)} led, and is dead.`, `${leader} went on where it was.`],
-    freeze: [`${nodeOf(object)} led, and stands still. Nobody can tell that from a slow one at once.`, `${leader} went on.`],
-    link: [`Link ${object} is pulled.`, "The other one was ready."],
-    forget: ["It told nobody, so their agents seem busy for ever.", "Compared with the PBX, they are free."],
+    kill: [`The leader process on ${nodeOf(object)} was killed.`, `${leader} took over with the same calls and monitors.`],
+    freeze: [`The leader, ${nodeOf(object)}, was frozen. Like a host failure, this is detected by a timeout.`, `${leader} took over.`],
+    link: [`Link ${object} was disconnected.`, "The standby link took over."],
+    forget: ["The PBX sent no events for them, so their agents appear busy.", "A resync cleared the stuck calls."],
   }[what];
-  if (!after) return "This is a contact centre at work. Break something, and watch the timers.";
+  if (!after) return "A simulated contact centre is running. Inject a fault and watch the call timers.";
   return seconds ? after.join(" ") : after[0];
 }
 
@@ -77,9 +77,9 @@ function seconds(s) { return `${s < 10 ? s.toFixed(s < 0.1 ? 2 : 1) : Math.round
 /** headline is how it went on, and whether a call was harmed: both are measured. */
 function headline({calls, lost, stuck, last}) {
   const counts = `${calls} calls, ${lost} lost, ${stuck} stuck`;
-  if (last.seconds) return [last.what == "forget" ? `Free after ${seconds(last.seconds)};` : `Next event after ${seconds(last.seconds)};`, counts];
-  if (last.what == "forget") return [`The PBX forgot ${last.object} calls;`, counts];
-  return last.what ? [`No event for ${seconds(last.waiting)};`, `${calls} calls`] : ["All is well:", counts];
+  if (last.seconds) return [last.what == "forget" ? `Cleared after ${seconds(last.seconds)};` : `Next event after ${seconds(last.seconds)};`, counts];
+  if (last.what == "forget") return [`The PBX dropped ${last.object} calls;`, counts];
+  return last.what ? [`No event for ${seconds(last.waiting)};`, `${calls} calls`] : ["Healthy:", counts];
 }
 
 function show(look) {
@@ -109,7 +109,7 @@ async function transfer() {
   transferring = $("transfer").disabled = true;
   $("note").textContent = "";
   const answer = await fetch("/demo/transfer", {method: "POST"});
-  $("note").textContent = answer.ok ? "Transferred. The caller's timer runs on." : await answer.text();
+  $("note").textContent = answer.ok ? "Transferred. The call timer continues." : await answer.text();
   transferring = false;
 }
 
@@ -129,6 +129,6 @@ every(250, async () => {
     const before = pressed, look = await (await fetch("/demo/look")).json();
     if (look.nodes && before == pressed && pressed % 2 == 0) show(look);
   } catch {
-    $("why").textContent = "linkd dev has ended: start it again, and this page goes on.";
+    $("why").textContent = "linkd dev is not running. This page reconnects when it is started again.";
   }
 });

@@ -1,8 +1,8 @@
 // The first view: is all well, what needs a person, the switches, the nodes, the last failover.
 import {ask, hear, know, mayAct, seldom} from "./api.js";
-import {$, ago, el, number, table, time} from "./page.js";
+import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 
-const verdicts = {ok: "All is well", degraded: "All is served, and something is missing", unhealthy: "Something isn't served", no_leader: "Nobody leads"};
+const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected", no_leader: "No leader"};
 
 export async function overview() {
   const [status, {failover}, rates, {sites = []}] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]), may = mayAct();
@@ -10,7 +10,7 @@ export async function overview() {
   return [
     el("section", {class: "verdict " + status.health},
       el("h1", {}, verdicts[status.health] ?? status.health),
-      el("p", {}, `${number(status.calls)} calls, ${number(status.sessions)} clients`)),
+      el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}`)),
     (status.findings ?? []).map(finding),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),
     el("section", {}, el("h2", {}, "Nodes"), nodes(status, may)),
@@ -19,64 +19,79 @@ export async function overview() {
   ];
 }
 
-function finding(f) {
+export function finding(f) {
   return el("section", {class: "finding " + f.health}, el("b", {}, f.text), f.todo && el("code", {}, f.todo));
 }
 
-function aSwitch(s, status, {switches = []}, may) {
+function aSwitch(s, status, {switches = [], lastMs, everyMs}, may) {
   const r = switches.find(r => r.switch == s.name) ?? {};
   const links = Object.groupBy((status.links ?? []).filter(l => l.switch == s.name), l => l.name);
+  const over = {last: number(lastMs) || number(status.applied.nowMs), every: number(everyMs) || 10000};
   return el("section", {class: "switch"},
     el("h2", {}, `Switch ${s.name}: ${s.status}${s.reason ? ", " + s.reason : ""}`),
-    el("div", {class: "plots"}, plot("calls/s", r.calls), plot("events/s", r.events), plot("ms to the switch", r.roundTrip)),
+    el("p", {class: "monitored"}, `${number(s.monitored)} of ${count(s.devices, "DN")} monitored.`,
+      !s.monitored && " The switch reports no calls until a CTI client starts a monitor, or monitor_all = true is set for its provisioned DNs."),
+    el("div", {class: "plots"}, plot("calls/s", r.calls, over), plot("events/s", r.events, over), plot("ms round trip to the switch", r.roundTrip, over)),
     table([], Object.entries(links).map(([name, on]) => [
-      "Link " + name, s.link == name ? (status.health == "no_leader" ? "was in use" : "in use") : on.some(l => l.state == "spare" || l.state == "idle") ? "ready" : "down",
+      "Link " + name, s.link == name ? (status.health == "no_leader" ? "last active" : "active") : on.some(l => /^(spare|idle|standby)$/.test(l.state)) ? "standby" : on.every(l => l.state == "disabled") ? "disabled" : "down",
       on.map(l => el("span", {title: l.lastError, class: /down|unreach/.test(l.state) && "bad"}, `${l.node} ${l.state}`)),
-      may && s.link != name && act("Use this one", `Drive switch ${s.name} through link ${name}?`,
-        "Holdline changes over now. T-Servers stay connected, and calls go on.", "ChangeLink", {link: name, action: "SWITCH"}),
+      may && s.link != name && act("Make active", `Make ${name} the active link of switch ${s.name}?`,
+        "Holdline switches over now. Clients stay connected and calls are not affected.", "ChangeLink", {link: name, action: "SWITCH"}),
     ])),
-    may && act("Compare with the switch", `Compare all calls with switch ${s.name}?`,
-      "Every device is asked about. Calls that the switch doesn't have any more end, and T-Servers are told.", "Resync", {switch: s.name}));
+    may && act("Resync", `Resync all calls with switch ${s.name}?`,
+      "Holdline requests a snapshot of every monitored device. Calls that the switch no longer has are cleared, and clients receive the events.", "Resync", {switch: s.name}));
 }
 
 function aSite(s) {
-  return [s.name, el("span", {class: s.cutOff && "bad"}, s.cutOff ? "cut off" : (s.nodes ?? ["no node"]).join(", ")),
-    el("a", {href: "#calls/@" + encodeURIComponent(s.name)}, `${s.calls ?? 0} calls`), el("a", {href: "#dns/@" + encodeURIComponent(s.name)}, `${s.dns ?? 0} DNs`), s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`)];
+  return [s.name, el("span", {class: s.cutOff && "bad"}, s.cutOff ? "partitioned" : (s.nodes ?? ["no node"]).join(", ")),
+    el("a", {href: "#calls/@" + encodeURIComponent(s.name)}, count(s.calls, "call")), el("a", {href: "#dns/@" + encodeURIComponent(s.name)}, count(s.dns, "DN")), s.outOfService && el("span", {class: "bad"}, `${s.outOfService} out of service`)];
 }
 
-function nodes({members}, may) {
-  const sites = new Set(members.map(m => m.site)).size > 1;
-  return table([], members.map(m => [
-    "Node " + m.id, sites && m.site, el("span", {class: m.error && "bad"}, m.error ? `${m.state}: ${m.error}` : m.state),
-    !m.error && m.sinceMs && `for ${ago(Date.now() - number(m.sinceMs))}`,
+/** nodeState is a member's state, with its duration if the node knows when it began. */
+export function nodeState(m, now) {
+  if (m.error) return el("span", {class: "bad"}, `${m.state}: ${m.error}`);
+  return m.stateSinceMs ? `${m.state} for ${ago(now - number(m.stateSinceMs))}` : m.state;
+}
+
+export const uptime = (m, now) => !m.error && m.sinceMs && ago(now - number(m.sinceMs));
+
+function nodes({members, applied}, may) {
+  const now = number(applied.nowMs);
+  return table(["Node", "Site", "State", "Uptime", ""], members.map(m => [
+    nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now),
     may && !m.error && (m.state == "drained" ?
-      act("Put back", `Put ${m.id} back?`, "It may lead and serve clients again.", "DrainMember", {id: m.id, back: true}) :
-      act("Take out", `Take ${m.id} out of service?`, "It hands over what it does; its clients go to the other nodes, and hear every event. It stays out until somebody puts it back.", "DrainMember", {id: m.id})),
+      act("Undrain", `Undrain ${m.id}?`, "The node can become leader and accept clients again.", "DrainMember", {id: m.id, back: true}) :
+      act("Drain", `Drain ${m.id}?`, "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.", "DrainMember", {id: m.id})),
   ]));
 }
 
 const steps = {
-  "old leader last heard": "Leader lost", "stream ended": "Leader lost", "process found ended": "Leader lost", "asked to lead": "Leader hands over",
-  elected: "New leader", "link claimed": "Link taken over", "event told": "T-Servers told", "all verified": "Calls checked",
+  "old leader last heard": "Leader lost", "stream ended": "Leader lost", "process found ended": "Leader lost", "asked to lead": "Switchover requested",
+  elected: "Leader elected", "link claimed": "Link claimed", "event told": "First event delivered", "all verified": "Resync complete",
 };
 
 function lastFailover(f) {
   const seen = new Map();
   for (const s of f.steps) if (steps[s.step] && !seen.has(steps[s.step])) seen.set(steps[s.step], number(s.afterUs) / 1000);
-  const why = {crash: "the leader's process ended", planned: "planned", silence: "the leader fell silent"}[f.kind];
-  return el("section", {}, el("h2", {}, `Last failover: ${time(f.beganMs, true)}, ${why}; ${f.node} took over`),
+  const why = {crash: "leader process exited", planned: "planned switchover", silence: "leader heartbeat timed out"}[f.kind];
+  return el("section", {}, el("h2", {}, `Last failover: ${time(f.beganMs, true)}, ${why}; new leader ${f.node}`),
     el("ol", {class: "steps"}, [...seen].map(([step, ms]) => el("li", {}, step, el("small", {}, ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)))));
 }
 
-/** plot draws what there is of the past hour, and says how it is now. */
-function plot(what, values = []) {
+/** plot draws up to an hour of values, which are every ms apart and end at last, and states the newest. */
+function plot(what, values = [], {last, every}) {
   const now = values.at(-1) ?? "–", box = el("figure", {}, el("figcaption", {}, el("b", {}, now < 10 ? now.toFixed(1) : Math.round(now) || now), " " + what));
   const all = [...Array(Math.max(0, 60 - values.length)).fill(null), ...values]; // ten minutes at least
+  const dark = matchMedia("(prefers-color-scheme: dark)").matches, room = $("view").clientWidth;
+  const line = {stroke: dark ? "#2c3036" : "#e5e2dd", width: 1};
+  const axis = {stroke: dark ? "#9a9fa8" : "#686d75", font: "11px system-ui, sans-serif", grid: line, ticks: {...line, size: 4}};
+  const minute = s => new Date(s * 1000).toLocaleTimeString([], {hourCycle: "h23", hour: "2-digit", minute: "2-digit"});
   new uPlot({
-    width: innerWidth < 640 ? Math.floor((innerWidth - 60) / 3) : 230, height: 52, legend: {show: false}, cursor: {show: false}, axes: [{show: false}, {show: false}],
-    scales: {x: {time: false}, y: {range: (_, low, high) => [0, Math.max(1, high * 1.1)]}},
-    series: [{}, {stroke: matchMedia("(prefers-color-scheme: dark)").matches ? "#4cc7a2" : "#0b7a5e", width: 1.5, points: {show: false}}],
-  }, [all.map((_, i) => i), all], box);
+    width: room < 760 ? room : Math.floor((room - 2 * 24) / 3), height: 130, padding: [8, 16, 0, 0], legend: {show: false}, cursor: {show: false},
+    axes: [{...axis, size: 26, space: 60, values: (_, ticks) => ticks.map(minute)}, {...axis, size: 46, space: 26}],
+    scales: {y: {range: (_, low, high) => [0, Math.max(1, high * 1.1)]}},
+    series: [{}, {stroke: dark ? "#4cc7a2" : "#0b7a5e", width: 1.5, points: {show: false}}],
+  }, [all.map((_, i) => (last - (all.length - 1 - i) * every) / 1000), all], box);
   return box;
 }
 
@@ -87,8 +102,8 @@ function say(text) {
 }
 
 function compared(p) {
-  const calls = `${p.cleared ?? 0} parts in calls were stuck and are free, ${p.found ?? 0} calls were found`;
-  return p.finished ? `Compared with switch ${p.switch}: ${calls}.` : `Comparing with switch ${p.switch}: ${p.done ?? 0} of ${p.total ?? 0} devices; ${calls}.`;
+  const calls = `${count(p.cleared, "stuck connection")} cleared, ${count(p.found, "missing connection")} added`;
+  return p.finished ? `Resync of switch ${p.switch} complete: ${calls}.` : `Resync of switch ${p.switch}: ${p.done ?? 0} of ${p.total ?? 0} devices; ${calls}.`;
 }
 
 /** act is a button for something that is done once it was said what it does. */
@@ -101,7 +116,7 @@ function act(label, question, happens, method, request) {
     sure.returnValue = "no";
     sure.addEventListener("close", async () => {
       if (sure.returnValue != "yes") return;
-      say(`${label}: under way ...`);
+      say(`${label}: in progress…`);
       try {
         if (method == "Resync") for await (const p of hear(method, request)) say(compared(p));
         else {
@@ -109,7 +124,7 @@ function act(label, question, happens, method, request) {
           say(`${label}: done.`);
         }
       } catch (e) {
-        say(`${label}: not done. ${e.message}`);
+        say(`${label} failed: ${e.message}`);
       }
     }, {once: true});
     sure.showModal();

@@ -51,3 +51,15 @@ export function table(heads, rows, none) {
   return el("table", {}, heads.length > 0 && el("thead", {}, el("tr", {}, heads.map(h => el("th", {}, h)))),
     el("tbody", {}, rows.map(r => el("tr", {}, r.map((c, i) => el("td", {"data-head": heads[i]}, c))))));
 }
+
+/** properties makes a list of names and values. Empty values are left out. */
+export function properties(all) {
+  return el("dl", {class: "properties"}, Object.entries(all).filter(([, v]) => v || v === 0).map(([name, v]) => [el("dt", {}, name), el("dd", {}, v)]));
+}
+
+/** count writes a number with its noun: 1 call, 2 calls. */
+export const count = (n, noun) => `${number(n)} ${noun}${number(n) == 1 ? "" : "s"}`;
+
+export const callLink = id => el("a", {href: "#call/" + id}, id);
+export const nodeLink = id => el("a", {href: "#node/" + encodeURIComponent(id)}, id);
+export const dnLink = (sw, id) => el("a", {href: `#dn/${encodeURIComponent(sw)}/${encodeURIComponent(id)}`}, id);

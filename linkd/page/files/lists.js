@@ -1,0 +1,107 @@
+// The list views: active calls, ended calls, DNs, clients and the audit log.
+import {ask, hear, seldom} from "./api.js";
+import {ago, callLink, clock, count, dnLink, el, nodeLink, number, table, time} from "./page.js";
+
+const address = (view, what, state) => `#${view}/${encodeURIComponent(what)}${state ? "?" + state : ""}`;
+
+/** controls is a view's search field and its state filter. Both are kept in the address. */
+function controls(view, what, hint, state, states) {
+  const field = el("input", {type: "search", placeholder: hint, "aria-label": hint, value: what, id: "search"});
+  return el("div", {class: "controls"},
+    el("form", {onsubmit: e => { e.preventDefault(); location.hash = address(view, field.value.trim(), state); }}, field),
+    el("div", {class: "filters", role: "group", "aria-label": "Filter by state"}, Object.entries({"": "All", ...states}).map(([value, label]) =>
+      el("a", {href: address(view, what, value), "aria-current": value == state && "true"}, label))));
+}
+
+/** stale warns that there is no leader, so the view shows one node's last state. */
+async function stale() {
+  const {leader, applied} = await seldom("Status");
+  return !leader && el("p", {class: "bad"}, `No leader: showing the state of ${applied.node} at ${time(applied.timeMs, true)}.`);
+}
+
+/** digits removes the punctuation with which people write numbers. */
+const digits = what => /^[+\d\s().-]+$/.test(what) ? what.replace(/[\s().-]/g, "") : what;
+
+/** why explains an empty list. */
+const why = reason => reason && el("p", {class: "finding degraded"}, `Reason: ${reason}.`);
+
+const callStates = {alerting: "Alerting", connected: "Connected", hold: "Held", queued: "Queued", initiated: "Initiated", fail: "Failed"};
+
+export async function calls(what, state) {
+  what = digits(what);
+  const by = what.startsWith("@") ? {site: what.slice(1)} : {device: what};
+  const said = await ask("Calls", /^#\d+$/.test(what) ? {id: what.slice(1)} : {...by, state, pageSize: 100});
+  const now = number(said.applied.nowMs);
+  return [
+    await stale(), controls("calls", what, "DN, number, #call or @site", state, callStates),
+    table(["Call", "Duration", "Calling", "Called", "Connections"], (said.calls ?? []).map(c => [
+      callLink(c.id), ago(now - number(c.beganMs)), c.calling, c.called,
+      (c.parties ?? []).map(p => `${p.device} ${p.state}`).join(", "),
+    ]), what || state ? "No active call matches." : "No active calls."),
+    why(said.emptyBecause),
+    said.next && el("p", {class: "more"}, "Showing the first 100 calls. Search or filter to narrow the list."),
+  ];
+}
+
+export async function ended(what, state, before = "") {
+  what = digits(what);
+  const said = await ask("CallHistory", {device: what, before, most: 200});
+  const span = (from, to) => from && to && clock(number(to) - number(from));
+  const shown = (said.calls ?? []).filter(c => !state || !!c.answeredMs == (state == "answered"));
+  return [
+    await stale(), controls("ended", what, "DN or number", state, {answered: "Answered", unanswered: "Not answered"}),
+    table(["Call", "Ended", "Calling", "Called", "Queue", "Agent", "Answered after", "Duration", "Outcome"], shown.map(c => [
+      callLink(c.id), time(c.endedMs, true), c.calling, c.called, c.queue, c.agent, span(c.beganMs, c.answeredMs), span(c.beganMs, c.endedMs), c.how,
+    ]), what || state ? "No ended call on this page matches." : "No ended calls."),
+    why(said.emptyBecause),
+    el("p", {class: "more"}, said.sinceMs && `History is available since ${time(said.sinceMs, true)}. `, "External numbers are masked. ",
+      said.older && el("a", {href: `${address("ended", what)}?${state}?${said.older}`}, "Older calls")),
+  ];
+}
+
+/** preceding is a text that sorts just before all texts with the given prefix. */
+const preceding = prefix => prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) - 1) + "\uffff";
+
+const dnStates = {
+  in_call: "In a call", idle: "Idle", in_service: "In service", out_of_service: "Out of service", unmonitored: "Not monitored",
+  ready: "Agent ready", notReady: "Agent not ready", workingAfterCall: "After-call work",
+};
+
+export const serviceOf = d => ({InSrv: "in service", OOS: "out of service"}[d.service] ?? d.service);
+export const agentsOf = d => (d.agents ?? []).map(a => `${a.agent ?? ""}${a.group ? "@" + a.group : ""} ${a.state ?? ""}`).join(", ");
+
+export async function dns(what, state) {
+  const {switches = []} = await seldom("Status");
+  const site = what.startsWith("@") ? what.slice(1) : "", prefix = site ? "" : what;
+  const lists = await Promise.all(switches.map(s => ask("Devices", {switch: s.name, site, state, after: prefix && `${s.name}/${preceding(prefix)}`, pageSize: 200})));
+  const found = lists.flatMap(l => l.devices ?? []).filter(d => d.id.startsWith(prefix));
+  const sites = Object.groupBy(found, d => d.owner || d.site || "");
+  return [
+    await stale(), controls("dns", what, "DN, prefix or @site", state, dnStates),
+    ...Object.keys(sites).sort().map(name => el("section", {}, name && el("h2", {}, name),
+      table(["DN", "Switch", "Kind", "Service", "Monitored", "Agent", "Calls"], sites[name].map(d => [
+        dnLink(d.switch, d.id), d.switch, d.kind, el("span", {class: d.service == "OOS" && "bad"}, serviceOf(d)), d.monitored ? "yes" : "no", agentsOf(d), (d.calls ?? []).map(callLink),
+      ])))),
+    lists.some(l => l.next && l.devices.at(-1).id.startsWith(prefix)) && el("p", {class: "more"}, "Showing the first 200 DNs of each switch. Search or filter to narrow the list."),
+    !found.length && el("p", {class: "none"}, what || state ? "No DN matches." : "No DN is provisioned or monitored. Add DNs with linkctl dn import."),
+  ];
+}
+
+/** sessionTable lists client sessions. now is the cluster's time in ms. */
+export function sessionTable(sessions, now, none) {
+  return table(["Client", "Switch", "Node", "Backlog", "Monitors", "Reconnects"], sessions.map(s => [
+    `${s.name} ${s.seat ?? ""}`, s.switch, s.attached ? nodeLink(s.node) : `disconnected; the session expires in ${ago(number(s.endsMs) - number(now))}`,
+    number(s.behind) ? count(s.behind, "event") : "none", s.monitors ?? 0, s.resumed ?? 0,
+  ]), none);
+}
+
+export async function clients() {
+  const said = await ask("Sessions");
+  return [sessionTable(said.sessions ?? [], said.applied.nowMs, "No client sessions.")];
+}
+
+export async function audit() {
+  const actions = [];
+  for await (const a of hear("Actions", {last: 200})) actions.unshift(a);
+  return [table(["Time", "User", "Source", "Action", "Outcome"], actions.map(a => [time(a.timeMs, true), a.who, a.from, a.what, a.outcome]), "The audit log is empty.")];
+}
