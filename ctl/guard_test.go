@@ -52,7 +52,7 @@ func TestCommandLinesRefused(t *testing.T) {
 		"status --watch 0s":                      "--watch 0s: give a time above zero",
 		"watch --after 1.1 --from-start":         "exclude each other",
 		"dn import --delimiter ab x.csv":         "give one character",
-		"dn import --delimiter ;; x.csv":          "give one character",
+		"dn import --delimiter ;; x.csv":         "give one character",
 		"dn export --json":                       "dn export writes CSV",
 		"completion":                             "completion needs bash|zsh|fish",
 		"completion ksh":                         `no completion for "ksh"`,

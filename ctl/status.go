@@ -98,7 +98,9 @@ func fetchStatus(ctx context.Context, c *cmd) (*statusView, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Health = or(r.Health, "unknown") // an older release leaves it to linkctl
+	if r.Health == "" {
+		c.judgeOld(ctx, r)
+	}
 	return &statusView{StatusResponse: r, applied: appliedOf(r.Applied), showCounters: c.Bool("counters")}, nil
 }
 

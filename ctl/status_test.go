@@ -102,3 +102,20 @@ func TestStatusIsWatchedThroughFailures(t *testing.T) {
 		t.Errorf("exit status %d, want 130: it should go on while nobody answers", code)
 	}
 }
+
+// A node of release 74f3047 sends no health.
+func TestStatusOfAnOldNode(t *testing.T) {
+	for want, change := range map[string]func(*fake){
+		"ok  ":        func(*fake) {},
+		"degraded  ":  func(f *fake) { f.status.Members[1].Error = "connection refused" },
+		"unhealthy  ": func(f *fake) { f.status.Switches[0].Status = "disabled" },
+		"no_leader  ": func(f *fake) { f.status.Leader = "" },
+	} {
+		f := newFake()
+		f.status.Health, f.links.Links = "", nil
+		change(f)
+		if r := run(t, []string{serve(t, f)}, "status"); !strings.HasPrefix(r.out, want) || (r.code == exitOK) != (want == "ok  ") {
+			t.Errorf("want %s: %+v", want, r)
+		}
+	}
+}
