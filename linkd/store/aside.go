@@ -60,7 +60,7 @@ func SetAside(dir string) (_ string, err error) {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		return "", err
 	}
-	for _, name := range []string{fileName, walDir, "snapshots", condemnation} { // without its votes a disk is blank, whatever else is left
+	for _, name := range []string{fileName, walDir, "snapshots", acknowledgedFile, condemnation} { // without its votes a disk is blank, whatever else is left
 		if err := os.Rename(filepath.Join(dir, name), filepath.Join(to, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return "", fmt.Errorf("set the data in %s aside: %w", dir, err)
 		}

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	wal "github.com/hashicorp/raft-wal"
@@ -40,7 +39,8 @@ const (
 // the other one holds it, it is moved first. While entries are in bbolt they are
 // the log, so that a move which was cut short starts again: a move out of bbolt
 // deletes them last, and a move into it is one transaction.
-func openLogs(dir string, want LogStore, bolt *raftboltdb.BoltStore, log hclog.Logger) (_ raft.LogStore, _ io.Closer, err error) {
+func openLogs(dir string, bolt *raftboltdb.BoltStore, opts Options) (_ raft.LogStore, _ io.Closer, err error) {
+	want, log := opts.Logs, opts.Logger
 	at := filepath.Join(dir, walDir)
 	last, err := bolt.LastIndex()
 	if err != nil {
@@ -55,7 +55,7 @@ func openLogs(dir string, want LogStore, bolt *raftboltdb.BoltStore, log hclog.L
 	if _, err := os.Stat(at); want == Bolt && errors.Is(err, os.ErrNotExist) {
 		return bolt, io.NopCloser(nil), nil
 	}
-	files, err := openWAL(dir, at, log)
+	files, err := openWAL(dir, at, opts)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -98,7 +98,7 @@ func (s segments) GetLog(index uint64, log *raft.Log) error {
 	return s.WAL.GetLog(index, log)
 }
 
-func openWAL(dir, at string, log hclog.Logger) (segments, error) {
+func openWAL(dir, at string, opts Options) (segments, error) {
 	if err := os.Mkdir(at, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return segments{}, err
 	}
@@ -108,7 +108,7 @@ func openWAL(dir, at string, log hclog.Logger) (segments, error) {
 	if err := mendTail(at); err != nil {
 		return segments{}, unopened(at, err)
 	}
-	w, err := wal.Open(at, wal.WithLogger(log.Named("wal")))
+	w, err := wal.Open(at, wal.WithLogger(opts.Logger.Named("wal")), wal.WithSegmentSize(opts.SegmentBytes))
 	if err != nil {
 		return segments{}, unopened(at, err)
 	}

@@ -80,7 +80,7 @@ func TestMoveThatWasCutShortStartsAgain(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(dir, walDir), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		segments, err := openWAL(dir, filepath.Join(dir, walDir), hclog.NewNullLogger())
+		segments, err := openWAL(dir, filepath.Join(dir, walDir), Options{Logger: hclog.NewNullLogger(), SegmentBytes: 64 << 20})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	wal "github.com/hashicorp/raft-wal"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.etcd.io/bbolt"
@@ -45,6 +46,11 @@ type Options struct {
 	// logged.
 	OnFailed func(op string, err error)
 
+	// Disk, if set, wraps the log of a data directory, to inject faults. SegmentBytes is
+	// the size of its segment files; 0: 64 MiB.
+	Disk         func(raft.LogStore) raft.LogStore
+	SegmentBytes int
+
 	Clock   clock.Clock           // nil: clock.System()
 	Metrics prometheus.Registerer // nil: none
 	Logger  hclog.Logger          // nil: none
@@ -52,7 +58,7 @@ type Options struct {
 
 // Store is what raft.NewRaft needs from a disk.
 type Store struct {
-	Logs      raft.LogStore      // cached and watched
+	Logs      raft.LogStore      // verified, cached and watched
 	Stable    raft.StableStore   // watched
 	Snapshots raft.SnapshotStore // not watched: writing a large one may take its time
 	// Joins: earlier data were set aside. An empty disk where there were some joins a
@@ -60,6 +66,7 @@ type Store struct {
 	Joins bool
 
 	bolt   *raftboltdb.BoltStore // nil in memory
+	acked  *acknowledged         // nil in memory
 	snaps  *snapshots
 	writes prometheus.Histogram
 	close  []io.Closer // in this order
@@ -70,6 +77,9 @@ type Store struct {
 func Open(dir string, opts Options) (_ *Store, err error) {
 	var opened []io.Closer // the last one first
 	defer func() {
+		if p := recover(); p != nil { // bbolt panics on a corrupt page
+			err = damaged(fmt.Errorf("%v", p))
+		}
 		if err != nil {
 			for _, c := range opened {
 				c.Close()
@@ -86,6 +96,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 		return nil, err
 	}
 	opened = []io.Closer{lock}
+	_, missing := os.Stat(filepath.Join(dir, fileName))
 	bolt, err := raftboltdb.New(raftboltdb.Options{
 		Path: filepath.Join(dir, fileName),
 		BoltOptions: &bbolt.Options{
@@ -100,11 +111,19 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 		return nil, fmt.Errorf("open %s: %w", fileName, damaged(err))
 	}
 	opened = []io.Closer{bolt, lock}
-	logs, logsCloser, err := openLogs(dir, opts.Logs, bolt, opts.Logger)
+	logs, logsCloser, err := openLogs(dir, bolt, opts)
 	if err != nil {
 		return nil, err
 	}
 	opened = []io.Closer{logsCloser, bolt, lock}
+	if opts.Disk != nil {
+		logs = opts.Disk(logs)
+	}
+	acked, err := openAcknowledged(dir, missing != nil, logs)
+	if err != nil {
+		return nil, err
+	}
+	opened = []io.Closer{acked, logsCloser, bolt, lock}
 	if err := syncDir(dir); err != nil { // the new files' names must survive a loss of power
 		return nil, err
 	}
@@ -115,8 +134,11 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the snapshots: %w", err)
 	}
-	s := New(logs, bolt, snaps, opts)
-	s.snaps.dir = dir
+	if err := audit(acked, snaps, opts.Logger); err != nil {
+		return nil, err
+	}
+	s := New(acked, bolt, snaps, opts)
+	s.snaps.dir, s.acked = dir, acked
 	s.bolt, s.Joins = bolt, !LastAside(dir).IsZero()
 	s.close = append(s.close, opened...)
 	if opts.Metrics != nil {
@@ -145,16 +167,17 @@ func New(logs raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, 
 		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16), // to 3.3 s, when the watchdog acts
 	})
 	votes := &votes{StableStore: &watchedStable{stable, dog}}
-	logged := logsFrom(stable)
-	settle := func() error { return errors.Join(logged(), votes.settle()) }
-	cached, _ := raft.NewLogCache(logCacheSize, &watchedLogs{logs, dog, settle, writes}) // fails for sizes below 1 only
+	cached, _ := raft.NewLogCache(logCacheSize, &watchedLogs{logs, dog, votes.settle, logsFrom(stable), writes}) // fails for sizes below 1 only
 	noted := &snapshots{SnapshotStore: snaps, settle: votes.settle}
-	return &Store{Logs: cached, Stable: votes, Snapshots: noted, snaps: noted, writes: writes, close: []io.Closer{votes, dog}}
+	return &Store{Logs: verifiedLogs{cached, dog}, Stable: votes, Snapshots: noted, snaps: noted, writes: writes, close: []io.Closer{votes, dog}}
 }
 
 func (o *Options) setDefaults() {
 	if o.Logs == "" {
 		o.Logs = WAL
+	}
+	if o.SegmentBytes <= 0 {
+		o.SegmentBytes = wal.DefaultSegmentSize
 	}
 	if o.StuckAfter <= 0 {
 		o.StuckAfter = 3 * time.Second
@@ -255,10 +278,16 @@ func (s *Store) LogIsGone() (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("list the snapshots: %w", err)
 	}
-	if len(saved) > 0 {
-		last = max(last, saved[0].Index)
+	first, err := s.Logs.FirstIndex()
+	if err != nil {
+		return false, fmt.Errorf("read the log: %w", err)
 	}
-	return last < applied || last == 0 && len(logged) > 0, nil
+	var snapshot uint64
+	if len(saved) > 0 {
+		snapshot = saved[0].Index
+	}
+	last = max(last, snapshot)
+	return first > snapshot+1 || last < max(applied, s.acked.last()) || last == 0 && len(logged) > 0, nil
 }
 
 // logsFrom notes once that there are entries.

@@ -228,25 +228,11 @@ func TestHalfSnapshotsAreRemoved(t *testing.T) {
 	}
 }
 
-type monotonic struct {
-	raft.LogStore
-	is bool
-}
-
-func (m monotonic) IsMonotonic() bool { return m.is }
-
-func TestMonotonicStaysVisible(t *testing.T) {
-	mem := raft.NewInmemStore()
-	for _, tc := range []struct {
-		logs raft.LogStore
-		want bool
-	}{{mem, false}, {monotonic{mem, true}, true}, {monotonic{mem, false}, false}} {
-		s := New(tc.logs, mem, raft.NewInmemSnapshotStore(), Options{})
-		m, ok := s.Logs.(raft.MonotonicLogStore)
-		if !ok || m.IsMonotonic() != tc.want {
-			t.Errorf("%T: monotonic %v", tc.logs, ok)
-		}
-		closeStore(t, s)
+func TestEveryLogIsEmptiedByASnapshot(t *testing.T) {
+	s := Memory(Options{})
+	defer closeStore(t, s)
+	if m, ok := s.Logs.(raft.MonotonicLogStore); !ok || !m.IsMonotonic() {
+		t.Error("Raft would keep entries that conflict with an installed snapshot")
 	}
 }
 

@@ -116,7 +116,7 @@ func TestVotesOfAnOlderRelease(t *testing.T) {
 		t.Helper()
 		s := open(t, dir)
 		do(s.bolt)
-		if err := errors.Join(s.close[1].Close(), s.close[2].Close(), s.close[3].Close(), s.close[4].Close()); err != nil {
+		if err := (&Store{close: s.close[1:]}).Close(); err != nil {
 			t.Fatal(err)
 		}
 	}

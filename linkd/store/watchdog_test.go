@@ -174,7 +174,7 @@ func TestEveryCallIsWatched(t *testing.T) {
 		seen = append(seen, dog.calls.Back().Value.(*call).op)
 	}}
 	writes := 0
-	logs, stable := &watchedLogs{spy, dog, func() error { return nil }, prometheus.ObserverFunc(func(float64) { writes++ })}, &watchedStable{spy, dog}
+	logs, stable := &watchedLogs{spy, dog, func() error { return nil }, func() error { return nil }, prometheus.ObserverFunc(func(float64) { writes++ })}, &watchedStable{spy, dog}
 	var l raft.Log
 	logs.StoreLog(&raft.Log{Index: 1})
 	logs.StoreLogs([]*raft.Log{{Index: 2}})

@@ -1,26 +1,20 @@
 package store
 
 import (
-	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// watchedLogs implements raft.LogStore and raft.MonotonicLogStore. The log changes in
+// watchedLogs implements raft.LogStore. The log changes in
 // settled terms only, see votes.
 type watchedLogs struct {
 	raft.LogStore
 	dog    *watchdog
 	settle func() error
+	logged func() error        // notes that there are entries
 	writes prometheus.Observer // seconds of each
-}
-
-// IsMonotonic passes on what the store below says, which Raft asks for by type.
-func (w *watchedLogs) IsMonotonic() bool {
-	m, ok := w.LogStore.(raft.MonotonicLogStore)
-	return ok && m.IsMonotonic()
 }
 
 func (w *watchedLogs) FirstIndex() (uint64, error) {
@@ -38,24 +32,20 @@ const Read = "GetLog"
 
 func (w *watchedLogs) GetLog(index uint64, log *raft.Log) error {
 	defer w.dog.begin(Read)()
-	err := w.LogStore.GetLog(index, log)
-	if errors.Is(err, raft.ErrLogNotFound) {
-		return err
-	}
-	return w.dog.note(Read, err) // Raft would panic
+	return w.LogStore.GetLog(index, log)
 }
 
-func (w *watchedLogs) StoreLog(log *raft.Log) error {
-	return w.change("StoreLog", func() error {
-		defer w.measure(time.Now())
-		return w.LogStore.StoreLog(log)
-	})
-}
+func (w *watchedLogs) StoreLog(log *raft.Log) error { return w.store("StoreLog", []*raft.Log{log}) }
 
-func (w *watchedLogs) StoreLogs(logs []*raft.Log) error {
-	return w.change("StoreLogs", func() error {
+func (w *watchedLogs) StoreLogs(logs []*raft.Log) error { return w.store("StoreLogs", logs) }
+
+func (w *watchedLogs) store(op string, logs []*raft.Log) error {
+	return w.change(op, func() error {
 		defer w.measure(time.Now())
-		return w.LogStore.StoreLogs(logs)
+		if err := w.LogStore.StoreLogs(logs); err != nil {
+			return err
+		}
+		return w.logged() // only now: a first write that fails has lost nothing
 	})
 }
 
