@@ -90,6 +90,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient, *fsmpb.Command_DeleteClient:
 		return LevelOperators
+	case *fsmpb.Command_AdvanceClock:
+		return LevelClock
 	case *fsmpb.Command_Bootstrap:
 		return max(k.Bootstrap.Level, baseLevel)
 	case *fsmpb.Command_SignOns, *fsmpb.Command_NodesReached, *fsmpb.Command_AgentReport,

@@ -8,7 +8,7 @@ import (
 )
 
 // MaxLevel is the highest feature level that this build understands.
-const MaxLevel = LevelChecksums
+const MaxLevel = LevelClock
 
 // What Apply does since a feature level, and not while the cluster is below it: so
 // nodes of two releases agree, and old logs lead where they led.
@@ -41,11 +41,11 @@ const (
 	// become one though a takeover comes in between.
 	levelAgain = 10
 
-	// LevelChecksums: every node verifies the checksums of Raft log entries.
-	LevelChecksums = 11
-
 	levelMonitorAll = 11 // the switch setting monitor_all
 	levelDrainTime  = 11 // a drained node has the time at which it was drained
+
+	// LevelClock: log time catches up with the wall clock after an outage.
+	LevelClock = 11
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A

@@ -118,6 +118,8 @@ func (t *txn) dispatch(c *fsmpb.Command) (Result, error) {
 		return t.expire(k.Expire), nil
 	case *fsmpb.Command_HashCheck: // of older releases; its hash may be the odd one
 		return Result{}, nil
+	case *fsmpb.Command_AdvanceClock:
+		return t.advanceClock(k.AdvanceClock), nil
 	case *fsmpb.Command_RaiseLevel:
 		return t.provisioning.raiseLevel(k.RaiseLevel)
 	case *fsmpb.Command_Bootstrap:

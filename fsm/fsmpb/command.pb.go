@@ -154,6 +154,7 @@ type Command struct {
 	//	*Command_Expire
 	//	*Command_HashCheck
 	//	*Command_RaiseLevel
+	//	*Command_AdvanceClock
 	//	*Command_Bootstrap
 	//	*Command_PutSwitch
 	//	*Command_DeleteSwitch
@@ -362,6 +363,15 @@ func (x *Command) GetRaiseLevel() *RaiseLevel {
 	if x != nil {
 		if x, ok := x.Kind.(*Command_RaiseLevel); ok {
 			return x.RaiseLevel
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAdvanceClock() *AdvanceClock {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_AdvanceClock); ok {
+			return x.AdvanceClock
 		}
 	}
 	return nil
@@ -682,6 +692,10 @@ type Command_RaiseLevel struct {
 	RaiseLevel *RaiseLevel `protobuf:"bytes,32,opt,name=raise_level,json=raiseLevel,proto3,oneof"`
 }
 
+type Command_AdvanceClock struct {
+	AdvanceClock *AdvanceClock `protobuf:"bytes,39,opt,name=advance_clock,json=advanceClock,proto3,oneof"` // since feature level 11
+}
+
 type Command_Bootstrap struct {
 	// Provisioning.
 	Bootstrap *Bootstrap `protobuf:"bytes,40,opt,name=bootstrap,proto3,oneof"`
@@ -826,6 +840,8 @@ func (*Command_Expire) isCommand_Kind() {}
 func (*Command_HashCheck) isCommand_Kind() {}
 
 func (*Command_RaiseLevel) isCommand_Kind() {}
+
+func (*Command_AdvanceClock) isCommand_Kind() {}
 
 func (*Command_Bootstrap) isCommand_Kind() {}
 
@@ -2456,6 +2472,51 @@ func (x *RaiseLevel) GetLevel() uint32 {
 	return 0
 }
 
+// AdvanceClock moves log time forward to to_ms, and every deadline by the same amount.
+type AdvanceClock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ToMs          int64                  `protobuf:"varint,1,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdvanceClock) Reset() {
+	*x = AdvanceClock{}
+	mi := &file_command_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdvanceClock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdvanceClock) ProtoMessage() {}
+
+func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdvanceClock.ProtoReflect.Descriptor instead.
+func (*AdvanceClock) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *AdvanceClock) GetToMs() int64 {
+	if x != nil {
+		return x.ToMs
+	}
+	return 0
+}
+
 // Bootstrap gives an empty cluster its identity and first settings. Later ones change
 // one thing only: without seeding they say that the seed is complete.
 type Bootstrap struct {
@@ -2470,7 +2531,7 @@ type Bootstrap struct {
 
 func (x *Bootstrap) Reset() {
 	*x = Bootstrap{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2543,7 @@ func (x *Bootstrap) String() string {
 func (*Bootstrap) ProtoMessage() {}
 
 func (x *Bootstrap) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2556,7 @@ func (x *Bootstrap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bootstrap.ProtoReflect.Descriptor instead.
 func (*Bootstrap) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Bootstrap) GetClusterId() string {
@@ -2536,7 +2597,7 @@ type PutSwitch struct {
 
 func (x *PutSwitch) Reset() {
 	*x = PutSwitch{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2609,7 @@ func (x *PutSwitch) String() string {
 func (*PutSwitch) ProtoMessage() {}
 
 func (x *PutSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2622,7 @@ func (x *PutSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSwitch.ProtoReflect.Descriptor instead.
 func (*PutSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PutSwitch) GetSwitch() *Switch {
@@ -2587,7 +2648,7 @@ type DeleteSwitch struct {
 
 func (x *DeleteSwitch) Reset() {
 	*x = DeleteSwitch{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2660,7 @@ func (x *DeleteSwitch) String() string {
 func (*DeleteSwitch) ProtoMessage() {}
 
 func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +2673,7 @@ func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSwitch.ProtoReflect.Descriptor instead.
 func (*DeleteSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteSwitch) GetName() string {
@@ -2632,7 +2693,7 @@ type PutLink struct {
 
 func (x *PutLink) Reset() {
 	*x = PutLink{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2705,7 @@ func (x *PutLink) String() string {
 func (*PutLink) ProtoMessage() {}
 
 func (x *PutLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2718,7 @@ func (x *PutLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutLink.ProtoReflect.Descriptor instead.
 func (*PutLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PutLink) GetLink() *Link {
@@ -2683,7 +2744,7 @@ type DeleteLink struct {
 
 func (x *DeleteLink) Reset() {
 	*x = DeleteLink{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +2756,7 @@ func (x *DeleteLink) String() string {
 func (*DeleteLink) ProtoMessage() {}
 
 func (x *DeleteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +2769,7 @@ func (x *DeleteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLink.ProtoReflect.Descriptor instead.
 func (*DeleteLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteLink) GetName() string {
@@ -2729,7 +2790,7 @@ type PutDevices struct {
 
 func (x *PutDevices) Reset() {
 	*x = PutDevices{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2802,7 @@ func (x *PutDevices) String() string {
 func (*PutDevices) ProtoMessage() {}
 
 func (x *PutDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2815,7 @@ func (x *PutDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevices.ProtoReflect.Descriptor instead.
 func (*PutDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PutDevices) GetSwitch() string {
@@ -2788,7 +2849,7 @@ type DeleteDevices struct {
 
 func (x *DeleteDevices) Reset() {
 	*x = DeleteDevices{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2861,7 @@ func (x *DeleteDevices) String() string {
 func (*DeleteDevices) ProtoMessage() {}
 
 func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2874,7 @@ func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevices.ProtoReflect.Descriptor instead.
 func (*DeleteDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteDevices) GetSwitch() string {
@@ -2839,7 +2900,7 @@ type PutNode struct {
 
 func (x *PutNode) Reset() {
 	*x = PutNode{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +2912,7 @@ func (x *PutNode) String() string {
 func (*PutNode) ProtoMessage() {}
 
 func (x *PutNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +2925,7 @@ func (x *PutNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutNode.ProtoReflect.Descriptor instead.
 func (*PutNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PutNode) GetNode() *Node {
@@ -2883,7 +2944,7 @@ type DeleteNode struct {
 
 func (x *DeleteNode) Reset() {
 	*x = DeleteNode{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +2956,7 @@ func (x *DeleteNode) String() string {
 func (*DeleteNode) ProtoMessage() {}
 
 func (x *DeleteNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +2969,7 @@ func (x *DeleteNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNode.ProtoReflect.Descriptor instead.
 func (*DeleteNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeleteNode) GetId() string {
@@ -2927,7 +2988,7 @@ type PutSettings struct {
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3000,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3013,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -2972,7 +3033,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3045,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3058,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DrainNode) GetId() string {
@@ -3026,7 +3087,7 @@ type PutClient struct {
 
 func (x *PutClient) Reset() {
 	*x = PutClient{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3038,7 +3099,7 @@ func (x *PutClient) String() string {
 func (*PutClient) ProtoMessage() {}
 
 func (x *PutClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3051,7 +3112,7 @@ func (x *PutClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutClient.ProtoReflect.Descriptor instead.
 func (*PutClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutClient) GetClient() *Client {
@@ -3077,7 +3138,7 @@ type DeleteClient struct {
 
 func (x *DeleteClient) Reset() {
 	*x = DeleteClient{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3089,7 +3150,7 @@ func (x *DeleteClient) String() string {
 func (*DeleteClient) ProtoMessage() {}
 
 func (x *DeleteClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3163,7 @@ func (x *DeleteClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteClient.ProtoReflect.Descriptor instead.
 func (*DeleteClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteClient) GetName() string {
@@ -3121,7 +3182,7 @@ type Recover struct {
 
 func (x *Recover) Reset() {
 	*x = Recover{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3133,7 +3194,7 @@ func (x *Recover) String() string {
 func (*Recover) ProtoMessage() {}
 
 func (x *Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3146,7 +3207,7 @@ func (x *Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recover.ProtoReflect.Descriptor instead.
 func (*Recover) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Recover) GetNode() string {
@@ -3165,7 +3226,7 @@ type PutToken struct {
 
 func (x *PutToken) Reset() {
 	*x = PutToken{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3238,7 @@ func (x *PutToken) String() string {
 func (*PutToken) ProtoMessage() {}
 
 func (x *PutToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3251,7 @@ func (x *PutToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutToken.ProtoReflect.Descriptor instead.
 func (*PutToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PutToken) GetToken() *Token {
@@ -3209,7 +3270,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3282,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3295,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RevokeToken) GetName() string {
@@ -3255,7 +3316,7 @@ type DraftPlan struct {
 
 func (x *DraftPlan) Reset() {
 	*x = DraftPlan{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3267,7 +3328,7 @@ func (x *DraftPlan) String() string {
 func (*DraftPlan) ProtoMessage() {}
 
 func (x *DraftPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3341,7 @@ func (x *DraftPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DraftPlan.ProtoReflect.Descriptor instead.
 func (*DraftPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DraftPlan) GetPlan() uint64 {
@@ -3309,7 +3370,7 @@ type AcceptPlan struct {
 
 func (x *AcceptPlan) Reset() {
 	*x = AcceptPlan{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3321,7 +3382,7 @@ func (x *AcceptPlan) String() string {
 func (*AcceptPlan) ProtoMessage() {}
 
 func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3334,7 +3395,7 @@ func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptPlan.ProtoReflect.Descriptor instead.
 func (*AcceptPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AcceptPlan) GetPlan() uint64 {
@@ -3375,7 +3436,7 @@ type TakeStep struct {
 
 func (x *TakeStep) Reset() {
 	*x = TakeStep{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3448,7 @@ func (x *TakeStep) String() string {
 func (*TakeStep) ProtoMessage() {}
 
 func (x *TakeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3461,7 @@ func (x *TakeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeStep.ProtoReflect.Descriptor instead.
 func (*TakeStep) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TakeStep) GetPlan() uint64 {
@@ -3426,7 +3487,7 @@ type NoteAction struct {
 
 func (x *NoteAction) Reset() {
 	*x = NoteAction{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3499,7 @@ func (x *NoteAction) String() string {
 func (*NoteAction) ProtoMessage() {}
 
 func (x *NoteAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3512,7 @@ func (x *NoteAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAction.ProtoReflect.Descriptor instead.
 func (*NoteAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NoteAction) GetAction() *Action {
@@ -3474,7 +3535,7 @@ type ChangeAlarms struct {
 
 func (x *ChangeAlarms) Reset() {
 	*x = ChangeAlarms{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3486,7 +3547,7 @@ func (x *ChangeAlarms) String() string {
 func (*ChangeAlarms) ProtoMessage() {}
 
 func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3499,7 +3560,7 @@ func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlarms.ProtoReflect.Descriptor instead.
 func (*ChangeAlarms) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChangeAlarms) GetTerm() uint64 {
@@ -3540,7 +3601,7 @@ type SignOns struct {
 
 func (x *SignOns) Reset() {
 	*x = SignOns{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3613,7 @@ func (x *SignOns) String() string {
 func (*SignOns) ProtoMessage() {}
 
 func (x *SignOns) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3626,7 @@ func (x *SignOns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns.ProtoReflect.Descriptor instead.
 func (*SignOns) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SignOns) GetItems() []*SignOns_Item {
@@ -3587,7 +3648,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3660,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3612,7 +3673,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -3649,7 +3710,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +3722,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +3735,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -3716,7 +3777,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3728,7 +3789,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3741,7 +3802,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -3770,7 +3831,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3843,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3856,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -3837,7 +3898,7 @@ type DeviceSetup struct {
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3849,7 +3910,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3862,7 +3923,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -3940,7 +4001,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4013,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4010,7 +4071,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4083,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4096,7 @@ func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns_Item.ProtoReflect.Descriptor instead.
 func (*SignOns_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45, 0}
+	return file_command_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *SignOns_Item) GetSwitch() string {
@@ -4089,7 +4150,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05Entry\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
-	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\"\xca\x15\n" +
+	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\"\x90\x16\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4113,7 +4174,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"hash_check\x18\x1f \x01(\v2\x1a.holdline.fsm.v1.HashCheckH\x00R\thashCheck\x12>\n" +
 	"\vraise_level\x18  \x01(\v2\x1b.holdline.fsm.v1.RaiseLevelH\x00R\n" +
-	"raiseLevel\x12:\n" +
+	"raiseLevel\x12D\n" +
+	"\radvance_clock\x18' \x01(\v2\x1d.holdline.fsm.v1.AdvanceClockH\x00R\fadvanceClock\x12:\n" +
 	"\tbootstrap\x18( \x01(\v2\x1a.holdline.fsm.v1.BootstrapH\x00R\tbootstrap\x12;\n" +
 	"\n" +
 	"put_switch\x18) \x01(\v2\x1a.holdline.fsm.v1.PutSwitchH\x00R\tputSwitch\x12D\n" +
@@ -4289,7 +4351,9 @@ const file_command_proto_rawDesc = "" +
 	"\x04hash\x18\x02 \x01(\x04R\x04hash\"\"\n" +
 	"\n" +
 	"RaiseLevel\x12\x14\n" +
-	"\x05level\x18\x01 \x01(\rR\x05level\"\x91\x01\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level\"#\n" +
+	"\fAdvanceClock\x12\x13\n" +
+	"\x05to_ms\x18\x01 \x01(\x03R\x04toMs\"\x91\x01\n" +
 	"\tBootstrap\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
@@ -4406,7 +4470,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
@@ -4433,60 +4497,61 @@ var file_command_proto_goTypes = []any{
 	(*Expire)(nil),               // 22: holdline.fsm.v1.Expire
 	(*HashCheck)(nil),            // 23: holdline.fsm.v1.HashCheck
 	(*RaiseLevel)(nil),           // 24: holdline.fsm.v1.RaiseLevel
-	(*Bootstrap)(nil),            // 25: holdline.fsm.v1.Bootstrap
-	(*PutSwitch)(nil),            // 26: holdline.fsm.v1.PutSwitch
-	(*DeleteSwitch)(nil),         // 27: holdline.fsm.v1.DeleteSwitch
-	(*PutLink)(nil),              // 28: holdline.fsm.v1.PutLink
-	(*DeleteLink)(nil),           // 29: holdline.fsm.v1.DeleteLink
-	(*PutDevices)(nil),           // 30: holdline.fsm.v1.PutDevices
-	(*DeleteDevices)(nil),        // 31: holdline.fsm.v1.DeleteDevices
-	(*PutNode)(nil),              // 32: holdline.fsm.v1.PutNode
-	(*DeleteNode)(nil),           // 33: holdline.fsm.v1.DeleteNode
-	(*PutSettings)(nil),          // 34: holdline.fsm.v1.PutSettings
-	(*DrainNode)(nil),            // 35: holdline.fsm.v1.DrainNode
-	(*PutClient)(nil),            // 36: holdline.fsm.v1.PutClient
-	(*DeleteClient)(nil),         // 37: holdline.fsm.v1.DeleteClient
-	(*Recover)(nil),              // 38: holdline.fsm.v1.Recover
-	(*PutToken)(nil),             // 39: holdline.fsm.v1.PutToken
-	(*RevokeToken)(nil),          // 40: holdline.fsm.v1.RevokeToken
-	(*DraftPlan)(nil),            // 41: holdline.fsm.v1.DraftPlan
-	(*AcceptPlan)(nil),           // 42: holdline.fsm.v1.AcceptPlan
-	(*TakeStep)(nil),             // 43: holdline.fsm.v1.TakeStep
-	(*NoteAction)(nil),           // 44: holdline.fsm.v1.NoteAction
-	(*ChangeAlarms)(nil),         // 45: holdline.fsm.v1.ChangeAlarms
-	(*SignOns)(nil),              // 46: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 47: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 48: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 49: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 50: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 51: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 52: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 53: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 54: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 55: holdline.fsm.v1.IslandPart
-	(*Request)(nil),              // 56: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 57: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 58: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 59: holdline.fsm.v1.CallData
-	(OutcomeResult)(0),           // 60: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 61: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 62: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 63: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 64: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 65: holdline.fsm.v1.Node
-	(*Client)(nil),               // 66: holdline.fsm.v1.Client
-	(*Token)(nil),                // 67: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 68: holdline.fsm.v1.Step
-	(*Action)(nil),               // 69: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 70: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 71: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 72: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 73: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 74: holdline.fsm.v1.Position
+	(*AdvanceClock)(nil),         // 25: holdline.fsm.v1.AdvanceClock
+	(*Bootstrap)(nil),            // 26: holdline.fsm.v1.Bootstrap
+	(*PutSwitch)(nil),            // 27: holdline.fsm.v1.PutSwitch
+	(*DeleteSwitch)(nil),         // 28: holdline.fsm.v1.DeleteSwitch
+	(*PutLink)(nil),              // 29: holdline.fsm.v1.PutLink
+	(*DeleteLink)(nil),           // 30: holdline.fsm.v1.DeleteLink
+	(*PutDevices)(nil),           // 31: holdline.fsm.v1.PutDevices
+	(*DeleteDevices)(nil),        // 32: holdline.fsm.v1.DeleteDevices
+	(*PutNode)(nil),              // 33: holdline.fsm.v1.PutNode
+	(*DeleteNode)(nil),           // 34: holdline.fsm.v1.DeleteNode
+	(*PutSettings)(nil),          // 35: holdline.fsm.v1.PutSettings
+	(*DrainNode)(nil),            // 36: holdline.fsm.v1.DrainNode
+	(*PutClient)(nil),            // 37: holdline.fsm.v1.PutClient
+	(*DeleteClient)(nil),         // 38: holdline.fsm.v1.DeleteClient
+	(*Recover)(nil),              // 39: holdline.fsm.v1.Recover
+	(*PutToken)(nil),             // 40: holdline.fsm.v1.PutToken
+	(*RevokeToken)(nil),          // 41: holdline.fsm.v1.RevokeToken
+	(*DraftPlan)(nil),            // 42: holdline.fsm.v1.DraftPlan
+	(*AcceptPlan)(nil),           // 43: holdline.fsm.v1.AcceptPlan
+	(*TakeStep)(nil),             // 44: holdline.fsm.v1.TakeStep
+	(*NoteAction)(nil),           // 45: holdline.fsm.v1.NoteAction
+	(*ChangeAlarms)(nil),         // 46: holdline.fsm.v1.ChangeAlarms
+	(*SignOns)(nil),              // 47: holdline.fsm.v1.SignOns
+	(*NodesReached)(nil),         // 48: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 49: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 50: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 51: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 52: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 53: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 54: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 55: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 56: holdline.fsm.v1.IslandPart
+	(*Request)(nil),              // 57: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 58: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 59: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 60: holdline.fsm.v1.CallData
+	(OutcomeResult)(0),           // 61: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 62: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 63: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 64: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 65: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 66: holdline.fsm.v1.Node
+	(*Client)(nil),               // 67: holdline.fsm.v1.Client
+	(*Token)(nil),                // 68: holdline.fsm.v1.Token
+	(*Step)(nil),                 // 69: holdline.fsm.v1.Step
+	(*Action)(nil),               // 70: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 71: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 72: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 73: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 74: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 75: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	54, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	55, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
 	3,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
 	11, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
 	12, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
@@ -4502,72 +4567,73 @@ var file_command_proto_depIdxs = []int32{
 	22, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
 	23, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
 	24, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	25, // 17: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	26, // 18: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	27, // 19: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	28, // 20: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	29, // 21: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	30, // 22: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	31, // 23: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	32, // 24: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	33, // 25: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	34, // 26: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	35, // 27: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	38, // 28: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	36, // 29: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	37, // 30: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	39, // 31: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	40, // 32: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	44, // 33: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	41, // 34: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	42, // 35: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	43, // 36: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	46, // 37: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	47, // 38: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	48, // 39: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	49, // 40: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	55, // 41: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	50, // 42: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	45, // 43: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	4,  // 44: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	5,  // 45: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	6,  // 46: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	56, // 47: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	8,  // 48: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	9,  // 49: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	10, // 50: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	7,  // 51: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	57, // 52: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	58, // 53: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	59, // 54: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 55: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	60, // 56: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	18, // 57: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	52, // 58: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	61, // 59: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	62, // 60: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	63, // 61: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	64, // 62: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	51, // 63: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	65, // 64: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	62, // 65: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	66, // 66: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	67, // 67: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	68, // 68: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	69, // 69: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	70, // 70: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	70, // 71: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	53, // 72: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	71, // 73: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	72, // 74: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	73, // 75: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	74, // 76: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	73, // 77: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	78, // [78:78] is the sub-list for method output_type
-	78, // [78:78] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	25, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	26, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	27, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	28, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	29, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	30, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	31, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	32, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	33, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	34, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	35, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	36, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	39, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	37, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	38, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	40, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	41, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	45, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	42, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	43, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	44, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	47, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	48, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	49, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	50, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	56, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	51, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	46, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	4,  // 45: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	5,  // 46: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	6,  // 47: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	57, // 48: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	8,  // 49: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	9,  // 50: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	10, // 51: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	7,  // 52: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	58, // 53: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	59, // 54: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	60, // 55: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 56: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	61, // 57: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	18, // 58: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	53, // 59: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	62, // 60: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	63, // 61: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	64, // 62: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	65, // 63: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	52, // 64: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	66, // 65: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	63, // 66: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	67, // 67: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	68, // 68: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	69, // 69: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	70, // 70: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	71, // 71: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	71, // 72: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	54, // 73: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	72, // 74: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	73, // 75: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	74, // 76: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	75, // 77: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	74, // 78: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -4594,6 +4660,7 @@ func file_command_proto_init() {
 		(*Command_Expire)(nil),
 		(*Command_HashCheck)(nil),
 		(*Command_RaiseLevel)(nil),
+		(*Command_AdvanceClock)(nil),
 		(*Command_Bootstrap)(nil),
 		(*Command_PutSwitch)(nil),
 		(*Command_DeleteSwitch)(nil),
@@ -4638,7 +4705,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
