@@ -26,6 +26,7 @@ func (r *rig) alarms() string {
 }
 
 func TestAnAlarmIsRaisedOnce(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := newRig(t)
 	lost := &fsmpb.ChangeAlarms{Raise: []*Alarm{{Name: "link_lost", Object: "a"}, {Name: "link_lost", Object: "b"}, {Name: "link_lost", Object: "a"}}}
 	if r.alarm(lost) == nil {

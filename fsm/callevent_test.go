@@ -223,6 +223,7 @@ func TestTwinFillsIn(t *testing.T) {
 }
 
 func TestLateFacts(t *testing.T) {
+	singleRun(t, "since level 10 an event that a monitor repeats is new: see again_test.go")
 	r := connected(t, "C")
 	r.say(`A: ConnectionCleared x/A
 		B: ConnectionCleared x/B`)
@@ -251,6 +252,7 @@ func TestLateFacts(t *testing.T) {
 
 // A party that left a live call stays away, but may come back by a new event.
 func TestLateFactsOfLiveCall(t *testing.T) {
+	singleRun(t, "since level 10 an event that a monitor repeats is new: see again_test.go")
 	r := connected(t, "C")
 	r.say(`B: Delivered x/C calling=A
 		C: Established x/C
@@ -279,6 +281,9 @@ func TestNameUsedAgain(t *testing.T) {
 			r.seen()
 			r.now += r.m.s.settings.TwinMs + 1
 			r.say(c.event)
+			if name == "linkage" {
+				c.want = r.sinceLevel(LevelMembers, "2 originated* A | A=connected") + c.want
+			}
 			r.want(`1 unsynced A connected>null
 				1 connectioncleared* A | A=null B=connected
 				1 unsynced B connected>null

@@ -49,6 +49,7 @@ func TestMonitorOnEverything(t *testing.T) {
 }
 
 func TestMonitorOnEverythingIsRefused(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := newStand(t)
 	c := r.connect("all", "a")
 	r.take()
@@ -101,7 +102,7 @@ func TestCallsOfEverything(t *testing.T) {
 	r.say(`B: Delivered x/B calling=A called=B
 		B: ConnectionCleared x/B
 		A: ConnectionCleared x/A`)
-	r.want(`1 delivered B | A=connected B=alerting
+	r.want(r.sinceLevel(LevelMembers, "1 originated* A | A=connected") + `1 delivered B | A=connected B=alerting
 		1 connectioncleared B | A=connected B=null
 		1 connectioncleared A | A=null
 		1 callcleared`)

@@ -48,6 +48,7 @@ func TestTransferredCall_AnsweredAfterTakeover(t *testing.T) {
 // A caller who is on the call tells its direction: the same two devices may talk again,
 // the other way round.
 func TestOtherDirection(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := connected(t)
 	r.raise(levelMended)
 	r.claim("two")

@@ -122,6 +122,7 @@ func TestSnapshotJoinsWithinItsSpan(t *testing.T) {
 
 // A level that doesn't know linkage IDs of joined calls takes no notice.
 func TestSnapshotJoinsNothingBelowItsLevel(t *testing.T) {
+	singleRun(t, "it is about the first level")
 	r := newRig(t, "A", "B", "C")
 	r.say(twoCallsOfA)
 	r.compared(r.ordinal)

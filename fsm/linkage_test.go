@@ -126,6 +126,7 @@ func TestTransferToldBackwards(t *testing.T) {
 // Who is transferred to may not have been told of yet: the switch says so, and nobody
 // guesses that the call was answered.
 func TestTransferToOneNotToldOf(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	for level, want := range map[uint32]string{1: "1 B=connected C=connected", 2: "1 B=connected C=stateunknown"} {
 		r := newRig(t, "A", "B", "C")
 		if level > 1 {

@@ -252,7 +252,7 @@ func TestResultKnownBefore(t *testing.T) {
 	r := connected(t, "C")
 	r.say(`C: Delivered z/C calling=B called=C
 		A: Transferred x/A other=C list=z/B<x/B,z/C`)
-	r.want(`2 delivered C | B=connected C=alerting
+	r.want(r.sinceLevel(LevelMembers, "2 originated* B | B=connected") + `2 delivered C | B=connected C=alerting
 		1 transferred A +0=2 | A=null B=connected C=alerting`)
 	r.wantCalls("2 B=connected C=alerting")
 }

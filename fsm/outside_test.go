@@ -126,6 +126,7 @@ func TestHiddenCaller(t *testing.T) {
 
 // One who joins later is told: a caller is there from the beginning.
 func TestHiddenCaller_Conference(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := newRig(t, "A")
 	r.raise(levelMended)
 	r.say("A: Delivered x/A calling=? called=A\nA: Established x/A calling=? called=A")

@@ -28,6 +28,7 @@ func TestStuckCall(t *testing.T) {
 // What is found at a device that nobody listened to before was not missed; from then
 // on it would be.
 func TestFirstLook(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := newRig(t, "A")
 	r.m.s.level = levelMended
 	for i, calls := range [][]string{{"x:connected far=555"}, {"x:connected far=555", "y:alerting far=556"}} {

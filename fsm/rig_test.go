@@ -27,7 +27,7 @@ type rig struct {
 // devices. Link one is claimed, the devices are monitored and verified.
 func newRig(t *testing.T, devices ...string) *rig {
 	t.Helper()
-	r := &rig{T: t, m: New(), now: 1_000_000}
+	r := &rig{T: t, m: newMachine(), now: 1_000_000}
 	r.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &Switch{Name: "pbx"}}}},
 		&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &Link{Name: "one", Switch: "pbx"}}}},
 		&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &Link{Name: "two", Switch: "pbx"}}}})
@@ -37,7 +37,7 @@ func newRig(t *testing.T, devices ...string) *rig {
 	}
 	r.claim("one")
 	for _, d := range devices {
-		r.change(d, func(d *Device) { d.VerifiedEpoch = r.epoch })
+		r.change(d, func(d *Device) { d.VerifiedEpoch, d.Compared = r.epoch, atHighest() })
 	}
 	r.seen()
 	return r

@@ -10,6 +10,7 @@ import (
 )
 
 func TestSessionIsFoundAgain(t *testing.T) {
+	singleRun(t, "since level 4 a session is found when it attaches: see holder_test.go")
 	r := newStand(t)
 	a := r.open(&fsmpb.OpenSession{Identity: "ts1"})
 	if b := r.open(&fsmpb.OpenSession{Identity: "ts1"}); b != a {
@@ -320,6 +321,9 @@ func TestResumedSessionClaimsAtOnce(t *testing.T) {
 	}
 	// Started anew by who it is, not by its ID, it claims one by one.
 	open.Resume = 0
+	if atHighest() { // a session is found by name only when it attaches
+		open.Attach, open.Gone = &fsmpb.AttachSession{Node: "n1", Nonce: "n-3"}, []uint64{c.attachment}
+	}
 	r.open(open)
 	r.attach(c.session, "n-3")
 	if m, _ := r.m.View().monitors.get(x); m.Claimed {

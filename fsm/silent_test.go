@@ -63,6 +63,7 @@ func TestSwitchDoesNotAnswerForADevice(t *testing.T) {
 
 // Below the level an unanswered monitor is what it was: one that is down.
 func TestUnansweredMonitorBelowItsLevel(t *testing.T) {
+	singleRun(t, "it is about the first level")
 	r := newStand(t)
 	r.connect("ts1", "n").start(&fsmpb.StartMonitor{Device: "1000"})
 	r.take()

@@ -29,7 +29,7 @@ type stand struct {
 
 func newStand(t *testing.T) *stand {
 	t.Helper()
-	r := &stand{t: t, m: New(), term: 1, now: 1_000_000}
+	r := &stand{t: t, m: newMachine(), term: 1, now: 1_000_000}
 	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &Switch{Name: "pbx", Protocol: "csta"}}}})
 	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &Link{Name: "l1", Switch: "pbx"}}}})
 	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &Link{Name: "l2", Switch: "pbx"}}}})
@@ -121,6 +121,7 @@ func (r *stand) link() *Link {
 func (r *stand) monitored(device string) {
 	r.t.Helper()
 	r.in(func(t *txn) { t.devices.monitored(r.link(), &fsmpb.UpstreamMonitor{Device: device, Up: true}) })
+	r.skipComparison()
 }
 
 // verify says that a snapshot settled devices.
@@ -353,6 +354,7 @@ func (c *client) start(m *fsmpb.StartMonitor) uint64 {
 	c.r.t.Helper()
 	cmd := c.command()
 	cmd.Body = &fsmpb.ClientCommand_StartMonitor{StartMonitor: m}
+	defer c.r.skipComparison()
 	return c.do(cmd).ID
 }
 

@@ -112,6 +112,7 @@ func TestCallDataIsSet(t *testing.T) {
 }
 
 func TestCallDataIsRefused(t *testing.T) {
+	singleRun(t, "it sets its feature levels itself")
 	r := newRig(t, "A", "B", "C")
 	set, some := r.asks(), &fsmpb.CallData{Variables: variables("v=1")}
 	r.say(`B: Delivered x/B calling=A called=B`)
