@@ -61,16 +61,11 @@ func (d *Daemon) reach(ctx context.Context, node string) ([]string, error) {
 }
 
 // handOver gives leadership to another node.
-func (d *Daemon) handOver(_ context.Context, node string) error {
-	for _, s := range d.node.Configuration().Servers {
-		if string(s.ID) == node && s.Suffrage == raft.Voter {
-			if err := d.node.Raft().LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
-				return fmt.Errorf("hand leadership to %s: %w", node, err)
-			}
-			return nil
-		}
+func (d *Daemon) handOver(ctx context.Context, node string) error {
+	if err := d.node.Transfer(ctx, node); err != nil {
+		return fmt.Errorf("hand leadership to %s: %w", node, err)
 	}
-	return fmt.Errorf("node %s is no voter", node)
+	return nil
 }
 
 // members are those of the cluster; before it is formed, those who are to form it.

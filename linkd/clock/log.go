@@ -50,6 +50,14 @@ func (l *LogClock) Observe(entryMS int64) {
 	}
 }
 
+// Anchored reports whether Observe has been called. Until then, log time is only this
+// node's wall clock.
+func (l *LogClock) Anchored() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.entries
+}
+
 // StampMS is NowMS for an entry that this node puts into the log.
 func (l *LogClock) StampMS() int64 {
 	l.mu.Lock()

@@ -101,9 +101,14 @@ func (t *Transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *r
 	return retried(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
 }
 
+// AppendEntries implements raft.Transport.
+func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	return retried(func() error { return t.NetworkTransport.AppendEntries(id, to, q, a) })
+}
+
 // retried asks again at once where a connection kept from earlier proves dead: Raft
 // takes a lost vote for a refused one, and would let a whole election timeout pass.
-// To ask twice for one vote is to ask once (Raft paper, figure 2, RequestVote).
+// Votes and appends are idempotent (Raft paper, section 5.5).
 func retried(request func() error) error {
 	err := request()
 	for n := 0; n < MaxPool && stale(err); n++ {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/consensus"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/holdline/holdline/linkd/store"
@@ -37,6 +38,9 @@ type Options struct {
 	Forward func(ctx context.Context, leader string, proposal []byte) ([]byte, error)
 	// Failover keeps the trace of a takeover.
 	Failover *failover.Recorder
+	// AgreedTime returns the wall time on which a majority of the voters agrees, if there is
+	// one. If nil, log time starts from this member's clock and never catches up.
+	AgreedTime func(ctx context.Context) (time.Time, bool)
 	// Fatal is called when this member can't go on: its process must end.
 	Fatal func(error)
 }
@@ -51,6 +55,7 @@ type Group struct {
 	log      hclog.Logger
 	raft     *raft.Raft
 	late     LateRaft
+	logClock *clock.LogClock
 	replica  *replica.Replica
 	proposer *proposer.Proposer
 	role     *role
@@ -62,9 +67,13 @@ type Group struct {
 
 // New makes the state and the way into the log; Start starts Raft.
 func New(o Options) *Group {
-	g := &Group{o: o, log: o.Logger, role: newRole(), replica: replica.New(clock.NewLogClock(o.Clock), o.Fatal)}
+	if o.AgreedTime == nil {
+		o.AgreedTime = func(context.Context) (time.Time, bool) { return time.Time{}, false }
+	}
+	g := &Group{o: o, log: o.Logger, role: newRole(), logClock: clock.NewLogClock(o.Clock)}
+	g.replica, g.late.transfer = replica.New(g.logClock, o.Fatal), g.Transfer
 	g.proposer = proposer.New(proposer.Options{
-		Raft: &g.late, NowMS: g.replica.StampMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
+		Raft: timed{&g.late, g}, NowMS: g.replica.StampMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
 	})
 	return g
 }
@@ -84,7 +93,7 @@ func (g *Group) Role() Role { return g.role }
 // Late is Raft, also before Start.
 func (g *Group) Late() *LateRaft { return &g.late }
 
-// Raft is there after Start.
+// Raft is there after Start. Use Transfer instead of its LeadershipTransfer.
 func (g *Group) Raft() *raft.Raft { return g.raft }
 
 // Bootstrap writes the first members to the empty store. All of them do so, with the same
@@ -104,33 +113,20 @@ func (g *Group) config() *raft.Config {
 }
 
 // Start starts Raft on the transport, and the leader's duties whenever this member leads.
-func (g *Group) Start(ctx context.Context, t raft.Transport) (err error) {
-	if g.raft, err = raft.NewRaft(g.config(), g.replica, g.o.Store.Logs, g.o.Store.Stable, g.o.Store.Snapshots, t); err != nil {
+func (g *Group) Start(ctx context.Context, t raft.Transport) error {
+	node, err := consensus.Start(g.config(), g.replica, g.o.Store.Logs, g.o.Store.Stable, g.o.Store.Snapshots, t)
+	if err != nil {
 		return fmt.Errorf("start Raft on node %s: %w", g.o.ID, err)
 	}
 	ctx, g.ended = context.WithCancel(context.WithoutCancel(ctx))
+	g.raft = node.Raft()
+	g.late.node.Store(node)
 	g.late.raft.Store(g.raft)
 	g.raft.RegisterObserver(g.contact())
 	g.running.Go(func() { g.proposer.Run(ctx) })
 	g.running.Go(func() { g.watchLeader(ctx) })
 	g.running.Go(func() { g.lead(ctx) })
 	return nil
-}
-
-// Leave hands leadership over, if this member has it, so that nothing is lost
-// when it stops. It tries three times.
-func (g *Group) Leave(ctx context.Context) error {
-	var err error
-	for range 3 {
-		if g.raft.State() != raft.Leader || len(g.Configuration().Servers) < 2 {
-			return nil
-		}
-		if err = g.raft.LeadershipTransfer().Error(); err == nil {
-			return g.role.wait(ctx, func(s roleState) bool { return !s.leading && s.leader != "" && s.leader != g.o.ID })
-		}
-		g.log.Warn("leadership was not taken over, trying again", "error", err)
-	}
-	return fmt.Errorf("hand leadership over: %w", err)
 }
 
 // Stop ends the leader's duties, then Raft. Call Leave before, where there is time. In
@@ -141,8 +137,11 @@ func (g *Group) Stop(hangUp func() error) error {
 	}
 	g.ended()
 	g.running.Wait()
-	return errors.Join(hangUp(), g.raft.Shutdown().Error())
+	return errors.Join(hangUp(), g.late.node.Load().Shutdown())
 }
+
+// LastContact is when this member last heard from a leader. Call it after Start.
+func (g *Group) LastContact() time.Time { return g.late.node.Load().LastContact() }
 
 // Configuration is the newest membership that this member knows: Raft's own, for the
 // state machine hears nothing of one that comes with a snapshot. Empty before Start.

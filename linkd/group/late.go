@@ -1,15 +1,21 @@
 package group
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/internal/consensus"
 )
 
 // LateRaft is Raft for those who ask before it runs: a follower that knows no
 // leader. What only a leader is asked goes on to Raft, which runs then.
-type LateRaft struct{ raft atomic.Pointer[raft.Raft] }
+type LateRaft struct {
+	raft     atomic.Pointer[raft.Raft]
+	node     atomic.Pointer[consensus.Node]
+	transfer func(ctx context.Context, ids ...string) error
+}
 
 // State is the node's part.
 func (l *LateRaft) State() raft.RaftState {
@@ -45,16 +51,18 @@ func (l *LateRaft) CurrentTerm() uint64 {
 
 // Apply proposes an entry.
 func (l *LateRaft) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {
-	return l.raft.Load().Apply(data, timeout)
+	return l.node.Load().Apply(data, timeout)
 }
 
 // VerifyLeader asks a majority whether this node still leads.
 func (l *LateRaft) VerifyLeader() raft.Future { return l.raft.Load().VerifyLeader() }
 
-// LeadershipTransfer hands leadership to the fittest follower.
-func (l *LateRaft) LeadershipTransfer() raft.Future { return l.raft.Load().LeadershipTransfer() }
+// LeadershipTransfer is Group.Transfer to any voter.
+func (l *LateRaft) LeadershipTransfer() raft.Future {
+	return consensus.Done{Err: l.transfer(context.Background())}
+}
 
-// LeadershipTransferToServer hands leadership to one follower.
-func (l *LateRaft) LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future {
-	return l.raft.Load().LeadershipTransferToServer(id, address)
+// LeadershipTransferToServer is Group.Transfer to one voter.
+func (l *LateRaft) LeadershipTransferToServer(id raft.ServerID, _ raft.ServerAddress) raft.Future {
+	return consensus.Done{Err: l.transfer(context.Background(), string(id))}
 }

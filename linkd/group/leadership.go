@@ -51,7 +51,7 @@ func (g *Group) start(ctx context.Context) (end func()) {
 				// A leader that can't do its work is worse than none. If nobody takes
 				// over, it tries again.
 				g.log.Error("can't do a leader's work, handing over", "error", err)
-				if err := g.raft.LeadershipTransfer().Error(); err != nil {
+				if err := g.Transfer(ctx); err != nil {
 					g.log.Warn("hand over", "error", err)
 				}
 			}
@@ -75,6 +75,7 @@ func (g *Group) gained(ctx context.Context) error {
 	}
 	g.o.Failover.Mark(failover.Applied, "")
 	g.log.Info("leading", "term", term, "index", g.replica.View().Index())
+	g.setLogTime(ctx)
 	if err := g.found(ctx); err != nil {
 		return err
 	}
@@ -84,6 +85,7 @@ func (g *Group) gained(ctx context.Context) error {
 		work.Go(func() error { return d(ctx, term) })
 	}
 	work.Go(func() error { return g.raiseLevel(ctx) })
+	work.Go(func() error { return g.keepLogTime(ctx) })
 	return work.Wait()
 }
 

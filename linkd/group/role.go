@@ -102,7 +102,7 @@ func (g *Group) watchLeader(ctx context.Context) {
 	defer alone.Stop()
 	for {
 		address, id := g.raft.LeaderWithID()
-		if heard := g.raft.LastContact(); id == "" && g.role.get().leader != "" && !heard.IsZero() {
+		if heard := g.LastContact(); id == "" && g.role.get().leader != "" && !heard.IsZero() {
 			g.o.Failover.Sign(failover.LastHeard, "", heard)
 		}
 		if id != "" && string(id) != g.o.ID && string(id) != g.role.get().leader {

@@ -97,7 +97,7 @@ func (n *Node) compare(ctx context.Context) {
 		}
 		before = now
 		if now != nil && !errors.Is(now, errDisputed) && n.Raft().State() == raft.Leader {
-			n.yield(others)
+			n.yield(ctx, others)
 		}
 	}
 }
@@ -148,17 +148,19 @@ func (n *Node) hashes(ctx context.Context, index uint64) (others map[string]hash
 	return others, voters
 }
 
-// yield hands leadership to a voter whose state nothing speaks against. Raft sees to it
-// that it has caught up; until one has, this node goes on.
-func (n *Node) yield(others map[string]hashed) {
-	for _, s := range n.Configuration().Servers {
-		if o, ok := others[string(s.ID)]; !ok || o.Doubted {
-			continue
+// yield hands leadership to a voter whose state nothing speaks against. Until one is up to
+// date, this node goes on.
+func (n *Node) yield(ctx context.Context, others map[string]hashed) {
+	var ids []string
+	for id, o := range others {
+		if !o.Doubted {
+			ids = append(ids, id)
 		}
-		err := n.Raft().LeadershipTransferToServer(s.ID, s.Address).Error()
-		if err == nil {
-			return
-		}
-		n.log.Warn("leading on with a state in doubt", "to", s.ID, "error", err)
+	}
+	if len(ids) == 0 {
+		return
+	}
+	if err := n.Transfer(ctx, ids...); err != nil {
+		n.log.Warn("leading on with a state in doubt", "to", strings.Join(ids, ","), "error", err)
 	}
 }

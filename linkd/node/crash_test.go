@@ -442,8 +442,16 @@ func TestCrash_LongestLogLeads(t *testing.T) {
 			if err := old.Raft().Barrier(time.Second).Error(); err != nil {
 				t.Fatal(err)
 			}
+			refuse := func(yes bool) {
+				v.mu.Lock()
+				defer v.mu.Unlock()
+				v.refuses[old.o.ID+" "+behind.o.ID] = yes
+			}
+			refuse(true) // or the append is repeated once the path is back
 			v.net.Heal(old.o.ID, behind.o.ID)
+			synctest.Wait()
 			v.kill(old.o.ID)
+			refuse(false)
 			next, took := v.leader()
 			if next != ahead || took > soon {
 				t.Errorf("round %d: %s leads after %v, want %s", round, next.o.ID, took, ahead.o.ID)

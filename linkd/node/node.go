@@ -144,7 +144,7 @@ func New(o Options) (*Node, error) {
 		Forward: func(ctx context.Context, leader string, data []byte) ([]byte, error) {
 			return n.port.Call(ctx, leader, "propose", data)
 		},
-		Failover: o.Failover, Fatal: o.Fatal,
+		AgreedTime: n.members.agreedTime, Failover: o.Failover, Fatal: o.Fatal,
 	})
 	if o.SpoilState {
 		n.Replica().Spoil()
@@ -175,10 +175,9 @@ func (n *Node) Start(ctx context.Context) error {
 	n.Duty(n.members.voters)
 	n.Duty(n.tellReached)
 	n.transport = crash.NewTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:          n.port.Raft(),
-		MaxPool:         crash.MaxPool,
-		MaxRPCsInFlight: 1, // the default of 2 can stop replication to a follower for ever
-		Timeout:         n.o.Timing.RPC,
+		Stream:  n.port.Raft(),
+		MaxPool: crash.MaxPool,
+		Timeout: n.o.Timing.RPC,
 
 		ServerAddressProvider: n,
 		Logger:                group.Terse{Logger: n.log.Named("raft-net")},
@@ -190,13 +189,14 @@ func (n *Node) Start(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, n.transport.Close())
 	}
+	n.port.Handle(methodProgress, n.answerProgress) // a new leader asks for the time at once
 	if err := n.Group.Start(ctx, n.transport); err != nil {
 		return errors.Join(err, n.transport.Close())
 	}
 	ctx, n.ended = context.WithCancel(context.WithoutCancel(ctx))
 	n.plug()
 	watch := crash.New(crash.Options{
-		Port: n.port, Raft: n.Raft(), Configuration: n.Configuration, Elect: n.transport.Elect, Links: n.o.Standing, Patience: n.o.Timing.Heartbeat,
+		Port: n.port, Raft: contacted{n.Raft(), n.Group}, Configuration: n.Configuration, Elect: n.transport.Elect, Links: n.o.Standing, Patience: n.o.Timing.Heartbeat,
 		HandedOver: n.transport.HandedOver, Advice: n.o.Timing.Advice,
 		Logger: n.log.Named("crash"), Noticed: n.noticed,
 	})
@@ -205,7 +205,6 @@ func (n *Node) Start(ctx context.Context) error {
 	n.running.Go(func() { n.follow(ctx, watch) })
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
 	n.port.Handle(methodHash, n.answerHash)
-	n.port.Handle(methodProgress, n.answerProgress)
 	n.running.Go(func() { n.place.belong(ctx) })
 	n.running.Go(func() { n.place.getOn(ctx) })
 	if len(n.founded.members) > 0 {
@@ -214,6 +213,15 @@ func (n *Node) Start(ctx context.Context) error {
 	n.running.Go(func() { n.compare(ctx) })
 	return nil
 }
+
+// contacted is Raft as crash detection sees it: a follower that waits for its disk still
+// receives heartbeats.
+type contacted struct {
+	*raft.Raft
+	group *group.Group
+}
+
+func (c contacted) LastContact() time.Time { return c.group.LastContact() }
 
 // Register tells the cluster about this node. It returns once this node has applied what
 // was committed before it came.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -51,6 +52,8 @@ type watched struct {
 	last uint64                      // entry of its log at the last look
 	kept map[raft.ServerID]int       // looks in a row at which one without a vote had all of it
 	gone map[raft.ServerID]time.Time // since when one can't be reached
+
+	warned bool // that this node leads though it is drained
 }
 
 // look asks every member how far it is. It gives the voters, those of them that have the
@@ -96,7 +99,7 @@ func (n *Members) attend(ctx context.Context, w *watched) error {
 		}
 	}
 	if n.Drained(n.o.ID) {
-		n.retire(members)
+		n.retire(ctx, w, members)
 	}
 	votes, abreast, ready := n.look(ctx, w, members)
 	switch {
@@ -124,18 +127,21 @@ func (n *Node) Drained(id string) bool {
 	return known.GetDrained()
 }
 
-// retire has a drained leader hand over to a voter that isn't. Raft sees to it that it has caught
-// up; until one has, this node goes on.
-func (n *Members) retire(members []raft.Server) {
+// retire has a drained leader hand over to a voter that isn't. Until one is reachable and up
+// to date, this node goes on.
+func (n *Members) retire(ctx context.Context, w *watched, members []raft.Server) {
+	var ids []string
 	for _, m := range members {
-		if m.Suffrage != raft.Voter || string(m.ID) == n.o.ID || n.Drained(string(m.ID)) {
-			continue
+		if m.Suffrage == raft.Voter && !n.Drained(string(m.ID)) {
+			ids = append(ids, string(m.ID))
 		}
-		err := n.Raft().LeadershipTransferToServer(m.ID, m.Address).Error()
-		if err == nil {
-			return
-		}
-		n.log.Warn("leading on, though drained", "to", m.ID, "error", err)
+	}
+	if len(ids) == 0 {
+		return
+	}
+	if err := n.Transfer(ctx, ids...); err != nil && ctx.Err() == nil && !w.warned {
+		w.warned = true
+		n.log.Warn("leading on, though drained", "to", strings.Join(ids, ","), "error", err)
 	}
 }
 
@@ -168,25 +174,34 @@ func (n *Members) crowd(members []raft.Server, of raft.Server) (count int) {
 
 // progress is the last entry in a member's log.
 func (n *Members) progress(ctx context.Context, m raft.Server) (uint64, error) {
-	if string(m.ID) == n.o.ID {
-		return n.Raft().LastIndex(), nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, attend)
-	defer cancel()
-	asked := time.Now()
-	answer, err := n.port.Call(ctx, string(m.Address), methodProgress, nil)
+	p, err := n.ask(ctx, m)
 	if err != nil {
 		return 0, err
 	}
-	var p progress
-	if err := json.Unmarshal(answer, &p); err != nil {
-		return 0, fmt.Errorf("read how far node %s is: %w", m.ID, err)
+	return p.Last, nil
+}
+
+// ask requests a member's progress, and notes how its clock differs.
+func (n *Members) ask(ctx context.Context, m raft.Server) (*progress, error) {
+	if string(m.ID) == n.o.ID {
+		return n.ownProgress(), nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, attend)
+	defer cancel()
+	asked := n.o.Clock.Now()
+	answer, err := n.port.Call(ctx, string(m.Address), methodProgress, nil)
+	if err != nil {
+		return nil, err
+	}
+	p := new(progress)
+	if err := json.Unmarshal(answer, p); err != nil {
+		return nil, fmt.Errorf("read how far node %s is: %w", m.ID, err)
 	}
 	if _, disk := raftnet.SplitDisk(string(m.Address)); p.Disk != disk {
-		return 0, fmt.Errorf("node %s has another disk now", m.ID)
+		return nil, fmt.Errorf("node %s has another disk now", m.ID)
 	}
 	n.clocks.Store(string(m.ID), offClock{now: time.Now(), by: p.Now.Sub(asked)})
-	return p.Last, nil
+	return p, nil
 }
 
 // progress is how far a node is, in its log and in the day.
@@ -196,30 +211,10 @@ type progress struct {
 	Now  time.Time
 }
 
+func (n *Node) ownProgress() *progress {
+	return &progress{n.disk, n.Late().LastIndex(), n.o.Clock.Now()}
+}
+
 func (n *Node) answerProgress(context.Context, string, []byte) ([]byte, error) {
-	return json.Marshal(progress{n.disk, n.Raft().LastIndex(), time.Now()})
-}
-
-// offClock is by how much another node's clock was ahead of this one's.
-type offClock struct {
-	now time.Time
-	by  time.Duration
-}
-
-const (
-	clockOff  = 10 * time.Second // more than nodes' clocks should differ
-	clockSeen = 10 * time.Second // for how long what was seen of them counts
-)
-
-// Clocks are the nodes whose clocks differ from this one's, and by how much. Only a leader
-// looks.
-func (n *Node) Clocks() map[string]time.Duration {
-	off := make(map[string]time.Duration)
-	n.clocks.Range(func(id, seen any) bool {
-		if c := seen.(offClock); time.Since(c.now) < clockSeen && c.by.Abs() > clockOff {
-			off[id.(string)] = c.by
-		}
-		return true
-	})
-	return off
+	return json.Marshal(n.ownProgress())
 }

@@ -1,0 +1,84 @@
+package group
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clock"
+)
+
+// Log time stands still while the cluster is down, and never goes back. One node's wall
+// clock therefore never sets it: it starts from, and catches up with, the time on which a
+// majority of the voters agrees.
+const (
+	maxLag       = 10 * time.Second // of log time behind the majority's clocks
+	catchUpEvery = 10 * time.Second
+)
+
+// setLogTime prepares log time before a new leader starts its duties.
+func (g *Group) setLogTime(ctx context.Context) {
+	if !g.logClock.Anchored() { // the log is empty
+		now, ok := g.o.AgreedTime(ctx)
+		if !ok {
+			now = g.o.Clock.Now()
+		}
+		g.logClock.Observe(now.UnixMilli())
+	}
+	g.proposer.LeaderChanged()
+	if g.lags(g.o.Clock.Now()) { // otherwise a failover does not wait for the other clocks
+		g.catchUp(ctx)
+	}
+}
+
+// keepLogTime is the leader's duty to catch up once the clocks agree.
+func (g *Group) keepLogTime(ctx context.Context) error {
+	for clock.Sleep(ctx, catchUpEvery); ctx.Err() == nil; clock.Sleep(ctx, catchUpEvery) {
+		g.catchUp(ctx)
+	}
+	return nil
+}
+
+func (g *Group) lags(now time.Time) bool {
+	return now.UnixMilli()-g.replica.NowMS() > maxLag.Milliseconds()
+}
+
+func (g *Group) catchUp(ctx context.Context) {
+	if g.replica.View().Level() < fsm.LevelClock {
+		return
+	}
+	now, ok := g.o.AgreedTime(ctx)
+	if !ok || !g.lags(now) {
+		return
+	}
+	lag := now.Sub(time.UnixMilli(g.replica.NowMS())).Round(time.Second)
+	advance := &fsmpb.Command{Kind: &fsmpb.Command_AdvanceClock{AdvanceClock: &fsmpb.AdvanceClock{ToMs: now.UnixMilli()}}}
+	if _, err := g.proposer.Propose(ctx, advance); err == nil {
+		g.log.Info("log time advanced to the majority's clocks", "by", lag)
+	}
+}
+
+// timed is Raft as the proposer sees it. A node that has just started is not the leader
+// until it has applied an entry: before that, its log time is only its own wall clock.
+type timed struct {
+	*LateRaft
+	g *Group
+}
+
+func (t timed) State() raft.RaftState {
+	state := t.LateRaft.State()
+	if state == raft.Leader && !t.g.logClock.Anchored() {
+		return raft.Candidate
+	}
+	return state
+}
+
+func (t timed) LeaderWithID() (raft.ServerAddress, raft.ServerID) {
+	address, id := t.LateRaft.LeaderWithID()
+	if string(id) == t.g.o.ID && !t.g.logClock.Anchored() {
+		return "", ""
+	}
+	return address, id
+}

@@ -1,0 +1,13 @@
+// Package consensus stands between hashicorp/raft v1.7.3 and its transport and log store,
+// and works around the library's known faults without forking it. Each workaround is
+// described beside its code:
+//
+//   - heartbeat.go: heartbeats change no state outside Raft's main loop (hashicorp/raft#695).
+//   - inbound.go: received entries are verified, and only matched entries are committed.
+//   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
+//   - followers.go: replication to a returning follower resumes without back-off.
+//   - compaction.go: the leader keeps the entries that a reachable follower still needs.
+//   - transfer.go: leadership moves only to a live voter that has the whole log (#696).
+//
+// It never changes the wire format, so it interoperates with nodes that run Raft without it.
+package consensus

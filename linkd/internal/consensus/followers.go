@@ -1,0 +1,93 @@
+package consensus
+
+import (
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/clock"
+)
+
+// follower is what the responses of one term have shown of another member.
+type follower struct {
+	match       uint64 // its log equals the leader's up to here
+	needs       uint64 // the leader's entries from here on are needed to bring it up to date
+	unreachable bool   // the last replication call failed
+}
+
+// followers tracks replication, which Raft does not expose.
+type followers struct {
+	mu   sync.Mutex
+	term uint64
+	all  map[raft.ServerID]follower
+}
+
+func (f *followers) update(term uint64, id raft.ServerID, change func(*follower)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if term < f.term {
+		return
+	}
+	if term > f.term || f.all == nil {
+		f.term, f.all = term, make(map[raft.ServerID]follower)
+	}
+	state := f.all[id]
+	change(&state)
+	f.all[id] = state
+}
+
+func (f *followers) get(term uint64, id raft.ServerID) (state follower, known bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if term == f.term {
+		state, known = f.all[id]
+	}
+	return state, known
+}
+
+func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	if isHeartbeat(q) {
+		return t.Transport.AppendEntries(id, to, q, a)
+	}
+	err := t.n.appendUntilAnswered(id, to, q, a)
+	switch {
+	case err != nil:
+	case a.Success:
+		match := q.PrevLogEntry + uint64(len(q.Entries))
+		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{match: match, needs: match} })
+	default:
+		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: min(q.PrevLogEntry, a.LastLog)} })
+	}
+	return err
+}
+
+func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
+	t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: q.LastLogIndex} })
+	err := t.Transport.InstallSnapshot(id, to, q, a, data)
+	if err != nil {
+		// The data cannot be sent again, so Raft learns of the failure once the follower is back.
+		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
+		_ = t.n.appendUntilAnswered(id, to, &raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term}, new(raft.AppendEntriesResponse))
+	}
+	return err
+}
+
+// appendUntilAnswered repeats a request until the follower responds, leaves the
+// configuration, or the term ends. Raft doubles its pause after each failure that it sees,
+// up to 10 s, and a heartbeat does not end the pause (hashicorp/vault#14153): if the other
+// follower failed in that time, nothing would commit.
+func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	member := func(s raft.Server) bool { return s.ID == id && s.Address == to }
+	for {
+		err := n.wire.AppendEntries(id, to, q, a)
+		if err == nil {
+			return nil
+		}
+		n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
+		clock.Sleep(n.ctx, n.config.HeartbeatTimeout/10)
+		if !n.leads(q.Term) || !slices.ContainsFunc(n.Raft().GetConfiguration().Configuration().Servers, member) {
+			return err
+		}
+	}
+}
