@@ -181,14 +181,19 @@ func remedy(why, otherwise string) string {
 	return otherwise
 }
 
-// diverged names members whose states differ after the same entry.
+// diverged names two members whose states differ. Equal logs give equal hashes after the
+// same entries, so it is also a difference if one member has applied an entry after which
+// only the other took a hash.
 func (j *judgement) diverged() string {
-	for i, a := range j.Members {
-		k := slices.IndexFunc(j.Members[:i], func(b *apipb.Member) bool {
-			return a.Hash != "" && b.Hash != "" && a.HashIndex == b.HashIndex && a.Hash != b.Hash
-		})
-		if k >= 0 {
-			return fmt.Sprintf("%s and %s after entry %d", j.Members[k].Id, a.Id, a.HashIndex)
+	for _, a := range j.Members {
+		for _, b := range j.Members {
+			switch {
+			case a.Hash == "" || b.Hash == "" || a.Version != b.Version:
+			case a.HashIndex == b.HashIndex && a.Hash != b.Hash:
+				return fmt.Sprintf("%s and %s after entry %d", a.Id, b.Id, a.HashIndex)
+			case a.HashIndex < b.HashIndex && b.HashIndex <= a.Applied:
+				return fmt.Sprintf("%s and %s have no common checkpoint (entries %d and %d)", a.Id, b.Id, a.HashIndex, b.HashIndex)
+			}
 		}
 	}
 	return ""

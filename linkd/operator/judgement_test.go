@@ -104,7 +104,14 @@ func TestJudgement(t *testing.T) {
 			r.Members[2].Findings = []*apipb.Finding{StatesDiffer.Finding(Degraded, "", "", "holds a state that is in doubt")}
 		}, "degraded",
 			[]string{"states_differ : n3 holds a state that is in doubt"}},
-		"hashes of different entries": {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].HashIndex = "0000", 9 }, "ok", nil},
+		"no common checkpoint": {func(r *apipb.StatusResponse) {
+			r.Members[2].Hash, r.Members[2].HashIndex = "0000", 1026
+			for _, m := range r.Members {
+				m.Applied = 1100
+			}
+		}, "unhealthy", []string{"states_differ : members hold different states: n1 and n3 have no common checkpoint (entries 1024 and 1026)"}},
+		"hashes of different releases": {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].Version = "0000", "older" }, "ok", nil},
+		"hashes of different entries":  {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].HashIndex = "0000", 9 }, "ok", nil},
 		"a device isn't heard": {func(r *apipb.StatusResponse) { r.Switches[0].Unheard = []string{"1005", "1006"} }, "degraded",
 			[]string{"devices_unheard pbx: switch pbx doesn't report on 1005, 1006: nobody knows what became of calls there"}},
 		"the active link doesn't bring all": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "nothing of queues" }, "degraded",
