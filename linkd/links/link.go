@@ -104,7 +104,7 @@ func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings map[str
 	if before != nil && before.way != c.way {
 		l.retryNow()
 	}
-	if set || before.Address != c.Address || before.way != c.way {
+	if set || before.Address != c.Address || before.Disabled != c.Disabled || before.way != c.way {
 		l.poke()
 	}
 }
