@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -59,8 +60,9 @@ func (l *Listener) registered(ctx context.Context) error {
 	return err
 }
 
-// claim finds or makes this connection's session.
-func (l *Listener) claim(ctx context.Context, open *fsmpb.OpenSession, others Manner) (id uint64, err error) {
+// claim finds or makes this connection's session. It gives up waiting for other holders when
+// conn ends: the client may be back on another connection, and must find its session free.
+func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, others Manner) (id uint64, err error) {
 	if err := l.registered(ctx); err != nil {
 		return 0, err
 	}
@@ -76,7 +78,7 @@ func (l *Listener) claim(ctx context.Context, open *fsmpb.OpenSession, others Ma
 			return r.ID, err
 		}
 		open.Since = r.ID
-		if err := l.await(ctx, open); err != nil {
+		if err := cmp.Or(l.await(conn, open), context.Cause(conn)); err != nil {
 			return 0, err
 		}
 		if others == Yield { // to those, too, that came meanwhile

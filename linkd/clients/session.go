@@ -251,7 +251,7 @@ func (s *Session) Resumable(id uint64) uint64 {
 func (s *Session) Open(opened func(error)) {
 	c, wish, had, others := s.c, s.wish(), s.ID, s.Others
 	c.lasting(func(ctx context.Context) (done, undo func()) {
-		id, err := c.l.claim(ctx, wish, others)
+		id, err := c.l.claim(ctx, s.c.ctx, wish, others)
 		return func() {
 			switch {
 			case err != nil:
@@ -293,7 +293,7 @@ func (s *Session) Attach() {
 
 func (s *Session) attach(ctx context.Context, wish *fsmpb.OpenSession, others Manner) (id, attachment uint64, err error) {
 	at := s.c.View().Feed().Last()
-	if id, err = s.c.l.claim(ctx, wish, others); err != nil {
+	if id, err = s.c.l.claim(ctx, s.c.ctx, wish, others); err != nil {
 		return 0, 0, err
 	}
 	if id == 0 {
