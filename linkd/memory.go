@@ -6,16 +6,20 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/holdline/holdline/linkd/clock"
 )
 
-// Go collects garbage each time that the heap has doubled. A node's state is small
-// beside what events leave behind, so that it would collect many times a second
-// under load. So the heap may always grow by memorySpare, until the state is larger
-// than that.
+// Go collects garbage each time the heap has doubled. A node's state is small beside the
+// garbage that events leave, so under load it would collect many times a second. The heap
+// may therefore grow by what the node allocates in spareFor, within bounds: a lightly
+// loaded node stays small, and a busy one collects rarely.
 const (
-	memorySpare = 256 << 20
+	spareFor    = 4 * time.Second
+	spareLeast  = 32 << 20
+	spareMost   = 256 << 20
 	memoryMost  = 1600 // GOGC at most
-	memoryEvery = 2 * time.Second
+	memoryEvery = 500 * time.Millisecond
 )
 
 // paceMemory sets how often garbage is collected, until ctx ends. GOGC in the
@@ -24,26 +28,24 @@ func paceMemory(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(heap)
 	usual := debug.SetGCPercent(100)
 	defer debug.SetGCPercent(usual)
-	for now := usual; ; {
-		metrics.Read(live)
-		next := gcPercent(live[0].Value.Uint64())
+	for now := 100; ctx.Err() == nil; clock.Sleep(ctx, memoryEvery) {
+		before := heap[1].Value.Uint64()
+		metrics.Read(heap)
+		next := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64()-before)
 		if next < now-now/8 || next > now+now/8 {
 			now = next
 			debug.SetGCPercent(now)
 		}
-		select {
-		case <-time.After(memoryEvery):
-		case <-ctx.Done():
-			return
-		}
 	}
 }
 
-// gcPercent is the GOGC with which a heap of which so many bytes are in use grows by
-// memorySpare until the next collection.
-func gcPercent(live uint64) int {
-	return int(min(max(memorySpare*100/max(live, 1), 100), memoryMost))
+// gcPercent is the GOGC for a heap with so many bytes in use, and so many allocated in the
+// last memoryEvery.
+func gcPercent(live, allocated uint64) int {
+	spare := min(max(allocated*uint64(spareFor/memoryEvery), spareLeast), spareMost)
+	return int(min(max(spare*100/max(live, 1), 100), memoryMost))
 }

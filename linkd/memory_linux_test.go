@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -41,4 +42,29 @@ func TestHugePages(t *testing.T) {
 		t.Errorf("none of %d octets lies in huge pages", used)
 	}
 	runtime.KeepAlive(heap)
+}
+
+// The runtime zeroes a large allocation that begins on pages which were used before.
+func TestHugePagesTouchLittleMemory(t *testing.T) {
+	if os.Getenv("HOLDLINE_FRESH_HEAP") == "" {
+		fresh := exec.Command(os.Args[0], "-test.run=^TestHugePagesTouchLittleMemory$")
+		fresh.Env = append(os.Environ(), "HOLDLINE_FRESH_HEAP=1")
+		if out, err := fresh.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	garbage := make([]byte, 16<<20)
+	runtime.KeepAlive(garbage)
+	runtime.GC()
+	_ = hugePages() // fails without huge pages, and must touch no more then
+	status, err := os.ReadFile("/proc/self/status")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := bytes.Cut(status, []byte("VmHWM:"))
+	var peakKB int
+	if _, err := fmt.Sscan(string(rest), &peakKB); err != nil || peakKB > 256<<10 {
+		t.Errorf("peak resident memory is %d MB (%v)", peakKB>>10, err)
+	}
 }
