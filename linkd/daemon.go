@@ -16,12 +16,12 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/alarms"
-	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/deadlines"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
+	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
@@ -49,6 +49,7 @@ const (
 // Daemon is one linkd process: a node with its listeners and links.
 type Daemon struct {
 	c        *config.Config
+	host     host.Host
 	known    []string // where other nodes were
 	log      hclog.Logger
 	book     *logbook.Book
@@ -98,17 +99,23 @@ func Build() string { return api.Build() }
 // Run runs a node until ctx ends, then hands leadership over and stops. Any
 // other end is an error.
 func Run(ctx context.Context, c *config.Config, log hclog.Logger, reload Reload, faults Faults) error {
+	defer flush(log, time.Second)
 	if err := hugePages(); err != nil { // once: a second time the memory would be in use
 		log.Info("no huge pages: if this process is killed, the others will know some tens of milliseconds later than they could", "why", err)
 	}
 	for _, warning := range c.Warnings() {
 		log.Warn("configuration file has a probable mistake", "warning", warning)
 	}
+	return RunOn(ctx, host.System(), c, log, reload, faults)
+}
+
+// RunOn is Run on a given host. It exists for this module's cluster simulator.
+func RunOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger, reload Reload, faults Faults) error {
 	var known []string
 	book, said := logbook.New(log), trace.New(trace.Kept)
 	for {
 		d := newDaemon(c, log, book, said, faults)
-		d.known, d.reload = known, reload
+		d.host, d.known, d.reload = h, known, reload
 		if err := d.run(ctx); !errors.Is(err, errAnew) {
 			return err
 		}
@@ -132,7 +139,7 @@ const all = math.MaxInt64
 
 func newDaemon(c *config.Config, log hclog.Logger, book *logbook.Book, said *trace.Ring, faults Faults) *Daemon {
 	return &Daemon{
-		c: c, log: log, book: book, trace: said, faults: faults,
+		c: c, host: host.System(), log: log, book: book, trace: said, faults: faults,
 		failed: make(chan error, 1), driving: make(chan struct{}, 1), writing: semaphore.NewWeighted(all),
 	}
 }
@@ -140,7 +147,7 @@ func newDaemon(c *config.Config, log hclog.Logger, book *logbook.Book, said *tra
 func (d *Daemon) run(ctx context.Context) (err error) {
 	ctx, d.again = context.WithCancelCause(ctx)
 	defer d.again(nil)
-	if d.registry, err = health.NewRegistry(); err != nil {
+	if d.registry, err = d.newRegistry(); err != nil {
 		return fmt.Errorf("set up metrics: %w", err)
 	}
 	if d.failover, err = failover.New(d.registry); err != nil {
@@ -150,7 +157,7 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 	d.stop = time.AfterFunc(math.MaxInt64, func() { d.sick(fmt.Errorf("it has not stopped within %s", stopTime)) })
 	defer d.stop.Stop()
 	options := store.Options{
-		Logs: store.LogStore(d.c.Node.LogStore), Metrics: d.registry, Logger: d.log.Named("store"),
+		Logs: store.LogStore(d.c.Node.LogStore), Clock: d.host.Clock, Metrics: d.registry, Logger: d.log.Named("store"),
 		OnStuck: func(op string, elapsed time.Duration) {
 			d.sick(fmt.Errorf("the disk under %s hangs: %s has taken %s; ending the process so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
 		},
@@ -162,6 +169,9 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 			}
 			d.sick(fmt.Errorf("the disk under %s fails (%s: %w); ending the process so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
 		},
+	}
+	if s := d.host.Simulation; s != nil {
+		s.Disk(&options)
 	}
 	d.store, err = store.Open(d.c.Node.DataDir, options)
 	if errors.Is(err, store.ErrDamaged) {
@@ -192,6 +202,17 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 	status := health.Start(d.https(ports.http), d.notReady, d.registry, d.log.Named("health"))
 	defer func() { err = errors.Join(err, status.Close()) }()
 	return d.serve(ctx, ports)
+}
+
+func (d *Daemon) newRegistry() (*prometheus.Registry, error) {
+	if d.host.Simulation != nil {
+		return prometheus.NewRegistry(), nil
+	}
+	registry, err := health.NewRegistry()
+	if log, ok := d.log.(*logbook.Logger); ok && err == nil {
+		err = health.RegisterStats(registry, "holdline_log", log.Stats)
+	}
+	return registry, err
 }
 
 // serve starts the node on its open ports and keeps it running.
@@ -256,7 +277,11 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	if err := n.Start(ctx); err != nil {
 		return err
 	}
-	running.Go(func() { paceMemory(work) })
+	if s := d.host.Simulation; s != nil {
+		s.Started(n)
+	} else {
+		running.Go(func() { paceMemory(work) })
+	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
 	running.Go(func() { d.register(work) })
 	running.Go(func() { d.serveSwitches(work, p, &running, failed) })
@@ -270,7 +295,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	case <-ctx.Done():
 	}
 	d.stop.Reset(stopTime)
-	if failure != nil {
+	if failure != nil || errors.Is(context.Cause(ctx), host.ErrKilled) {
 		return failure
 	}
 	d.wait("is stopping")
@@ -346,7 +371,7 @@ func (d *Daemon) fail(err error) {
 func (d *Daemon) nodeOptions(p *ports) node.Options {
 	c := d.c
 	o := node.Options{
-		ID: c.Node.ID, Site: c.Node.Site, Listener: p.raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: clock.System(),
+		ID: c.Node.ID, Site: c.Node.Site, Listener: p.raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.host.Dial,
 		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.sick, SpoilState: d.faults.SpoilState,
 		Unfit: d.unfit, Renounce: d.renounce,
 		Standing: func() int {
@@ -384,16 +409,16 @@ func (d *Daemon) nodeOptions(p *ports) node.Options {
 // advertised is how others reach a port of this node: its own address, or where
 // it listens on all addresses, the host of its Raft address.
 func (d *Daemon) advertised(l net.Listener) string {
-	host, port, err := net.SplitHostPort(l.Addr().String())
+	name, port, err := net.SplitHostPort(l.Addr().String())
 	if err != nil {
 		return l.Addr().String()
 	}
-	if ip, err := netip.ParseAddr(host); err == nil && ip.IsUnspecified() {
+	if ip, err := netip.ParseAddr(name); err == nil && ip.IsUnspecified() {
 		if h, _, err := net.SplitHostPort(d.c.Node.RaftAdvertise); err == nil {
-			host = h
+			name = h
 		}
 	}
-	return net.JoinHostPort(host, port)
+	return net.JoinHostPort(name, port)
 }
 
 // serveIVRs answers IVRs and load balancers, and lets agents sign on.
@@ -430,9 +455,9 @@ func (d *Daemon) serveSIP(ctx context.Context, p *ports, desk *signon.Desk, runn
 		}
 	}
 	for i, o := range d.c.SIP {
-		host, _, _ := net.SplitHostPort(d.advertised(p.sip[i].TCP))
+		name, _, _ := net.SplitHostPort(d.advertised(p.sip[i].TCP))
 		l, err := registrar.New(o, p.sip[i], registrar.Deps{
-			Host: host, Key: key, Desk: desk, State: served{d}.View, Live: roleServed{d}.Live, Notices: notices, Metrics: d.registry, Logger: d.log.Named("sip"),
+			Host: name, Key: key, Desk: desk, State: served{d}.View, Live: roleServed{d}.Live, Notices: notices, Metrics: d.registry, Logger: d.log.Named("sip"),
 		})
 		if err != nil {
 			failed("SIP", err)

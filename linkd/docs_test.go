@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/crash"
+	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/proposer"
@@ -252,7 +253,7 @@ func TestMetricsAreReal(t *testing.T) {
 	stats := make(map[string]bool) // not each of them is worth a line
 	for prefix, s := range map[string]reflect.Type{
 		"raftnet_": reflect.TypeFor[raftnet.Stats](), "proposer_": reflect.TypeFor[proposer.Stats](), "crash_": reflect.TypeFor[crash.Stats](),
-		"state_": reflect.TypeFor[node.StateStats](),
+		"state_": reflect.TypeFor[node.StateStats](), "log_": reflect.TypeFor[logbook.Stats](),
 	} {
 		for i := range s.NumField() {
 			if s.Field(i).Tag.Get("help") == "" {

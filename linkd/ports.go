@@ -1,13 +1,11 @@
 package linkd
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/api"
@@ -39,22 +37,24 @@ func (d *Daemon) open() (_ *ports, err error) {
 		{"node.api_listen", d.here(d.c.Node.APIListen), &p.api},
 		{"node.http_listen", d.here(d.c.Node.HTTPListen), &p.http},
 	} {
-		if *port.listener, err = net.Listen("tcp", port.address); err != nil {
+		if *port.listener, err = d.host.Listen(port.address); err != nil {
 			return nil, fmt.Errorf("open %s: %w", port.what, err)
 		}
 	}
-	if p.socket, err = api.Socket(d.c.Node.APISocket); err != nil {
-		d.log.Warn("operators on this host can't ask without a token: set node.api_socket to a path where a socket can be", "error", err)
+	if d.host.Simulation == nil {
+		if p.socket, err = api.Socket(d.c.Node.APISocket); err != nil {
+			d.log.Warn("operators on this host can't ask without a token: set node.api_socket to a path where a socket can be", "error", err)
+		}
 	}
 	for _, l := range d.c.ClientPorts() {
-		listener, err := net.Listen("tcp", l.Address)
+		listener, err := d.host.Listen(l.Address)
 		if err != nil {
 			return nil, fmt.Errorf("open %s %q: %w", l.Block, l.Name, err)
 		}
 		p.clients = append(p.clients, listener)
 	}
 	for _, l := range d.c.IVRs {
-		listener, err := net.Listen("tcp", l.Address)
+		listener, err := d.host.Listen(l.Address)
 		if err != nil {
 			return nil, fmt.Errorf("open ivr_listener %q: %w", l.Name, err)
 		}
@@ -85,10 +85,8 @@ func (p *ports) close() {
 func (d *Daemon) linkOptions(s *shift) links.Options {
 	g := s.group
 	return links.Options{
-		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: clock.System(), Drivers: protocols.All,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", address)
-		},
+		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All,
+		Dial:   d.host.Connect,
 		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Ended: d.node.Ended, Follows: g.Role().LeaderKnown,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, SkipResync: d.faults.SkipResync,
 		Password: d.c.Password, Trace: d.trace,

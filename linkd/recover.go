@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/store"
 )
@@ -18,7 +19,8 @@ import (
 // Recover begins a cluster anew with what this node has, after a majority of its disks was
 // lost for good. It shows what that means, and does it if confirm says so.
 func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) (err error) {
-	d := &Daemon{c: c, log: log, failed: make(chan error, 1)}
+	defer flush(log, time.Second)
+	d := &Daemon{c: c, host: host.System(), log: log, failed: make(chan error, 1)}
 	if d.store, err = store.Open(c.Node.DataDir, store.Options{Logs: store.LogStore(c.Node.LogStore), Logger: log}); err != nil {
 		return err
 	}

@@ -2,8 +2,6 @@ package linkd
 
 import (
 	"context"
-	"fmt"
-	"net"
 	"sync"
 
 	"github.com/holdline/holdline/linkd/clients"
@@ -11,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
+	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/crowd"
@@ -82,7 +81,7 @@ func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *
 			failed("listener "+l.Name, err)
 			continue
 		}
-		port, err := lend(p.clients[i])
+		port, err := host.Lend(p.clients[i])
 		if err != nil {
 			failed("listener "+l.Name, err)
 			continue
@@ -92,16 +91,6 @@ func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *
 		s.mu.Unlock()
 		running.Go(func() { failed("listener "+l.Name, listener.Serve(ctx, port)) })
 	}
-}
-
-// lend gives a listener on an open port, which stays open when that one is closed: clients that come in between wait.
-func lend(port net.Listener) (net.Listener, error) {
-	f, err := port.(*net.TCPListener).File()
-	if err != nil {
-		return nil, fmt.Errorf("lend a port: %w", err)
-	}
-	defer f.Close()
-	return net.FileListener(f)
 }
 
 // lent is a registry from which all can be taken back that was registered through it.

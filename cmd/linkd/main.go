@@ -10,7 +10,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/urfave/cli/v2"
@@ -77,10 +76,6 @@ func configFlag() cli.Flag {
 	return &cli.StringFlag{Name: "config", Aliases: []string{"c"}, Required: true, Usage: "node configuration `FILE` (docs/reference/configuration.md)"}
 }
 
-func loggerOf(c *config.Config) hclog.Logger {
-	return hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: c.Node.ID, Level: hclog.LevelFromString(c.Node.LogLevel), JSONFormat: c.Node.LogFormat == "json", Output: os.Stderr})
-}
-
 func runCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "run",
@@ -103,7 +98,7 @@ func runCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return linkd.Run(c.Context, file, loggerOf(file), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
+			return linkd.Run(c.Context, file, linkd.NewLogger(file, os.Stderr), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
 		},
 	}
 }

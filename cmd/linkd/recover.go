@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
@@ -27,7 +28,7 @@ func recoverCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			log := loggerOf(file)
+			log := linkd.NewLogger(file, os.Stderr)
 			log.SetLevel(hclog.Warn)
 			return linkd.Recover(c.Context, file, log, c.App.Writer, func() bool { return c.Bool("yes") || agreed(c.App.Reader, c.App.Writer) })
 		},

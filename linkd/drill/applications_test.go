@@ -140,7 +140,7 @@ func (s *stage) everyEventSaid(since mark, said []int) {
 	}
 	happened := map[string][]tserver.Entry{}
 	for _, tr := range s.Switch.History(since.seq - min(since.seq, underWay)) {
-		if name, ok := eventNames[tr.Event]; ok && !slices.Contains(notOfCalls, tr.Event) && len(tr.Heard) > 0 && slices.Contains(s.Devices, tr.Device) {
+		if name := tserver.EventName(tr.Event); name != "" && !slices.Contains(notOfCalls, tr.Event) && len(tr.Heard) > 0 && slices.Contains(s.Devices, tr.Device) {
 			happened[tr.Device] = append(happened[tr.Device], tserver.Entry{Event: name, Subject: tr.Device})
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -359,22 +358,6 @@ func TestLeaderKilledAgainAndAgain(t *testing.T) {
 	}
 }
 
-func TestLeaderStops(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 12})
-	for i := range times(5, 2) {
-		var left *Process
-		s.breakLeader(fmt.Sprintf("SIGTERM %d", i+1), func(p *Process) {
-			limit, cancel := context.WithTimeout(s.ctx, startLimit)
-			defer cancel()
-			if err := p.Terminate(limit); err != nil {
-				t.Errorf("stopping %s: %v", p.ID, err)
-			}
-			left = p
-		}, 0)
-		s.restart(left)
-	}
-}
-
 // A leader that stands still and comes back reads what waited in its sockets
 // and hands it on, if nobody has claimed its link by then.
 func TestLeaderIsFrozen(t *testing.T) {
@@ -419,44 +402,6 @@ func (s *stage) otherLeader(ctx context.Context, not *Process) error {
 	}
 }
 
-func TestFollowersAndAllNodesRestarted(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 13})
-	leader, err := s.Cluster.Leader(s.ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range s.Cluster.Nodes {
-		if n != leader {
-			n.Kill()
-			if err := os.RemoveAll(n.Data); err != nil {
-				t.Fatal(err)
-			}
-			s.restart(n)
-			s.votes(3)
-			s.judge("follower " + n.ID + " started with an empty disk")
-		}
-	}
-	for round := range 2 {
-		s.breakLeader(fmt.Sprintf("all three killed, round %d", round+1), func(*Process) {
-			for _, n := range s.Cluster.Nodes {
-				n.Kill()
-			}
-			for _, n := range s.Cluster.Nodes {
-				if err := n.Start(); err != nil {
-					t.Fatal(err)
-				}
-			}
-			for _, n := range s.Cluster.Nodes {
-				limit, cancel := context.WithTimeout(s.ctx, startLimit)
-				if err := n.WaitReady(limit); err != nil {
-					t.Error(err)
-				}
-				cancel()
-			}
-		}, 20)
-	}
-}
-
 // votes waits until the cluster has so many voters.
 func (s *stage) votes(want int) {
 	s.t.Helper()
@@ -480,21 +425,6 @@ func (s *stage) votes(want int) {
 			s.t.Fatalf("the cluster has %d voters, not %d", votes, want)
 		}
 	}
-}
-
-func TestLeaderTransferLosesNoEvent(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 20, Agents: 100, Seed: 14, Journal: true})
-	since := s.mark()
-	for i := range times(10, 3) {
-		s.breakLeader(fmt.Sprintf("transfer %d", i+1), func(p *Process) {
-			limit, cancel := context.WithTimeout(s.ctx, startLimit)
-			defer cancel()
-			if _, err := p.operator.TransferLeader(limit, connect.NewRequest(&apipb.TransferLeaderRequest{})); err != nil {
-				t.Fatal(err)
-			}
-		}, 0)
-	}
-	s.everyEventTold(since)
 }
 
 // named is the call that the switch's interface calls so.

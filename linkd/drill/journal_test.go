@@ -8,14 +8,6 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
 
-// eventNames are ECMA-323's names by the switch's (its filter bits).
-var eventNames = map[string]string{
-	"serviceInitiated": "ServiceInitiatedEvent", "originated": "OriginatedEvent", "delivered": "DeliveredEvent", "established": "EstablishedEvent",
-	"held": "HeldEvent", "retrieved": "RetrievedEvent", "transferred": "TransferedEvent", "conferenced": "ConferencedEvent",
-	"connectionCleared": "ConnectionClearedEvent", "diverted": "DivertedEvent", "queued": "QueuedEvent", "failed": "FailedEvent",
-	"networkReached": "NetworkReachedEvent", "digitsGenerated": "DigitsGeneratedEvent", "callInformation": "CallInformationEvent",
-}
-
 // mark is a moment from which on every event is compared: calls that were up
 // when the monitors began are told as they are, not as they came to be.
 type mark struct {
@@ -53,8 +45,8 @@ func (s *stage) everyEventTold(since mark) {
 	}
 	happened := map[string][]tserver.Entry{}
 	for _, tr := range s.Switch.History(since.seq - min(since.seq, underWay)) {
-		name, ok := eventNames[tr.Event]
-		if !ok {
+		name := tserver.EventName(tr.Event)
+		if name == "" {
 			continue
 		}
 		for _, h := range tr.Heard {

@@ -23,7 +23,8 @@ type Options struct {
 	// ones: then they are forgotten.
 	State  *fsm.State
 	Behind bool
-	NowMS  int64 // log time
+	NowMS  int64       // log time
+	Clock  clock.Clock // nil: clock.System()
 	Logger hclog.Logger
 	Fatal  func(error) // the group can't go on
 }
@@ -44,18 +45,21 @@ func New(o Options) (*Island, error) {
 	if index == 0 {
 		return nil, fmt.Errorf("begin an island: no switch names node %s for one", o.Self.Id)
 	}
+	if o.Clock == nil {
+		o.Clock = clock.System()
+	}
 	trace, err := failover.New(nil)
 	if err != nil {
 		return nil, err
 	}
 	address, transport := raft.NewInmemTransport("")
-	i := &Island{Failover: trace, self: o.Self, store: store.Memory(store.Options{Logger: o.Logger}), transport: transport}
+	i := &Island{Failover: trace, self: o.Self, store: store.Memory(store.Options{Clock: o.Clock, Logger: o.Logger}), transport: transport}
 	if err := i.write(o, index, address); err != nil {
 		return nil, errors.Join(fmt.Errorf("begin an island: %w", err), i.store.Close())
 	}
 	timing, _ := group.TimingProfile("lan") // nobody else votes
 	i.Group = group.New(group.Options{
-		ID: o.Self.Id, Store: i.store, Clock: clock.System(), Timing: timing, Logger: o.Logger, Level: fsm.MaxLevel, Failover: trace, Fatal: o.Fatal,
+		ID: o.Self.Id, Store: i.store, Clock: o.Clock, Timing: timing, Logger: o.Logger, Level: fsm.MaxLevel, Failover: trace, Fatal: o.Fatal,
 	})
 	return i, nil
 }

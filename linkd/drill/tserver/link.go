@@ -26,14 +26,19 @@ type link struct {
 	waiting map[string]func(*element) // by invoke ID
 }
 
+// dialFrom dials over TCP from a local IP address, or from any if that is empty.
+func dialFrom(ip string) func(context.Context, string) (net.Conn, error) {
+	var d net.Dialer
+	if ip != "" {
+		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(ip)}
+	}
+	return func(ctx context.Context, address string) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
+}
+
 // openLink connects and goes through the implicit association: the server says
 // SystemStatus first. It fails unless that is normal.
-func openLink(ctx context.Context, from, address string) (*link, error) {
-	var d net.Dialer
-	if from != "" {
-		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(from)}
-	}
-	conn, err := d.DialContext(ctx, "tcp", address)
+func openLink(ctx context.Context, dial func(context.Context, string) (net.Conn, error), address string) (*link, error) {
+	conn, err := dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}

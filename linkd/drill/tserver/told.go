@@ -158,3 +158,21 @@ func (t *TServer) Journal() map[string][]Entry {
 	}
 	return out
 }
+
+// Received counts the call events so far, repetitions included.
+func (t *TServer) Received() uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.received
+}
+
+// EventName is the Entry.Event for a call event's name in a monitor filter, or empty.
+func EventName(filter string) string { return eventNames[filter] }
+
+// eventNames are ECMA-323's names by the switch's (its filter bits).
+var eventNames = map[string]string{
+	"serviceInitiated": "ServiceInitiatedEvent", "originated": "OriginatedEvent", "delivered": "DeliveredEvent", "established": "EstablishedEvent",
+	"held": "HeldEvent", "retrieved": "RetrievedEvent", "transferred": "TransferedEvent", "conferenced": "ConferencedEvent",
+	"connectionCleared": "ConnectionClearedEvent", "diverted": "DivertedEvent", "queued": "QueuedEvent", "failed": "FailedEvent",
+	"networkReached": "NetworkReachedEvent", "digitsGenerated": "DigitsGeneratedEvent", "callInformation": "CallInformationEvent",
+}

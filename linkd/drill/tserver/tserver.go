@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 	"time"
 
@@ -29,7 +30,9 @@ type Options struct {
 	// Patience is how long a link may say nothing before it is asked, and then before it is
 	// left; 0: for ever.
 	Patience time.Duration
-	Logger   hclog.Logger
+	// Dial opens a link. Nil: TCP, from Address.
+	Dial   func(ctx context.Context, address string) (net.Conn, error)
+	Logger hclog.Logger
 }
 
 const (
@@ -70,7 +73,8 @@ type TServer struct {
 	report   Report
 	ready    bool // all monitors are up on the present link
 	link     *link
-	links    int // so many were used
+	received uint64 // call events, repetitions included
+	links    int    // so many were used
 	changed  chan struct{}
 	lastNew  time.Time // when an event came that was no repetition
 }
@@ -95,6 +99,9 @@ type Report struct {
 func New(o Options) *TServer {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
+	}
+	if o.Dial == nil {
+		o.Dial = dialFrom(o.Address)
 	}
 	t := &TServer{o: o, monitors: map[string]*monitor{}, byXref: map[string]*monitor{}, journal: map[string][]Entry{}, changed: make(chan struct{})}
 	for _, d := range o.Devices {
@@ -142,7 +149,7 @@ func (t *TServer) selectLink(ctx context.Context) (*link, error) {
 	var tries sync.WaitGroup
 	for _, a := range t.o.Links {
 		tries.Go(func() {
-			l, err := openLink(ctx, t.o.Address, a)
+			l, err := openLink(ctx, t.o.Dial, a)
 			if err != nil {
 				t.o.Logger.Debug("link not usable", "link", a, "error", err)
 				return
@@ -276,7 +283,7 @@ func (t *TServer) event(e *element) {
 			t.report.Events++
 			return // agent and feature events have no call
 		}
-		if t.o.Journal {
+		if t.received++; t.o.Journal {
 			t.journal[m.device] = append(t.journal[m.device], Entry{Event: e.name(), Subject: h.subject, Link: t.links})
 		}
 		if merges(e.name()) {

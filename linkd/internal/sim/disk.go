@@ -1,0 +1,173 @@
+package sim
+
+import (
+	"bytes"
+	"errors"
+	"hash/crc32"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// segmentBytes is small, so that a short run rotates and deletes segment files.
+const segmentBytes = 64 << 10
+
+// entry identifies the content of a log entry.
+type entry struct {
+	term uint64
+	kind raft.LogType
+	sum  uint32
+}
+
+// disk is a node's data directory, with faults between the store and its real files.
+type disk struct {
+	dir   string
+	delay atomic.Int64 // of each write, in nanoseconds
+	full  atomic.Int32
+
+	mu      sync.Mutex
+	written map[uint64]entry // the last content stored at each index
+	tear    func()           // cuts the power in the next write
+}
+
+// mount returns the log as one process sees it.
+func (d *disk) mount(logs raft.LogStore) raft.LogStore {
+	last, _ := logs.LastIndex()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.written, func(index uint64, _ entry) bool { return index > last }) // torn or wiped
+	return &mounted{LogStore: logs, disk: d}
+}
+
+func (d *disk) at(index uint64) (entry, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e, ok := d.written[index]
+	return e, ok
+}
+
+// tearNext has the next write end half done, after powerOff is called. Nil cancels that.
+func (d *disk) tearNext(powerOff func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.tear = powerOff
+}
+
+type mounted struct {
+	raft.LogStore
+	*disk
+	off     atomic.Bool
+	standIn uint64
+}
+
+var errPowerOff = errors.New("the power is off")
+
+func (m *mounted) StoreLogs(logs []*raft.Log) error {
+	time.Sleep(200*time.Microsecond + time.Duration(m.delay.Load()))
+	if m.off.Load() {
+		return errPowerOff
+	}
+	if m.full.Load() > 0 {
+		return syscall.ENOSPC
+	}
+	m.mu.Lock()
+	for _, l := range logs {
+		if l.Term == 0 { // it stands for a snapshot's last entry, as does the one that replaces it
+			m.standIn = l.Index
+		}
+		if l.Index != m.standIn {
+			m.written[l.Index] = entry{l.Term, l.Type, crc32.ChecksumIEEE(l.Data)}
+		}
+	}
+	powerOff := m.tear
+	m.tear = nil
+	m.mu.Unlock()
+	if powerOff == nil {
+		return m.LogStore.StoreLogs(logs)
+	}
+	m.off.Store(true)
+	powerOff()
+	return errors.Join(errPowerOff, m.storeTorn(logs))
+}
+
+func (m *mounted) DeleteRange(from, to uint64) error {
+	if m.off.Load() {
+		return errPowerOff
+	}
+	if last, _ := m.LastIndex(); to >= last {
+		m.mu.Lock()
+		for index := from; index <= last; index++ {
+			delete(m.written, index)
+		}
+		m.mu.Unlock()
+	}
+	return m.LogStore.DeleteRange(from, to)
+}
+
+// storeTorn stores entries, and then zeroes part of what that added to the last segment.
+func (m *mounted) storeTorn(logs []*raft.Log) error {
+	name, before := m.lastSegment()
+	if len(before) > segmentBytes/2 { // a write that fills a segment also changes raft-wal's metadata
+		return nil
+	}
+	if err := m.LogStore.StoreLogs(logs); err != nil {
+		return err
+	}
+	now, after := m.lastSegment()
+	if now != name || len(after) >= segmentBytes {
+		return nil
+	}
+	from := len(before) + 8 + rand.IntN(len(after)-len(before)-8) // a frame is padded to 8 bytes
+	return overwrite(name, from, make([]byte, 1+rand.IntN(len(after)-from)))
+}
+
+// lastSegment returns the name and the used part of the newest segment file.
+func (d *disk) lastSegment() (name string, used []byte) {
+	names, _ := filepath.Glob(filepath.Join(d.dir, "wal", "*.wal"))
+	if len(names) == 0 {
+		return "", nil
+	}
+	name = names[len(names)-1]
+	data, _ := os.ReadFile(name)
+	return name, bytes.TrimRight(data, "\x00")
+}
+
+// flipBit corrupts a stopped node's data: mostly recent entries, sometimes a snapshot.
+func (d *disk) flipBit(rnd *rand.Rand) error {
+	name, data := d.lastSegment()
+	from := max(0, len(data)-[]int{100, 4000, segmentBytes}[rnd.IntN(3)])
+	if snapshots, _ := filepath.Glob(filepath.Join(d.dir, "snapshots", "*", "state.bin")); len(snapshots) > 0 && rnd.IntN(5) == 0 {
+		name, from = snapshots[rnd.IntN(len(snapshots))], 0
+		data, _ = os.ReadFile(name)
+	}
+	if len(data) == 0 {
+		return nil
+	}
+	at := from + rnd.IntN(len(data)-from)
+	return overwrite(name, at, []byte{data[at] ^ 1<<rnd.IntN(8)})
+}
+
+func overwrite(name string, at int, data []byte) error {
+	f, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(data, int64(at))
+	return errors.Join(err, f.Close())
+}
+
+// clearAside removes data that was set aside, and reports whether there was any.
+func (d *disk) clearAside() bool {
+	names, _ := filepath.Glob(filepath.Join(d.dir, "aside-*"))
+	for _, name := range names {
+		_ = os.RemoveAll(name) // what stays is reported by the next check
+	}
+	return len(names) > 0
+}

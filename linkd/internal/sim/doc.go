@@ -1,0 +1,11 @@
+// Package sim runs a whole cluster in one process on the virtual time of a
+// testing/synctest bubble: three or five real daemons with real data directories, the
+// simulated switch, and model T-Servers. It injects seeded faults and checks safety and
+// liveness (docs/contributing/testing.md).
+//
+// A run is a list of episodes. In each, faults strike, alone or overlapping; then all are
+// repaired, the cluster must settle, and everything that happened is checked.
+//
+// It never opens a socket. A seed fixes the faults and the calls, but not the scheduling of
+// goroutines, so a failure may need several runs to repeat.
+package sim

@@ -1,0 +1,270 @@
+package sim
+
+import (
+	"context"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/clock"
+)
+
+// Kind is a kind of fault.
+type Kind string
+
+// The kinds of fault.
+const (
+	Crash     Kind = "crash"      // the process is killed
+	Restart   Kind = "restart"    // SIGTERM
+	Outage    Kind = "outage"     // all processes are killed
+	Pause     Kind = "pause"      // one goroutine stalls at a log line
+	Partition Kind = "partition"  // from the other nodes
+	Isolation Kind = "isolation"  // from the other nodes, the switch and the client
+	OneWay    Kind = "one-way"    // to or from the other nodes
+	Partial   Kind = "partial"    // from one other node
+	SwitchCut Kind = "switch-cut" // from the switch
+	Latency   Kind = "latency"    // 5 to 55 ms each way
+	Silence   Kind = "silence"    // open connections to the other nodes carry nothing more
+	SlowDisk  Kind = "slow-disk"  // 20 ms to 4 s a write
+	FullDisk  Kind = "full-disk"
+	TornWrite Kind = "torn-write" // power loss during a write
+	BitFlip   Kind = "bit-flip"   // in the files of a killed node
+	Wipe      Kind = "wipe"       // the data directory is lost
+	Join      Kind = "join"       // linkd rejoin: the node leaves and joins as a new member
+	ClockStep Kind = "clock-step" // the wall clock is off by a minute to a year
+	Drain     Kind = "drain"
+	Transfer  Kind = "transfer"  // of leadership, to the node or to any
+	Reconnect Kind = "reconnect" // the client's connection is reset
+)
+
+// kind describes a Kind.
+type kind struct {
+	// inject starts the fault and returns once it is repaired, which is when ctx ends.
+	inject func(ctx context.Context, m *machine, variant int)
+	// gap is how long it may interrupt the event flow while a quorum is unharmed.
+	gap      time.Duration
+	harmless bool // the node stays healthy
+	destroys bool // the node's data may be lost
+	// lossy kinds can lose events although a quorum is unharmed, and are not in Kinds.
+	lossy bool
+}
+
+const (
+	planned  = 500 * time.Millisecond
+	detected = 2 * time.Second  // the process's sockets close
+	timedOut = 10 * time.Second // heartbeats and keepalives decide
+)
+
+var kinds = map[Kind]kind{
+	Crash:     {inject: crash, gap: detected},
+	Restart:   {inject: restart, gap: detected},
+	Outage:    {inject: outage},
+	Pause:     {inject: pauseAtLine, gap: timedOut},
+	Partition: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, m.peers()...) }), gap: timedOut},
+	Isolation: {inject: cutting(func(m *machine, _ int) []route { return m.allRoutes() }), gap: timedOut},
+	OneWay:    {inject: cutting(oneWay), gap: timedOut},
+	Partial:   {inject: cutting(func(m *machine, v int) []route { return both(m.ip, m.peers()[v%len(m.peers())]) }), gap: timedOut, lossy: true},
+	SwitchCut: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, switchIP) }), gap: timedOut, lossy: true},
+	Latency:   {inject: latency, gap: time.Second},
+	Silence:   {inject: silence, gap: timedOut},
+	SlowDisk:  {inject: slowDisk, gap: timedOut},
+	FullDisk:  {inject: fullDisk, gap: detected},
+	TornWrite: {inject: tornWrite, gap: timedOut},
+	BitFlip:   {inject: bitFlip, gap: detected, destroys: true},
+	Wipe:      {inject: wipe, gap: detected, destroys: true},
+	Join:      {inject: join, gap: detected, destroys: true},
+	ClockStep: {inject: clockStep, gap: planned},
+	Drain:     {inject: drain, gap: planned, harmless: true},
+	Transfer:  {inject: transfer, gap: planned, harmless: true},
+	Reconnect: {inject: reconnect, gap: planned, harmless: true},
+}
+
+// Kinds lists the kinds that the cluster is expected to survive.
+func Kinds() []Kind {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(kinds)), func(k Kind) bool { return kinds[k].lossy })
+}
+
+func crash(ctx context.Context, m *machine, _ int) {
+	defer m.down((*process).kill)()
+	<-ctx.Done()
+}
+
+func restart(ctx context.Context, m *machine, _ int) {
+	defer m.down((*process).terminate)()
+	<-ctx.Done()
+}
+
+func outage(ctx context.Context, m *machine, variant int) {
+	var all sync.WaitGroup
+	for _, each := range m.w.machines {
+		all.Go(func() { crash(ctx, each, variant) })
+	}
+	all.Wait()
+}
+
+// pauseLines are logged outside locks: a goroutine that waits for a mutex stops virtual time.
+var pauseLines = []string{
+	"election won", "entering leader state", "added peer, starting replication", "pre-vote successful, starting election",
+	"leading", "entering follower state", "copied to local snapshot", "installing snapshot on", "starting snapshot up to",
+}
+
+// pauseAtLine also moves leadership to or from the node, which is when most lines are logged.
+func pauseAtLine(ctx context.Context, m *machine, variant int) {
+	end, _ := ctx.Deadline()
+	p := &pause{pauseLines[variant%len(pauseLines)], min(time.Until(end), 8*time.Second)}
+	m.pause.Store(p)
+	transfer(ctx, m, 0)
+	<-ctx.Done()
+	m.pause.CompareAndSwap(p, nil)
+}
+
+func (m *machine) peers() (ips []string) {
+	for _, other := range m.w.machines {
+		if other != m {
+			ips = append(ips, other.ip)
+		}
+	}
+	return ips
+}
+
+func (m *machine) allRoutes() []route { return both(m.ip, append(m.peers(), switchIP, clientIP)...) }
+
+// both returns the routes between a host and others, each outbound one before its reverse.
+func both(ip string, others ...string) (routes []route) {
+	for _, other := range others {
+		routes = append(routes, route{ip, other}, route{other, ip})
+	}
+	return routes
+}
+
+func oneWay(m *machine, variant int) []route {
+	return slices.DeleteFunc(both(m.ip, m.peers()...), func(r route) bool { return (r.from == m.ip) == (variant%2 == 0) })
+}
+
+func cutting(routes func(*machine, int) []route) func(context.Context, *machine, int) {
+	return func(ctx context.Context, m *machine, variant int) {
+		defer m.w.net.cut(routes(m, variant)...)()
+		<-ctx.Done()
+	}
+}
+
+func silence(ctx context.Context, m *machine, _ int) {
+	defer m.w.net.silence(both(m.ip, m.peers()...)...)()
+	<-ctx.Done()
+}
+
+func latency(ctx context.Context, m *machine, variant int) {
+	defer m.w.net.slow(time.Duration(5+variant/2)*time.Millisecond, m.allRoutes()...)()
+	<-ctx.Done()
+}
+
+func slowDisk(ctx context.Context, m *machine, variant int) {
+	delay := []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, 4 * time.Second}[variant%4]
+	m.disk.delay.Add(int64(delay))
+	defer m.disk.delay.Add(-int64(delay))
+	<-ctx.Done()
+}
+
+func fullDisk(ctx context.Context, m *machine, _ int) {
+	m.disk.full.Add(1)
+	defer m.disk.full.Add(-1)
+	<-ctx.Done()
+}
+
+// tornWrite takes the host off the network as well: without power it closes no socket.
+func tornWrite(ctx context.Context, m *machine, variant int) {
+	heal := make(chan func(), 1)
+	m.disk.tearNext(func() { heal <- m.w.net.cut(m.allRoutes()...) })
+	select {
+	case restore := <-heal:
+		defer restore()
+		crash(ctx, m, variant)
+	case <-ctx.Done():
+		m.disk.tearNext(nil)
+		select {
+		case restore := <-heal:
+			restore()
+		case <-time.After(time.Millisecond):
+		}
+	}
+}
+
+func bitFlip(ctx context.Context, m *machine, variant int) {
+	defer m.down((*process).kill)()
+	m.disk.clearAside() // a node sets its data aside once an hour at most
+	if err := m.disk.flipBit(rand.New(rand.NewPCG(m.w.o.Seed, uint64(variant)))); err != nil && !os.IsNotExist(err) {
+		m.w.fail("flip a bit on %s: %v", m.id, err)
+	}
+	<-ctx.Done()
+}
+
+func wipe(ctx context.Context, m *machine, _ int) {
+	defer m.down((*process).kill)()
+	if err := os.RemoveAll(m.disk.dir); err != nil {
+		m.w.fail("wipe %s: %v", m.id, err)
+	}
+	<-ctx.Done()
+}
+
+func join(_ context.Context, m *machine, _ int) {
+	if err := linkd.Rejoin(m.config); err != nil {
+		m.w.note("rejoin %s: %v", m.id, err) // it was wiped
+	}
+}
+
+func clockStep(ctx context.Context, m *machine, variant int) {
+	const year = 365 * 24 * time.Hour
+	step := []time.Duration{year, -year, time.Hour, -time.Minute}[variant%4]
+	m.offset.Add(int64(step))
+	defer m.offset.Add(-int64(step))
+	<-ctx.Done()
+}
+
+func drain(ctx context.Context, m *machine, _ int) {
+	set := func(ctx context.Context, drained bool) (done bool) {
+		leader := m.w.leader()
+		if leader == nil || leader.running() == nil {
+			return false
+		}
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_, err := leader.running().Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: m.id, Drained: drained}}})
+		m.w.note("drain %s: %t: %v", m.id, drained, err)
+		return err == nil
+	}
+	// An operator does not drain the last nodes that can serve.
+	if !m.w.draining.CompareAndSwap(false, true) {
+		return
+	}
+	defer m.w.draining.Store(false)
+	set(ctx, true)
+	<-ctx.Done()
+	undo, cancel := context.WithTimeout(context.Background(), settleLimit)
+	defer cancel()
+	for !set(undo, false) && undo.Err() == nil {
+		clock.Sleep(undo, 200*time.Millisecond)
+	}
+}
+
+func transfer(ctx context.Context, m *machine, variant int) {
+	leader := m.w.leader()
+	if leader == nil {
+		return
+	}
+	var to []string
+	if variant%2 == 0 && leader != m {
+		to = []string{m.id}
+	}
+	if n := leader.running(); n != nil {
+		m.w.note("transfer from %s to %v: %v", leader.id, to, n.Transfer(context.WithoutCancel(ctx), to...))
+	}
+}
+
+func reconnect(_ context.Context, m *machine, _ int) {
+	m.w.net.reset(both(clientIP, append(m.peers(), m.ip)...)...)
+}

@@ -1,0 +1,185 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/store"
+)
+
+// restartDelay is how long the service manager waits before it starts a process again.
+const restartDelay = 300 * time.Millisecond
+
+// machine is a host with a service manager that keeps one daemon running.
+type machine struct {
+	w      *world
+	id, ip string
+	config *config.Config
+	disk   *disk
+	uptime clock.Clock
+	offset atomic.Int64 // of the wall clock, in nanoseconds
+	linked atomic.Int64 // when the daemon last opened its link, since the start of the run
+	pause  atomic.Pointer[pause]
+
+	mu      sync.Mutex
+	held    int // faults that keep the daemon down
+	process *process
+}
+
+// process is one life of a daemon.
+type process struct {
+	stack *stack
+	stop  context.CancelCauseFunc
+	node  atomic.Pointer[node.Node]
+	dead  atomic.Bool
+	ended chan struct{}
+}
+
+// Now and Boottime make a machine its daemon's clock.
+func (m *machine) Now() time.Time          { return time.Now().Add(time.Duration(m.offset.Load())) }
+func (m *machine) Boottime() time.Duration { return m.uptime.Boottime() }
+
+// supervise runs the daemon again and again, until ctx ends.
+func (m *machine) supervise(ctx context.Context) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, restartDelay) {
+		life, stop := context.WithCancelCause(context.Background())
+		p := &process{stack: &stack{network: m.w.net, ip: m.ip}, stop: stop, ended: make(chan struct{})}
+		m.mu.Lock()
+		start := m.held == 0
+		if start {
+			m.process = p
+		}
+		m.mu.Unlock()
+		if start {
+			release := context.AfterFunc(ctx, p.kill)
+			go m.run(life, p)
+			<-p.ended
+			release()
+		}
+		stop(nil)
+	}
+}
+
+func (m *machine) run(ctx context.Context, p *process) {
+	defer close(p.ended)
+	defer p.kill()
+	log := logger{hclog.New(&hclog.LoggerOptions{Name: m.id, Level: m.w.o.LogLevel, Output: lines{m.w, p}, DisableTime: true}), m}
+	err := linkd.RunOn(ctx, host.Host{Listen: p.stack.listen, Dial: p.stack.dial, Clock: m, Simulation: &host.Simulation{
+		Disk:    func(o *store.Options) { o.Disk, o.SegmentBytes = m.disk.mount, segmentBytes },
+		Started: func(n *node.Node) { m.started(p, n) },
+		Exit:    func(err error) { m.exit(p, err) },
+	}}, m.config, log, linkd.Reload{}, m.w.o.Planted)
+	if err != nil && ctx.Err() == nil {
+		m.w.fail("%s stopped with an error: %v", m.id, err)
+	}
+}
+
+// started scales Raft's snapshot settings down to the length of a run.
+func (m *machine) started(p *process, n *node.Node) {
+	c := n.Raft().ReloadableConfig()
+	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = 5*time.Second, 400, 100
+	if err := n.Raft().ReloadConfig(c); err != nil {
+		m.w.fail("configure Raft on %s: %v", m.id, err)
+	}
+	p.node.Store(n)
+}
+
+// exit is a daemon ending its own process, which only a disk fault may cause.
+func (m *machine) exit(p *process, err error) {
+	if !p.dead.Load() && !strings.Contains(err.Error(), "the disk under") {
+		m.w.fail("%s exited: %v", m.id, err)
+	}
+	p.kill()
+	if n := p.node.Load(); n != nil && strings.Contains(err.Error(), "fails ("+store.Read) {
+		n.Raft().Shutdown()
+		runtime.Goexit() // Raft would panic if the read returned
+	}
+}
+
+// kill ends the process for the outside world. Its goroutines end shortly after.
+func (p *process) kill() {
+	p.dead.Store(true)
+	p.stack.kill()
+	p.stop(host.ErrKilled)
+}
+
+// down ends the process in the given way, and keeps it down until up is called.
+func (m *machine) down(end func(*process)) (up func()) {
+	m.mu.Lock()
+	m.held++
+	p := m.process
+	m.mu.Unlock()
+	end(p)
+	<-p.ended
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.held--
+	}
+}
+
+func (p *process) terminate() { p.stop(errors.New("SIGTERM")) }
+
+// running returns the node if its process is alive and runs Raft.
+func (m *machine) running() *node.Node {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.process == nil || m.process.dead.Load() {
+		return nil
+	}
+	return m.process.node.Load()
+}
+
+// pause stalls the next goroutine that logs a line.
+type pause struct {
+	line  string
+	lasts time.Duration
+}
+
+// logger is a daemon's log, at whose lines it is observed and paused.
+type logger struct {
+	hclog.Logger
+	m *machine
+}
+
+func (l logger) Named(name string) hclog.Logger { return logger{l.Logger.Named(name), l.m} }
+
+func (l logger) Info(text string, args ...any) {
+	l.Logger.Info(text, args...)
+	switch now := time.Since(l.m.w.began); text {
+	case "link associated":
+		l.m.linked.Store(int64(now))
+	case "link claimed":
+		if now-time.Duration(l.m.linked.Load()) < alignTime {
+			l.m.w.oracle.unaligned.Store(true)
+		}
+	}
+	if p := l.m.pause.Load(); p != nil && p.line == text && l.m.pause.CompareAndSwap(p, nil) {
+		l.m.w.note("%s pauses at %q for %s", l.m.id, text, p.lasts)
+		time.Sleep(p.lasts)
+	}
+}
+
+// lines puts the log of a live process into the history.
+type lines struct {
+	w *world
+	p *process
+}
+
+func (l lines) Write(line []byte) (int, error) {
+	if !l.p.dead.Load() {
+		l.w.note("%s", strings.TrimSpace(string(line)))
+	}
+	return len(line), nil
+}

@@ -1,0 +1,346 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	baseDelay = 300 * time.Microsecond
+	// keepalive is how long a connection survives without a path, as with the TCP keepalive
+	// settings of the Raft port.
+	keepalive = 20 * time.Second
+	// retransmit is how often a dial or a blocked connection tries its path again.
+	retransmit = 200 * time.Millisecond
+)
+
+// route is one direction between two hosts, named by IP address.
+type route struct{ from, to string }
+
+// network behaves as TCP does: data is delayed, and held while its route is cut, but never
+// lost or reordered within a connection. Send buffers are unbounded.
+type network struct {
+	mu      sync.Mutex
+	ports   map[string]*port
+	cuts    map[route]int
+	delays  map[route]time.Duration
+	conns   map[*conn]bool // open ends
+	counter int
+}
+
+func newNetwork() *network {
+	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, conns: map[*conn]bool{}}
+}
+
+// cut blocks routes until heal is called. Cuts may overlap.
+func (n *network) cut(routes ...route) (heal func()) {
+	return n.adjust(routes, func(r route, sign int) { n.cuts[r] += sign })
+}
+
+// slow adds a one-way delay to routes until heal is called.
+func (n *network) slow(by time.Duration, routes ...route) (heal func()) {
+	return n.adjust(routes, func(r route, sign int) { n.delays[r] += time.Duration(sign) * by })
+}
+
+func (n *network) adjust(routes []route, change func(r route, sign int)) (undo func()) {
+	apply := func(sign int) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		for _, r := range routes {
+			change(r, sign)
+		}
+		for c := range n.conns {
+			c.poke()
+		}
+	}
+	apply(1)
+	return func() { apply(-1) }
+}
+
+// silence makes the open connections on routes carry nothing more, as a firewall does that
+// has lost its state. New connections work. heal resets the silent ones.
+func (n *network) silence(routes ...route) (heal func()) {
+	n.each(routes, func(c *conn) { c.silenced = true })
+	return func() {
+		n.each(routes, func(c *conn) {
+			if c.silenced {
+				c.broken = syscall.ECONNRESET
+			}
+		})
+	}
+}
+
+// reset aborts the open connections on routes.
+func (n *network) reset(routes ...route) {
+	n.each(routes, func(c *conn) { c.broken, c.far.broken = syscall.ECONNRESET, syscall.ECONNRESET; c.far.poke() })
+}
+
+func (n *network) each(routes []route, change func(*conn)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for c := range n.conns {
+		if slices.Contains(routes, c.inbound()) {
+			change(c)
+			c.poke()
+		}
+	}
+}
+
+// stack is the sockets of one process.
+type stack struct {
+	*network
+	ip   string
+	dead bool
+}
+
+// kill closes all sockets, as the kernel does when a process ends.
+func (s *stack) kill() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dead = true
+	for _, p := range s.ports {
+		if p.owner == s {
+			p.end()
+		}
+	}
+	for _, c := range slices.Collect(maps.Keys(s.conns)) {
+		if c.owner == s {
+			c.close()
+		}
+	}
+}
+
+func address(text string) net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(text)) }
+
+func (s *stack) listen(at string) (net.Listener, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.dead {
+		return nil, net.ErrClosed
+	}
+	p := &port{owner: s, at: at, backlog: make(chan net.Conn, 128)}
+	p.open, p.end = context.WithCancel(context.Background())
+	s.ports[at] = p
+	return p, nil
+}
+
+func (s *stack) dial(ctx context.Context, to string) (net.Conn, error) {
+	ip, _, _ := net.SplitHostPort(to)
+	there, back := route{s.ip, ip}, route{ip, s.ip}
+	for began, wait := time.Now(), time.Duration(0); ; wait = retransmit {
+		s.mu.Lock()
+		wait += 2*baseDelay + s.delays[there] + s.delays[back]
+		s.mu.Unlock()
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
+		}
+		c, err := s.connect(to, there, back)
+		if c != nil {
+			return c, nil
+		}
+		if err == nil && time.Since(began) > keepalive {
+			err = syscall.ETIMEDOUT
+		}
+		if err != nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+		}
+	}
+}
+
+// connect returns neither a connection nor an error while the path is cut.
+func (s *stack) connect(to string, there, back route) (*conn, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.ports[to]
+	switch {
+	case s.dead:
+		return nil, net.ErrClosed
+	case s.cuts[there]+s.cuts[back] > 0:
+		return nil, nil
+	case p == nil || p.open.Err() != nil:
+		return nil, syscall.ECONNREFUSED
+	case len(p.backlog) == cap(p.backlog):
+		return nil, nil
+	}
+	s.counter++
+	near := &conn{owner: s, at: address(fmt.Sprint(s.ip, ":", 10000+s.counter%50000)), wake: make(chan struct{}, 1)}
+	far := &conn{owner: p.owner, at: p.Addr(), wake: make(chan struct{}, 1), far: near}
+	near.far, s.conns[near], s.conns[far] = far, true, true
+	p.backlog <- far
+	return near, nil
+}
+
+type port struct {
+	owner   *stack
+	at      string
+	backlog chan net.Conn
+	open    context.Context
+	end     context.CancelFunc
+}
+
+func (p *port) Addr() net.Addr { return address(p.at) }
+func (p *port) Close() error   { p.end(); return nil }
+
+func (p *port) Accept() (net.Conn, error) {
+	if p.open.Err() == nil {
+		select {
+		case c := <-p.backlog:
+			return c, nil
+		case <-p.open.Done():
+		}
+	}
+	return nil, net.ErrClosed
+}
+
+// Lend is for host.Lend.
+func (p *port) Lend() net.Listener {
+	lent := *p
+	lent.open, lent.end = context.WithCancel(p.open)
+	return &lent
+}
+
+// segment is one write, or the end of the stream if data is nil.
+type segment struct {
+	due  time.Time
+	data []byte
+}
+
+// conn is one end of a connection. The network's mutex guards it.
+type conn struct {
+	owner    *stack
+	at       net.Addr
+	far      *conn
+	in       []segment
+	deadline time.Time
+	blocked  time.Time // since when nothing can arrive
+	silenced bool
+	broken   error
+	wake     chan struct{}
+	timer    *time.Timer // of the one reader
+}
+
+func (c *conn) inbound() route { return route{c.far.owner.ip, c.owner.ip} }
+
+func (c *conn) poke() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (c *conn) send(data []byte) {
+	if c.far.broken == nil {
+		c.far.in = append(c.far.in, segment{time.Now().Add(baseDelay + c.owner.delays[c.far.inbound()]), data})
+		c.far.poke()
+	}
+}
+
+func (c *conn) Write(b []byte) (int, error) {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	if c.broken != nil {
+		return 0, &net.OpError{Op: "write", Net: "tcp", Err: c.broken}
+	}
+	if len(b) > 0 {
+		c.send(slices.Clone(b))
+	}
+	return len(b), nil
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	for {
+		n, until, err := c.receive(b)
+		if n > 0 || err != nil || len(b) == 0 {
+			return n, err
+		}
+		if until.IsZero() {
+			<-c.wake
+			continue
+		}
+		if c.timer == nil {
+			c.timer = time.NewTimer(0)
+		}
+		c.timer.Reset(time.Until(until))
+		select {
+		case <-c.wake:
+		case <-c.timer.C:
+		}
+	}
+}
+
+// receive takes what has arrived, or says when to look again; zero: when poked.
+func (c *conn) receive(b []byte) (n int, until time.Time, err error) {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	now := time.Now()
+	switch blocked := c.silenced || c.owner.cuts[c.inbound()] > 0; {
+	case !blocked:
+		c.blocked = time.Time{}
+	case c.blocked.IsZero():
+		c.blocked = now
+	case now.Sub(c.blocked) >= keepalive && c.broken == nil:
+		c.broken = syscall.ETIMEDOUT
+	}
+	switch {
+	case c.broken != nil:
+		return 0, until, &net.OpError{Op: "read", Net: "tcp", Err: c.broken}
+	case !c.deadline.IsZero() && !now.Before(c.deadline):
+		return 0, until, &net.OpError{Op: "read", Net: "tcp", Err: os.ErrDeadlineExceeded}
+	case !c.blocked.IsZero():
+		until = c.blocked.Add(keepalive)
+	case len(c.in) == 0:
+	case c.in[0].due.After(now):
+		until = c.in[0].due
+	case c.in[0].data == nil:
+		return 0, until, io.EOF
+	default:
+		n = copy(b, c.in[0].data)
+		if c.in[0].data = c.in[0].data[n:]; len(c.in[0].data) == 0 {
+			c.in = c.in[1:]
+		}
+	}
+	if until.IsZero() || !c.deadline.IsZero() && c.deadline.Before(until) {
+		until = c.deadline
+	}
+	return n, until, nil
+}
+
+func (c *conn) Close() error {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	c.close()
+	return nil
+}
+
+func (c *conn) close() {
+	if c.owner.conns[c] {
+		delete(c.owner.conns, c)
+		c.broken, c.in = net.ErrClosed, nil
+		c.poke()
+		c.send(nil)
+	}
+}
+
+func (c *conn) LocalAddr() net.Addr              { return c.at }
+func (c *conn) RemoteAddr() net.Addr             { return c.far.at }
+func (c *conn) SetDeadline(t time.Time) error    { return c.SetReadDeadline(t) }
+func (c *conn) SetWriteDeadline(time.Time) error { return nil }
+
+func (c *conn) SetReadDeadline(t time.Time) error {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	c.deadline = t
+	c.poke()
+	return nil
+}

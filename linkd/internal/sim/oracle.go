@@ -1,0 +1,185 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+)
+
+const (
+	requestEvery = 700 * time.Millisecond
+	// requestPrefix begins the forwarding destination that makes each request unique.
+	requestPrefix = "+1900"
+	// maxTimeError is how far log time may be from real time in a settled cluster.
+	maxTimeError = 30 * time.Second
+)
+
+// oracle remembers what has been checked.
+type oracle struct {
+	// At the end of the last episode:
+	seq      uint64                     // of the switch
+	received map[string]int             // events by device
+	happened map[string][]tserver.Entry // the last ones, which a replay may repeat
+	report   tserver.Report
+	term     uint64
+
+	// unaligned: in this episode, a node took over whose link had just been opened.
+	unaligned atomic.Bool
+
+	mu        sync.Mutex
+	committed map[uint64]entry // as first seen on any node
+	longest   time.Duration    // gap in the event flow in this episode
+}
+
+// sendRequests has the client send requests that differ from each other, and never twice.
+func (w *world) sendRequests(ctx context.Context) {
+	for i := 0; ctx.Err() == nil; i++ {
+		limit, cancel := context.WithTimeout(ctx, requestEvery)
+		_ = w.client.Ask(limit, "SetForwarding", fmt.Sprintf( // any outcome is allowed
+			"<device>1900</device><forwardingType>forwardBusy</forwardingType><activateForward>true</activateForward><forwardDN>%s%d</forwardDN>", requestPrefix, i))
+		<-limit.Done()
+		cancel()
+	}
+}
+
+// watch compares committed logs and measures gaps in the event flow, until ctx ends.
+func (w *world) watch(ctx context.Context) {
+	w.oracle.committed = map[uint64]entry{}
+	compared := map[*machine]uint64{}
+	var seq, received uint64
+	var waiting time.Time // since when the switch has sent an event, and the client got none
+	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
+		for _, m := range w.machines {
+			if n := m.running(); n != nil {
+				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
+			}
+		}
+		sent := false
+		for _, t := range w.pbx.History(seq) {
+			seq, sent = t.Seq, sent || len(w.audience(t)) > 0
+		}
+		switch now := w.client.Received(); {
+		case now != received:
+			received, waiting = now, time.Time{}
+		case !waiting.IsZero():
+			w.oracle.mu.Lock()
+			w.oracle.longest = max(w.oracle.longest, time.Since(waiting))
+			w.oracle.mu.Unlock()
+		case sent:
+			waiting = time.Now()
+		}
+	}
+}
+
+// compareLog checks a node's entries after from, up to its commit index.
+func (w *world) compareLog(m *machine, from, commit uint64) uint64 {
+	for index := min(from, commit) + 1; index <= commit; index++ {
+		own, stored := m.disk.at(index)
+		if first, known := w.oracle.committed[index]; stored && known && own != first {
+			w.fail("committed logs differ: entry %d is %+v on %s, and was %+v elsewhere", index, own, m.id, first)
+			break
+		} else if stored {
+			w.oracle.committed[index] = own
+		}
+	}
+	return commit
+}
+
+func (w *world) switchSeq() (seq uint64) {
+	w.pbx.Locked(func() { seq = w.pbx.Model.Seq })
+	return seq
+}
+
+// connections lists the monitored devices' connections at the switch.
+func (w *world) connections() (all []string) {
+	for _, call := range w.pbx.Truth().Calls {
+		for _, c := range call.Connections {
+			if slices.Contains(w.devices, c.Device) {
+				all = append(all, fmt.Sprint(c.Device, " ", c.State))
+			}
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// disagreement says how the client differs from the switch, or the nodes from each other.
+func (w *world) disagreement() string {
+	var believed []string
+	for _, p := range w.client.Told() {
+		believed = append(believed, p.Device+" "+p.State)
+	}
+	slices.Sort(believed)
+	if truth := w.connections(); !slices.Equal(truth, believed) {
+		return fmt.Sprintf("stuck or missing calls: the switch has %q, the client %q", truth, believed)
+	}
+	var first []byte
+	for _, m := range w.machines {
+		n := m.running()
+		var state bytes.Buffer
+		if n == nil || n.Replica().View().WriteSnapshot(&state) != nil || first != nil && !bytes.Equal(first, state.Bytes()) {
+			return fmt.Sprintf("the states of n1 and %s differ", m.id)
+		}
+		first = state.Bytes()
+	}
+	return ""
+}
+
+// check verifies a settled episode, and starts the next.
+func (w *world) check(want *expectation) {
+	o, leader := &w.oracle, w.leader().running()
+	report, term := w.client.Report(), leader.Raft().CurrentTerm()
+	o.mu.Lock()
+	gap := o.longest
+	o.longest = 0
+	o.mu.Unlock()
+	w.checkEvents(want != nil && want.quorum)
+	if want != nil {
+		w.checkRequests()
+		for _, m := range w.machines {
+			if m.disk.clearAside() && !slices.Contains(want.destroyed, m) {
+				w.fail("%s set correct data aside", m.id)
+			}
+		}
+		for _, fault := range report.Faults[len(o.report.Faults):] {
+			w.fail("protocol violation: %s", fault)
+		}
+		if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
+			w.fail("log time is off by %s", off)
+		}
+		allowed, worst := want.episode.allowedGap()
+		if want.quorum && gap > allowed {
+			w.fail("no event for %s with a healthy quorum; the bound is %s", gap, allowed)
+		}
+		w.count(func(r *Result) {
+			if r.Failovers += int(term - o.term); want.quorum {
+				r.LongestGap[worst] = max(r.LongestGap[worst], gap)
+			}
+		})
+	}
+	o.report, o.term = report, term
+}
+
+func (w *world) checkRequests() {
+	seen := map[string]bool{}
+	for _, r := range w.pbx.Requests() {
+		for _, d := range r.Devices {
+			if !strings.HasPrefix(d, requestPrefix) {
+				continue
+			}
+			if seen[d] {
+				w.fail("the switch received the request for %s twice", d)
+			}
+			seen[d] = true
+		}
+	}
+	w.count(func(r *Result) { r.Requests = len(seen) })
+}

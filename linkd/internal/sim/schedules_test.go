@@ -1,0 +1,62 @@
+package sim
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+)
+
+// schedules have each exposed a defect. They are {kind, node, at, for, variant}.
+var schedules = map[string][]Episode{
+	"pause after winning an election (hashicorp/raft#695)": {{{"pause", 1, 0, 8000, 0}}, {{"pause", 2, 0, 8000, 1}}},
+	"drain with a dead voter (hashicorp/raft#696)": {
+		{{"crash", 1, 0, 14000, 0}, {"drain", 0, 4000, 8000, 0}},
+		{{"crash", 2, 0, 14000, 0}, {"drain", 0, 4000, 8000, 0}},
+	},
+	"flipped bits":                                           {{{"bit-flip", 0, 0, 500, 1}}, {{"bit-flip", 0, 0, 500, 2}}, {{"bit-flip", 1, 0, 500, 3}, {"transfer", 1, 3000, 100, 0}}},
+	"the first write of a new disk fails":                    {{{"wipe", 0, 0, 160, 24}, {"full-disk", 0, 100, 1500, 0}, {"torn-write", 0, 1059, 3835, 78}}},
+	"a client reconnects while its session is being claimed": {{{"silence", 0, 0, 5000, 0}, {"full-disk", 0, 83, 587, 0}, {"torn-write", 0, 1125, 3899, 0}, {"reconnect", 2, 1622, 100, 0}}},
+}
+
+// Goroutine scheduling differs from run to run, so each schedule runs several times.
+func TestSchedules(t *testing.T) {
+	for name, episodes := range schedules {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(setting(t, "SIM_REPEAT", 3)) {
+				mustHold(t, Options{Seed: 6 + seed, Episodes: episodes, Strict: true})
+			}
+		})
+	}
+}
+
+func TestSkippedResyncIsDetected(t *testing.T) {
+	o := Options{Seed: 1, Episodes: []Episode{{{"outage", 0, 0, 10000, 0}}, {{"outage", 0, 0, 10000, 0}}}}
+	mustHold(t, o)
+	o.Planted = linkd.Faults{SkipResync: true}
+	r := simulate(t, o)
+	if found := strings.Join(r.Violations, "\n"); r.Injected[Outage] == 0 || !strings.Contains(found, "stuck or missing calls") && !strings.Contains(found, "protocol violation") {
+		t.Errorf("after %d outages without a resync, the violations are %q", r.Injected[Outage], found)
+	}
+}
+
+func TestCompleteAllowsOnlyReplays(t *testing.T) {
+	// Letters are events, and "|" starts a new connection.
+	events := func(text string) (all []tserver.Entry) {
+		for link, part := range strings.Split(text, "|") {
+			for _, r := range part {
+				all = append(all, tserver.Entry{Event: string(r), Link: link})
+			}
+		}
+		return all
+	}
+	for received, want := range map[string]bool{
+		"abcd": true, "ab|cd": true, "abc|bcd": true, "|zabcd": true,
+		"abc": false, "bcd": false, "abd": false, "acbd": false, "abbcd": false, "ab|d": false, "abcde": false, "zabcd": false,
+	} {
+		if got := complete(events("z"), events("abcd"), events(received)); got != want {
+			t.Errorf("%q for abcd: %t", received, got)
+		}
+	}
+}

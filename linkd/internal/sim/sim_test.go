@@ -1,0 +1,99 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// simulate runs one cluster in a bubble of its own. With a log level in SIM_LOG, it prints
+// the whole history.
+func simulate(t *testing.T, o Options) (r Result) {
+	t.Helper()
+	dir, err := os.MkdirTemp("/dev/shm", "holdline-sim")
+	if err != nil {
+		dir = t.TempDir()
+	}
+	defer os.RemoveAll(dir)
+	o.Dir, o.LogLevel = dir, hclog.LevelFromString(os.Getenv("SIM_LOG"))
+	synctest.Test(t, func(*testing.T) { r = Run(o) })
+	if o.LogLevel != hclog.NoLevel {
+		t.Log(strings.Join(r.History, "\n"))
+	}
+	return r
+}
+
+// mustHold fails the test with all that is needed to study and repeat a violation.
+func mustHold(t *testing.T, o Options) Result {
+	t.Helper()
+	r := simulate(t, o)
+	if len(r.Violations) > 0 {
+		t.Errorf("seed %d, %d nodes: %s\nschedule: %v\nhistory of the last episode:\n%s",
+			o.Seed, cmp.Or(o.Nodes, 3), strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
+	}
+	return r
+}
+
+func setting(t *testing.T, name string, otherwise int) int {
+	t.Helper()
+	n, err := strconv.Atoi(cmp.Or(os.Getenv(name), strconv.Itoa(otherwise)))
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+// TestRandomFaults runs seeds from SIM_SEED on until SIM_FAULTS faults are injected.
+// SIM_KINDS limits the kinds, SIM_SETTINGS is added to the switch block, and SIM_STRICT
+// sets Options.Strict.
+func TestRandomFaults(t *testing.T) {
+	from := Kinds()
+	if names := strings.Fields(os.Getenv("SIM_KINDS")); len(names) > 0 {
+		from = nil
+		for _, name := range names {
+			if _, ok := kinds[Kind(name)]; !ok {
+				t.Fatalf("SIM_KINDS: %q is not one of %v", name, slices.Sorted(maps.Keys(kinds)))
+			}
+			from = append(from, Kind(name))
+		}
+	}
+	total := Result{Injected: map[Kind]int{}, InTraffic: map[Kind]int{}, LongestGap: map[Kind]time.Duration{}}
+	faults, episodes := 0, 0
+	for seed := uint64(setting(t, "SIM_SEED", 1)); faults < setting(t, "SIM_FAULTS", 250); seed++ {
+		o := Options{Seed: seed, Nodes: 3, Settings: os.Getenv("SIM_SETTINGS"), Strict: os.Getenv("SIM_STRICT") != ""}
+		if seed%5 == 0 {
+			o.Nodes = 5
+		}
+		o.Episodes = Generate(seed, o.Nodes, 8, from)
+		r := mustHold(t, o)
+		for kind, n := range r.Injected {
+			faults += n
+			total.Injected[kind] += n
+			total.InTraffic[kind] += r.InTraffic[kind]
+			total.LongestGap[kind] = max(total.LongestGap[kind], r.LongestGap[kind])
+		}
+		total.Failovers, total.Events, total.Requests = total.Failovers+r.Failovers, total.Events+r.Events, total.Requests+r.Requests
+		total.Resynced, episodes = total.Resynced+r.Resynced, episodes+len(o.Episodes)
+		if len(r.Injected) == 0 {
+			t.Fatal("no fault was injected")
+		}
+	}
+	var table strings.Builder
+	for _, kind := range from {
+		fmt.Fprintf(&table, "%-11s %8d %14d %12s\n", kind, total.Injected[kind], total.InTraffic[kind], total.LongestGap[kind])
+	}
+	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes lost events to an unaligned leader\n"+
+		"kind        injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, &table)
+	if total.Events == 0 || total.Requests == 0 {
+		t.Error("nothing was compared")
+	}
+}

@@ -1,0 +1,217 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/cstaface"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+const (
+	switchIP   = "10.0.0.100"
+	switchPort = switchIP + ":7001"
+	clientIP   = "10.0.0.200"
+	agents     = 6
+	// patience is the model T-Server's keepalive interval.
+	patience = time.Second
+)
+
+// Options of a run. Only Dir must be set.
+type Options struct {
+	Seed     uint64
+	Nodes    int // default 3
+	Episodes []Episode
+	Dir      string // for the data directories; a RAM disk is fastest
+	// Settings are added to the switch block of the nodes' configuration.
+	Settings string
+	// Switch adjusts the simulated switch.
+	Switch func(*switchsim.Options)
+	// Strict makes it a violation to lose events when a node takes over whose link has just
+	// been opened. Such a node has no events to fill the gap with, and resyncs instead.
+	Strict bool
+	// Planted are defects in the daemons that the run should detect.
+	Planted  linkd.Faults
+	LogLevel hclog.Level // of the nodes' lines in the history; default info
+}
+
+// Result is the outcome of a run.
+type Result struct {
+	Violations  []string               // of the first episode that had any; the run ends there
+	History     []string               // faults and log lines
+	LastEpisode int                    // where that episode begins in History
+	Injected    map[Kind]int           // faults by kind
+	InTraffic   map[Kind]int           // those that struck while calls were in progress
+	Failovers   int                    // changes of term
+	Events      int                    // compared one by one with the switch's
+	Resynced    int                    // episodes with losses that only Options.Strict forbids
+	Requests    int                    // that reached the switch
+	LongestGap  map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
+}
+
+// world is everything in one run.
+type world struct {
+	o        Options
+	began    time.Time
+	net      *network
+	machines []*machine
+	pbx      *switchsim.Switch
+	client   *tserver.TServer
+	devices  []string
+	oracle   oracle
+	draining atomic.Bool
+
+	mu     sync.Mutex
+	result Result
+}
+
+// Run simulates a cluster. Call it inside a synctest bubble.
+func Run(o Options) Result {
+	o.Nodes, o.LogLevel = cmp.Or(o.Nodes, 3), cmp.Or(o.LogLevel, hclog.Info)
+	w := &world{o: o, began: time.Now(), net: newNetwork(), result: Result{Injected: map[Kind]int{}, InTraffic: map[Kind]int{}, LongestGap: map[Kind]time.Duration{}}}
+	ctx, stop := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	if err := w.start(ctx, &running); err != nil {
+		w.fail("start: %v", err)
+	} else {
+		w.play()
+	}
+	var result Result
+	w.count(func(r *Result) { result = *r }) // what stopping causes is not part of it
+	stop()
+	running.Wait()
+	time.Sleep(time.Minute) // for goroutines that libraries leave to time out
+	return result
+}
+
+func (w *world) play() {
+	w.settle(nil)
+	for i, e := range w.o.Episodes {
+		if w.failed() {
+			return
+		}
+		w.count(func(r *Result) { r.LastEpisode = len(r.History) })
+		w.note("episode %d: %v", i+1, e)
+		w.episode(e)
+	}
+}
+
+func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
+	pbx := &stack{network: w.net, ip: switchIP}
+	port, err := pbx.listen(switchPort)
+	if err != nil {
+		return err
+	}
+	options := switchsim.Options{Options: model.Options{Seed: w.o.Seed, Agents: agents, Queues: 1, Rate: 1}, CSTA: cstaface.Options{Links: []net.Listener{port}}}
+	if w.o.Switch != nil {
+		w.o.Switch(&options)
+	}
+	if w.pbx, err = switchsim.New(options); err != nil {
+		return err
+	}
+	running.Go(func() { _ = w.pbx.Run(ctx) }) // it fails only with an HTTP server
+	var links []string
+	for i := range w.o.Nodes {
+		m := &machine{w: w, id: fmt.Sprint("n", i+1), ip: fmt.Sprint("10.0.0.", i+1), uptime: clock.Monotonic()}
+		m.disk = &disk{dir: filepath.Join(w.o.Dir, m.id), written: map[uint64]entry{}}
+		w.machines, links = append(w.machines, m), append(links, m.ip+":1040")
+	}
+	for _, m := range w.machines {
+		if m.config, err = config.Parse(m.id+".hcl", []byte(w.file(m))); err != nil {
+			return err
+		}
+		running.Go(func() { m.supervise(ctx) })
+	}
+	for i := range agents {
+		w.devices = append(w.devices, fmt.Sprint(1000+i))
+	}
+	w.client = tserver.New(tserver.Options{
+		Name: "client", Links: links, Devices: w.devices, Journal: true, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
+	})
+	running.Go(func() { w.client.Run(ctx) })
+	running.Go(func() { w.sendRequests(ctx) })
+	running.Go(func() { w.watch(ctx) })
+	return nil
+}
+
+// file is a node's configuration.
+func (w *world) file(m *machine) string {
+	var peers strings.Builder
+	for _, p := range w.machines {
+		fmt.Fprintf(&peers, "  peer %q { address = \"%s:7400\" }\n", p.id, p.ip)
+	}
+	return fmt.Sprintf(`
+node {
+  id          = %[1]q
+  data_dir    = %[2]q
+  raft_listen = "%[3]s:7400"
+  api_listen  = "%[3]s:7500"
+  http_listen = "%[3]s:7600"
+  insecure    = true
+}
+cluster {
+%[4]s}
+csta_listener "clients" {
+  address = "%[3]s:1040"
+  switch  = "pbx"
+  serve   = "any"
+}
+client "tserver" { addresses = [%[5]q] }
+switch "pbx" {
+  %[6]s
+  link "a" { address = %[7]q }
+  dn_range {
+    from = "1000"
+    to   = "%[8]d"
+  }
+  dn "1900" {}
+}
+`, m.id, m.disk.dir, m.ip, peers.String(), clientIP, w.o.Settings, switchPort, 1000+agents-1)
+}
+
+// leader returns the machine that leads in the highest term, or nil.
+func (w *world) leader() (leader *machine) {
+	var term uint64
+	for _, m := range w.machines {
+		if n := m.running(); n != nil && n.Role().Leading() && n.Raft().CurrentTerm() > term {
+			leader, term = m, n.Raft().CurrentTerm()
+		}
+	}
+	return leader
+}
+
+func (w *world) note(format string, args ...any) {
+	line := fmt.Sprintf("%9.3f ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.result.History = append(w.result.History, line)
+}
+
+func (w *world) fail(format string, args ...any) {
+	w.note("VIOLATION: "+format, args...)
+	w.count(func(r *Result) { r.Violations = append(r.Violations, fmt.Sprintf(format, args...)) })
+}
+
+func (w *world) failed() (yes bool) {
+	w.count(func(r *Result) { yes = len(r.Violations) > 0 })
+	return yes
+}
+
+func (w *world) count(change func(*Result)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(&w.result)
+}

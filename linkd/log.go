@@ -1,0 +1,26 @@
+package linkd
+
+import (
+	"io"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/logbook"
+)
+
+// NewLogger returns the node log that a configuration describes. A blocked output never
+// blocks the node; Run flushes it before it returns.
+func NewLogger(c *config.Config, output io.Writer) hclog.Logger {
+	return logbook.NewLogger(hclog.LoggerOptions{Name: c.Node.ID, Level: hclog.LevelFromString(c.Node.LogLevel), JSONFormat: c.Node.LogFormat == "json", Output: output})
+}
+
+// flush waits at most limit for the buffered lines of a log from NewLogger.
+func flush(log hclog.Logger, limit time.Duration) {
+	if l, ok := log.(*logbook.Logger); ok {
+		select {
+		case <-l.Flushed():
+		case <-time.After(limit):
+		}
+	}
+}
