@@ -2,10 +2,13 @@
 
 BUF         := go run github.com/bufbuild/buf/cmd/buf@v1.75.0
 STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
+APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.0
 
 # The commit is in the programs, whatever GOFLAGS says: packages have their version from it.
 BUILD := CGO_ENABLED=0 go build -trimpath -buildvcs=auto
+
+MODULE := github.com/holdline/holdline
 
 CODE := cmd ctl fsm linkd transport
 
@@ -26,11 +29,18 @@ RELEASE := 95e1fd8
 FUZZTIME ?= 20s
 ROUNDS   ?= 1
 
+# How many faults make simulate injects, and its first seed.
+FAULTS ?= 10000
+SEED   ?= 1
+
+# The orders in which release-check upgrades the nodes, as a regular expression.
+ORDERS ?= .
+
 # Where build puts the programs; dist has them built for each of ARCHS.
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz release-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
+.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-race release-check api-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -92,11 +102,26 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 	  done; \
 	done
 
-release-check: ## nodes of the last release and of this one in one cluster, under calls
-	rm -rf bin/release && mkdir -p bin/release
-	git archive $(RELEASE) | tar -x -C bin/release
-	cd bin/release && go build -o ../linkd-$(RELEASE) ./cmd/linkd
-	HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run TestRollingUpgrade -count 1 -timeout 30m -v
+simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
+	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
+
+simulate-race: ## a short simulation under the race detector
+	SIM_FAULTS=80 go test -race ./linkd/internal/sim -run TestRandomFaults -timeout 10m
+
+# The source of the last release.
+OLD := bin/release-$(RELEASE)
+$(OLD):
+	mkdir -p $@.tmp && git archive -o $@.tar $(RELEASE) && tar -x -f $@.tar -C $@.tmp && rm $@.tar && mv $@.tmp $@
+
+release-check: $(OLD) ## a rolling upgrade from the last release under calls, in each of ORDERS
+	cd $(OLD) && go build -o ../linkd-$(RELEASE) ./cmd/linkd
+	HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
+
+# fsm.MaxLevel rises by design.
+api-check: $(OLD) ## check that the exported Go API of the last release still exists
+	cd $(OLD) && $(APIDIFF) -m -w ../api-$(RELEASE) $(MODULE)
+	$(APIDIFF) -m -incompatible bin/api-$(RELEASE) $(MODULE) > bin/api-changes
+	@! grep -v '/fsm.MaxLevel: value changed' bin/api-changes
 
 # Some would have it in /usr/sbin, which isn't in everybody's path.
 ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)
