@@ -183,7 +183,8 @@ func (d *dnReader) next() (record, error) {
 	return record{}, err
 }
 
-var commentRow = regexp.MustCompile(`^(#|//)\s`)
+// commentRow also matches the code fence of a table that was pasted from Markdown.
+var commentRow = regexp.MustCompile("^((#|//)\\s|```)")
 
 // row makes a device of a record, or notes what is wrong with it.
 func (d *dnReader) row(rec record) (row, bool) {

@@ -54,6 +54,7 @@ func TestReadDNs(t *testing.T) {
 		"separator line":   {"sep=:\nid:switch:kind\n1:pbx1:station\n", []*apipb.DeviceInfo{station("1")}},
 		"typed by hand":    {"id, switch, kind, site\n# desks\n1 , \"pbx1\", station\n", []*apipb.DeviceInfo{station("1")}},
 		"foreign columns":  {"Extension,name,id,switch,kind\n1,\"a\nb\",1,pbx1,station\n", []*apipb.DeviceInfo{station("1")}},
+		"code fence":       {"```csv\nid,switch,kind\n1,pbx1,station\n```\n", []*apipb.DeviceInfo{station("1")}},
 		"header again":     {"id,switch,kind\n1,pbx1,station\nid,switch,kind\n2,pbx1,station\n", []*apipb.DeviceInfo{station("1"), station("2")}},
 		"unquoted formula": {"id,switch,kind\n=\"01\",pbx1,station\n2,pbx1,station\n", []*apipb.DeviceInfo{station("01"), station("2")}},
 		"nothing":          {"id\n", nil},

@@ -211,3 +211,9 @@ func TestFilesInUTF16(t *testing.T) {
 		t.Errorf("password %q, %v", password, err)
 	}
 }
+
+func TestEmptyBackupIsAWarning(t *testing.T) {
+	if _, warnings, err := ReadShared(t.Context(), "x.hcl", nil); err != nil || len(warnings) != 1 {
+		t.Errorf("%v, warnings: %v", err, warnings)
+	}
+}

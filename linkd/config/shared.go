@@ -73,6 +73,9 @@ func ReadShared(ctx context.Context, name string, src []byte) (s *Shared, warnin
 	if len(d.errs) == 0 && ctx.Err() == nil {
 		d.checkShared(&Config{Clients: n.Clients, Switches: n.Switches})
 	}
+	if len(n.Clients)+len(n.Switches) == 0 && n.Limits == nil && n.Timers == nil { // such as a failed backup
+		d.warnf(fileStart, "the file has no client, switch, limits or timers block, so there is nothing to apply")
+	}
 	switch {
 	case ctx.Err() != nil:
 		return nil, nil, ctx.Err()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -23,16 +24,19 @@ const maxStored = 2*MaxBytes + 2
 // ErrTooLarge reports a text of more than MaxBytes.
 var ErrTooLarge = fmt.Errorf("the file is larger than the limit of %d MiB", MaxBytes>>20)
 
+var emptyLines = regexp.MustCompile(`^\s*\n`)
+
 const bom = "\uFEFF"
 
 // Read reads and decodes a file; see Decode. Its errors name the file.
 func Read(name string) ([]byte, error) { return readFile(name, Decode) }
 
-// ReadPassword returns a file's text without surrounding line ends. Unlike Read, it leaves
-// the bytes of a legacy code page unchanged, because the peer compares bytes.
+// ReadPassword returns a file's text without trailing white space, which cmd.exe's echo adds,
+// and without leading empty lines. Unlike Read, it leaves the bytes of a legacy code page
+// unchanged, because the peer compares bytes.
 func ReadPassword(name string) (string, error) {
 	text, err := readFile(name, toLines)
-	return string(bytes.Trim(text, "\n")), err
+	return string(bytes.TrimRight(text[len(emptyLines.Find(text)):], " \t\n")), err
 }
 
 // ReadFrom is Read for a stream. name is used in errors.

@@ -57,7 +57,7 @@ func TestReadPassword(t *testing.T) {
 	for data, want := range map[string]string{
 		"\xef\xbb\xbfpw\r\n":             "pw",
 		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
-		" p w \n\n":                      " p w ",
+		" \n p w \n \n":                  " p w",
 		"p\xe4ss\n":                      "p\xe4ss",
 	} {
 		if err := os.WriteFile(file, []byte(data), 0o600); err != nil {
