@@ -62,6 +62,8 @@ type cmd struct {
 	out   *printer
 	api   *api.Client
 	stale bool
+
+	apiConfig api.ClientConfig
 }
 
 // do makes a command's action of run.
@@ -82,24 +84,28 @@ func do(run func(context.Context, *cmd) error) cli.ActionFunc {
 		if err != nil {
 			return usageError{err.Error()}
 		}
-		client, err := api.NewClient(api.ClientConfig{
+		config := api.ClientConfig{
 			Endpoints: strings.Split(or(text("endpoints"), api.Here()), ","),
 			TLS:       conf,
 			Token:     token,
 			Timeout:   timeout,
-		})
+		}
+		client, err := api.NewClient(config)
 		if err != nil {
 			return usagef("--endpoints: %v", err)
 		}
-		defer client.Close()
 		std := Std{In: c.App.Reader, Out: c.App.Writer, Err: c.App.ErrWriter}
-		return run(c.Context, &cmd{
+		one := &cmd{
 			Context: c,
 			std:     std,
 			out:     &printer{w: std.Out, json: yes("json"), color: isTerminal(std.Out) && !yes("no-color") && os.Getenv("NO_COLOR") == ""},
 			api:     client,
 			stale:   yes("stale"),
-		})
+
+			apiConfig: config,
+		}
+		defer func() { one.api.Close() }() // readText may replace it
+		return run(c.Context, one)
 	}
 }
 

@@ -2,16 +2,35 @@ package ctl
 
 import (
 	"fmt"
+	"time"
 
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-// readText reads and decodes a file, or standard input for "-".
-func (c *cmd) readText(file string) ([]byte, error) {
+// timePerKB is added to the default timeout for each kilobyte of a file: a node needs
+// seconds for 50,000 DNs.
+const timePerKB = 20 * time.Millisecond
+
+// readText reads and decodes a file that is to be sent to a node, or standard input for "-".
+// Unless --timeout is set, it extends the timeout according to the size.
+func (c *cmd) readText(file string) (text []byte, err error) {
 	if file == "-" {
-		return textfile.ReadFrom("standard input", c.std.In)
+		text, err = textfile.ReadFrom("standard input", c.std.In)
+	} else {
+		text, err = textfile.Read(file)
 	}
-	return textfile.Read(file)
+	if err != nil || holder(c.Context, "timeout").IsSet("timeout") {
+		return text, err
+	}
+	c.apiConfig.Timeout += time.Duration(len(text)/1000) * timePerKB
+	client, err := api.NewClient(c.apiConfig)
+	if err != nil {
+		return nil, err
+	}
+	c.api.Close()
+	c.api = client
+	return text, nil
 }
 
 // warn prints the first lines of a list of errors or warnings on standard error.

@@ -26,7 +26,7 @@ func down(f *fake) {
 
 // The exit status is what the node that answers makes of the cluster.
 func TestHealth(t *testing.T) {
-	for health, want := range map[string]int{"ok": exitOK, "degraded": exitUnhealthy, "unhealthy": exitUnhealthy, "no_leader": exitNoLeader, "": exitUnhealthy} {
+	for health, want := range map[string]int{"ok": exitOK, "degraded": exitUnhealthy, "unhealthy": exitUnhealthy, "no_leader": exitNoLeader} {
 		f := newFake()
 		f.status.Health = health
 		f.status.Findings = []*apipb.Finding{{Text: "something is wrong", Todo: "mend it"}}

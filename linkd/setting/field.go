@@ -20,6 +20,7 @@ type Field struct {
 
 // Fields lists the settings of a struct in order.
 func Fields(v reflect.Value) (all []Field) {
+	all = make([]Field, 0, v.NumField())
 	for i := range v.NumField() {
 		tag := v.Type().Field(i).Tag
 		name, kind, _ := strings.Cut(tag.Get("hcl"), ",")
