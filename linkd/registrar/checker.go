@@ -177,7 +177,7 @@ func (c *Checker) target(ctx context.Context, uri string) (t target, u *sip.Uri,
 		return t, nil, fmt.Errorf("%.100q is no SIP URI: write one like sip:1000@10.0.0.5", uri)
 	}
 	t.user, _, _ = strings.Cut(u.User, ";")
-	text, _ := u.UriParams.Get("transport")
+	text, _ := param(u, "transport")
 	switch t.Transport = strings.ToLower(text); {
 	case u.IsEncrypted():
 		t.Transport = "tls"

@@ -14,6 +14,9 @@
 // flood could fill, and phones go on as ever when the cluster has no leader. As nobody here repeats
 // what gets lost, phones that speak UDP are passed on over UDP, and others over TCP.
 //
+// Registrations that a PBX reports or grants are remembered for about a minute, within fixed
+// limits, so that a retransmission cannot undo a newer one.
+//
 // One end of all that is passed on is always a PBX that the node's file names. So the package
 // never sends anything to anybody else, whoever asks; it never knows a password, and never judges what
 // a registration does to a DN: package fsm does.

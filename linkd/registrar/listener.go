@@ -44,6 +44,7 @@ type Listener struct {
 	registrar netip.AddrPort // not valid: there is none
 	port      *sipnet.Port
 	count     *count
+	history   *history
 	own       []string // how others may write this node's host
 	plain     int      // the ports
 	secure    int
@@ -51,7 +52,7 @@ type Listener struct {
 
 // New makes a listener on open sockets, which it closes when it ends.
 func New(o Options, sockets *sipnet.Sockets, d Deps) (*Listener, error) {
-	l := &Listener{o: o, d: d, own: []string{d.Host}, plain: portOf(sockets.TCP)}
+	l := &Listener{o: o, d: d, history: newHistory(), own: []string{d.Host}, plain: portOf(sockets.TCP)}
 	if d.Key == nil {
 		l.d.Key = []byte(rand.Text())
 	}
@@ -101,7 +102,7 @@ func (l *Listener) isOwn(u *sip.Uri) bool {
 	port := u.Port
 	if port == 0 {
 		port = 5060
-		if t, _ := u.UriParams.Get("transport"); u.IsEncrypted() || strings.EqualFold(t, "tls") {
+		if t, _ := param(u, "transport"); u.IsEncrypted() || strings.EqualFold(t, "tls") {
 			port = 5061
 		}
 	}

@@ -1,9 +1,8 @@
 package registrar
 
 import (
-	"fmt"
 	"net/url"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,80 +22,6 @@ const (
 	// register through a node are their contacts, which begin with sip: or sips:.
 	byPBX = "pbx "
 )
-
-// contact is where somebody registered can be called, and for how long.
-type contact struct {
-	name string // its URI without what doesn't tell it from others; "*": all
-	life time.Duration
-}
-
-type contacts []contact
-
-// contactsOf reads a message's contacts.
-func contactsOf(m sip.Message) (all contacts) {
-	usual := usualLife
-	if h := m.GetHeaders("expires"); len(h) > 0 {
-		usual = seconds(h[0].Value(), usual)
-	}
-	parse := sip.HeadersParser(sip.DefaultHeadersParser())
-	for _, h := range append(m.GetHeaders("contact"), m.GetHeaders("m")...) {
-		several, _ := parse.ParseHeader(nil, []byte("m:"+h.Value())) // up to the first that is none
-		for _, one := range several {
-			if c, ok := one.(*sip.ContactHeader); ok && len(all) < maxContacts {
-				life := usual
-				if text, ok := c.Params.Get("expires"); ok {
-					life = seconds(text, usual)
-				}
-				all = append(all, contact{nameOf(&c.Address), life})
-			}
-		}
-	}
-	return all
-}
-
-func seconds(text string, usual time.Duration) time.Duration {
-	n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 32)
-	if err != nil {
-		return usual
-	}
-	return time.Duration(n) * time.Second
-}
-
-// nameOf is a contact's URI as it is compared: a registrar may write it otherwise than the phone.
-func nameOf(u *sip.Uri) string {
-	if u.Wildcard {
-		return "*"
-	}
-	port, transport := u.Port, "udp"
-	if text, ok := u.UriParams.Get("transport"); ok {
-		transport = strings.ToLower(text)
-	}
-	if port == 0 {
-		port = 5060
-		if u.IsEncrypted() || transport == "tls" {
-			port = 5061
-		}
-	}
-	return fmt.Sprintf("%s:%.100s@%.100s:%d;%.10s", u.Scheme, u.User, strings.ToLower(u.Host), port, transport)
-}
-
-// names writes down the contacts so that they fit into a Via.
-func (all contacts) names() string {
-	var out []string
-	for _, c := range all {
-		out = append(out, url.QueryEscape(c.name))
-	}
-	return strings.Join(out, "!")
-}
-
-func (all contacts) find(name string) time.Duration {
-	for _, c := range all {
-		if c.name == name {
-			return c.life
-		}
-	}
-	return 0
-}
 
 // device is the DN of an address-of-record whose service comes from registrations, if it is one.
 func (l *Listener) device(v *fsm.State, u *sip.Uri) (*fsm.Device, bool) {
@@ -128,16 +53,21 @@ func (l *Listener) told(r *sip.Request, back sipnet.Peer) {
 	}
 	all := contactsOf(r)
 	if len(all) == 0 {
-		all = contacts{{life: usualLife}}
-		if h := r.GetHeaders("expires"); len(h) > 0 {
-			all[0].life = seconds(h[0].Value(), usualLife)
-		}
+		all = contacts{{life: expiryOf(r)}}
 	}
 	d, ok := l.device(l.d.State(), &r.To().Address)
 	expires := sip.ExpiresHeader(all[0].life / time.Second)
 	answer := func() { l.answer(r, back, 200, "OK", &expires) }
 	if !ok {
 		l.count.registrations.WithLabelValues("unknown").Inc()
+		answer()
+		return
+	}
+	// A superseded request gets 200 as well: its first 200 may have been lost, and after an error
+	// an IMS may deregister the phone.
+	all = slices.DeleteFunc(all, func(c contact) bool { return !l.history.current(d.Id, c.name, r) })
+	if len(all) == 0 {
+		l.count.registrations.WithLabelValues("stale").Inc()
 		answer()
 		return
 	}
@@ -178,6 +108,14 @@ func (l *Listener) answered(r *sip.Response, asked string) {
 	d, ok := l.device(l.d.State(), &to.Address)
 	if !ok {
 		l.count.registrations.WithLabelValues("unknown").Inc()
+		return
+	}
+	changed := "*" // the response lists all bindings
+	if asked == "" {
+		changed = ""
+	}
+	if !l.history.current(d.Id, changed, r) {
+		l.count.registrations.WithLabelValues("stale").Inc()
 		return
 	}
 	granted := contactsOf(r)

@@ -40,20 +40,25 @@ func (l *Listener) request(r *sip.Request, from sipnet.Peer) {
 		l.bad(from, sipnet.Unreadable, errors.New("a request lacks Via, CSeq, Call-ID, To or From"))
 		return
 	}
+	normalise(via.Params)
 	back := noteSource(via, from)
+	outbound := false
+	if top := r.Route(); top != nil {
+		_, outbound = param(&top.Address, "ob")
+	}
 	phone, known := l.passedBy(r)
 	switch trusted := l.o.Trusts(from.Address.Addr()); {
 	case trusted && r.Method == sip.REGISTER:
 		l.told(r, back)
 	case trusted && known:
-		l.pass(r, back, phone, phone)
+		l.pass(r, back, phone, phone, outbound)
 	case trusted && r.Method == sip.OPTIONS:
 		l.answer(r, back, 200, "OK") // it asks whether this node lives
 	case trusted:
 		l.say(from, "no way", "a PBX doesn't say where the phone is that it calls: have it keep the Path of registrations (RFC 3327)", r.Method.String())
 		l.refuse(r, back, "no way", 480, "Temporarily Unavailable")
 	case l.registrar.IsValid():
-		l.pass(r, back, back, l.next(r, from))
+		l.pass(r, back, back, l.next(r, from), false)
 	default:
 		l.say(from, "stranger", "SIP request refused: it doesn't come from one of the listener's pbxs, and there is no registrar to pass it to", r.Method.String())
 		l.refuse(r, back, "stranger", 403, "Forbidden")
@@ -115,8 +120,9 @@ func (l *Listener) next(r *sip.Request, from sipnet.Peer) sipnet.Peer {
 	return to
 }
 
-// pass passes on a request between a phone and a PBX.
-func (l *Listener) pass(r *sip.Request, back, phone, to sipnet.Peer) {
+// pass passes on a request between a phone and a PBX. outbound says that the PBX routed it to a
+// flow of RFC 5626.
+func (l *Listener) pass(r *sip.Request, back, phone, to sipnet.Peer, outbound bool) {
 	switch hops := r.MaxForwards(); {
 	case hops == nil:
 		hops := sip.MaxForwardsHeader(70)
@@ -132,8 +138,14 @@ func (l *Listener) pass(r *sip.Request, back, phone, to sipnet.Peer) {
 	via.Params.Add(goesTo, back.String())
 	switch r.Method {
 	case sip.REGISTER:
-		via.Params.Add(asksWith, contactsOf(r).names())
-		r.PrependHeader(sip.NewHeader("Path", l.way(phone, to.Transport)))
+		asked := contactsOf(r)
+		via.Params.Add(asksWith, asked.names())
+		path := l.way(phone, to.Transport)
+		// Only the first hop may claim to keep the phone's flow (RFC 5626, 5.1).
+		if len(r.GetHeaders("via")) == 1 && slices.ContainsFunc(asked, func(c contact) bool { return c.outbound }) {
+			path = strings.TrimSuffix(path, ">") + ";ob>"
+		}
+		r.PrependHeader(sip.NewHeader("Path", path))
 		for r.RemoveHeader("Route") { // or the PBX might pass it on, and somebody else answer for it
 		}
 		supportPath(r)
@@ -153,7 +165,11 @@ func (l *Listener) pass(r *sip.Request, back, phone, to sipnet.Peer) {
 		l.count.passed.WithLabelValues("phone").Inc()
 		if l.port.Send(to, r) != nil {
 			r.RemoveHeader(via.Name())
-			l.refuse(r, back, "phone is gone", 480, "Temporarily Unavailable")
+			if outbound { // the PBX then tries the phone's other flow (RFC 5626, 5.3.1)
+				l.refuse(r, back, "phone is gone", 430, "Flow Failed")
+			} else {
+				l.refuse(r, back, "phone is gone", 480, "Temporarily Unavailable")
+			}
 		}
 		return
 	}
@@ -225,6 +241,7 @@ func (l *Listener) response(r *sip.Response, from sipnet.Peer) {
 		l.bad(from, sipnet.Unreadable, errors.New("an answer to somebody else"))
 		return
 	}
+	normalise(via.Params)
 	text, _ := via.Params.Get(goesTo)
 	seal, _ := via.Params.Get(sealed)
 	to, ok := sipnet.ParsePeer(text)

@@ -237,7 +237,7 @@ func (e *end) next() sip.Message {
 		if err != nil && err != io.EOF {
 			e.t.Fatalf("no message: %v", err)
 		}
-		if err := e.read.ParseSIPStream(buf[:n], func(m sip.Message) { e.got = append(e.got, m) }); err != nil {
+		if err := e.read.ParseSIPStream(buf[:n], func(m sip.Message) { e.got = append(e.got, m) }); err != nil && (n == 0 || err != sip.ErrParseSipPartial) {
 			e.t.Fatalf("%v in:\n%s", err, buf[:n])
 		}
 	}

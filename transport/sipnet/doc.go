@@ -7,5 +7,6 @@
 // library's own transports aren't used: they remember every address that ever sent a datagram,
 // and log each that they can't read.
 //
-// It never answers a message, never waits for whom it sends to, and never dials but for Call.
+// It responds to keep-alives (RFC 5626, 4.4) but never to a SIP message, never blocks on a
+// receiver, and dials only for Call.
 package sipnet

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,8 +28,6 @@ const (
 	writeLimit = 5 * time.Second
 	// acceptPause is for a system that can't open connections at the moment.
 	acceptPause = 100 * time.Millisecond
-	// maxWaiting is how many messages may wait for one connection.
-	maxWaiting = 256
 )
 
 // Why a peer is complained about.
@@ -112,9 +112,24 @@ func New(s *Sockets, o Options) *Port {
 	for _, name := range []string{"via", "v", "route", "max-forwards", "content-length", "l"} {
 		own[name] = sip.DefaultHeadersParser()[name]
 	}
+	own["via"] = tolerant(own["via"])
+	own["v"] = own["via"]
 	p := &Port{Sockets: s, o: o, parser: sip.NewParser(sip.WithHeadersParsers(own)), streams: make(map[Peer]*stream)}
 	p.parser.MaxMessageLength = maxMessage
 	return p
+}
+
+var spaceBeforeParameter = regexp.MustCompile(`([ \t]+);`)
+
+// tolerant lets a Via have white space before a semicolon (RFC 3261, 25.1), where the library would
+// drop its port and parameters. The length is kept, because the library reports offsets.
+func tolerant(parse sip.HeaderParser) sip.HeaderParser {
+	return func(name []byte, text string) (sip.Header, error) {
+		if !strings.Contains(text, `"`) {
+			text = spaceBeforeParameter.ReplaceAllString(text, ";$1")
+		}
+		return parse(name, text)
+	}
 }
 
 // Serve receives until ctx ends. Any other end is an error.
@@ -159,6 +174,12 @@ func (p *Port) datagrams() error {
 func (p *Port) Datagram(data []byte, from Peer) {
 	if len(data) <= 4 {
 		return // it keeps a way through a gateway open
+	}
+	if isSTUN(data) {
+		if response := stunResponse(data, from.Address); response != nil && p.UDP != nil {
+			_, _ = p.UDP.WriteToUDPAddrPort(response, from.Address) // the phone retransmits
+		}
+		return
 	}
 	if err := guard(func() error {
 		m, err := p.parser.ParseSIP(data)
@@ -233,7 +254,8 @@ func (p *Port) Send(to Peer, m sip.Message) error {
 }
 
 // Call sends a message to somebody who listens at the address: over TCP a connection is opened if
-// there is none. There must be few of them. If that fails, lost hears of it later.
+// there is none. There must be few of them. If the connection fails before the message is
+// written, lost is called later.
 func (p *Port) Call(to Peer, m sip.Message, lost func()) error {
 	if to.Transport == "udp" {
 		return p.Send(to, m)

@@ -2,7 +2,9 @@ package sipnet
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"strings"
@@ -122,28 +124,87 @@ func TestAMessageHasToComeToItsEnd(t *testing.T) {
 	})
 }
 
-func TestWhoTakesNothingIsCutOff(t *testing.T) {
+// A burst is queued up to a limit. Beyond it messages are rejected, and the connection stays.
+func TestFullQueueKeepsTheConnection(t *testing.T) {
 	bubble(t, func(p *Port, peer net.Conn, s *stream, bad *[]string, _ *int) {
 		m := sip.NewResponse(200, "OK")
-		var err error
-		for i := 0; err == nil && i < 2*maxWaiting; i++ {
-			err = p.Send(s.peer, m)
+		m.SetBody(make([]byte, 1000))
+		size, queued := len(text(m)), 0
+		for p.Send(s.peer, m) == nil {
+			queued += size
 		}
-		synctest.Wait()
-		if err = p.Send(s.peer, m); !errors.Is(err, ErrGone) || len(*bad) != 1 || (*bad)[0] != TooSlow {
-			t.Errorf("%v, complained about %v", err, *bad)
+		if queued < phoneBacklog-size || queued > phoneBacklog+maxWrite+size || len(*bad) != 1 || (*bad)[0] != TooSlow {
+			t.Errorf("%d bytes queued, complaints %v", queued, *bad)
+		}
+		if _, err := io.CopyN(io.Discard, peer, int64(queued)); err != nil {
+			t.Fatal(err)
+		}
+		if err := p.Send(s.peer, m); err != nil {
+			t.Errorf("after the burst: %v", err)
 		}
 	})
-	bubble(t, func(p *Port, peer net.Conn, s *stream, _ *[]string, _ *int) {
-		if err := p.Send(s.peer, sip.NewResponse(200, "OK")); err != nil {
-			t.Fatal(err)
+}
+
+func TestPeerThatStopsReadingIsDisconnected(t *testing.T) {
+	bubble(t, func(p *Port, _ net.Conn, s *stream, bad *[]string, _ *int) {
+		lost := 0
+		for range 3 { // the first is being written, the others are queued
+			if err := p.Call(s.peer, sip.NewResponse(200, "OK"), func() { lost++ }); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
 		}
 		time.Sleep(writeLimit + 1)
 		synctest.Wait()
-		if err := p.Send(s.peer, sip.NewResponse(200, "OK")); !errors.Is(err, ErrGone) {
-			t.Error(err)
+		if err := p.Send(s.peer, sip.NewResponse(200, "OK")); !errors.Is(err, ErrGone) || lost != 2 || len(*bad) != 1 {
+			t.Errorf("%v, %d lost, complaints %v", err, lost, *bad)
 		}
 	})
+}
+
+// Each ping gets one pong, wherever TCP cuts the stream. Line ends in a message are no pings.
+func TestPingsBetweenMessages(t *testing.T) {
+	withBody := strings.Replace(options, "Length: 0", "Length: 4", 1) + ping
+	sent := options + ping + withBody + pong + options + ping
+	for at := 1; at < len(sent); at++ {
+		bubble(t, func(_ *Port, peer net.Conn, s *stream, bad *[]string, received *int) {
+			got := make(chan []byte)
+			go func() {
+				all, _ := io.ReadAll(peer)
+				got <- all
+			}()
+			_, _ = peer.Write([]byte(sent[:at]))
+			_, _ = peer.Write([]byte(sent[at:]))
+			time.Sleep(2 * messageLimit)
+			synctest.Wait()
+			open := s.ctx.Err() == nil
+			s.end()
+			if all := <-got; string(all) != pong+pong || *received != 3 || len(*bad) != 0 || !open {
+				t.Errorf("cut at %d: response %q, %d messages, complaints %v, open %v", at, all, *received, *bad, open)
+			}
+		})
+	}
+}
+
+// The transaction ID, addresses and attribute values are those of RFC 5769, 2.2 and 2.3.
+func TestSTUNKeepAlive(t *testing.T) {
+	const id = "2112a442b7e7a701bc34d686fa87dfae"
+	request, _ := hex.DecodeString("00010000" + id)
+	for from, want := range map[string]string{
+		"192.0.2.1:32853": "0101000c" + id + "002000080001a147e112a643",
+		"[2001:db8:1234:5678:11:2233:4455:6677]:32853": "01010018" + id + "002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9",
+	} {
+		response := stunResponse(request, netip.MustParseAddrPort(from))
+		if got := hex.EncodeToString(response); got != want {
+			t.Errorf("%s: got %s, want %s", from, got, want)
+		}
+		if !isSTUN(response) || stunResponse(response, netip.MustParseAddrPort(from)) != nil {
+			t.Errorf("%s: a response must be recognised and ignored", from)
+		}
+	}
+	if !isSTUN(request) || isSTUN(request[:19]) || isSTUN([]byte(options)) {
+		t.Error("STUN and SIP are confused")
+	}
 }
 
 // What can't be read is counted, and the next message is heard.

@@ -1,7 +1,6 @@
 package sipnet
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,16 +13,10 @@ import (
 // stream is a connection over TCP or TLS.
 type stream struct {
 	peer Peer
-	out  chan letter
+	out  *outbox
 	ctx  context.Context
 	end  context.CancelFunc
 	port *Port
-}
-
-// letter is a message that waits for its connection.
-type letter struct {
-	text []byte
-	lost func() // called if there never was one; nil: nobody minds
 }
 
 // begin keeps a connection, or opens one if there is none. It gives nil if the port is closed.
@@ -39,7 +32,7 @@ func (p *Port) begin(peer Peer, nc net.Conn) *stream {
 	if old := p.streams[peer]; old != nil && nc == nil {
 		return old
 	}
-	s := &stream{peer: peer, out: make(chan letter, maxWaiting), port: p}
+	s := &stream{peer: peer, out: newOutbox(nc == nil), port: p}
 	s.ctx, s.end = context.WithCancel(p.ctx)
 	p.streams[peer] = s
 	p.tasks.Go(func() {
@@ -50,11 +43,7 @@ func (p *Port) begin(peer Peer, nc net.Conn) *stream {
 			p.read(s, nc)
 		}
 		p.forget(s)
-		for nc == nil && len(s.out) > 0 {
-			if l := <-s.out; l.lost != nil {
-				l.lost()
-			}
-		}
+		s.out.close()
 	})
 	return s
 }
@@ -87,30 +76,19 @@ func (p *Port) forget(s *stream) {
 	s.end()
 }
 
-// send has a message written. Who takes nothing is cut off.
+// send queues a message.
 func (s *stream) send(l letter) error {
-	select {
-	case s.out <- l:
-		return nil
-	default:
-		s.port.o.Bad(s.peer, TooSlow, errors.New("too much waits for it"))
-		s.end()
-		return ErrGone
+	err := s.out.put(l)
+	if errors.Is(err, errBacklog) {
+		s.port.o.Bad(s.peer, TooSlow, err)
 	}
+	return err
 }
 
 func (s *stream) write(nc net.Conn) {
 	defer s.end()
-	for {
-		select {
-		case l := <-s.out:
-			_ = nc.SetWriteDeadline(time.Now().Add(writeLimit))
-			if _, err := nc.Write(l.text); err != nil {
-				return
-			}
-		case <-s.ctx.Done():
-			return
-		}
+	if err := s.out.drain(nc, s.ctx.Done()); errors.Is(err, os.ErrDeadlineExceeded) {
+		s.port.o.Bad(s.peer, TooSlow, errors.New("it has stopped reading"))
 	}
 }
 
@@ -120,6 +98,7 @@ func (p *Port) read(s *stream, nc net.Conn) {
 	parser := p.parser.NewSIPStream()
 	defer parser.Close()
 	buf, partial := make([]byte, 4<<10), false
+	var alive pings
 	for {
 		n, err := nc.Read(buf)
 		if err != nil {
@@ -128,16 +107,18 @@ func (p *Port) read(s *stream, nc net.Conn) {
 			}
 			return
 		}
-		if !partial && len(bytes.Trim(buf[:n], "\r\n")) == 0 {
-			if n == 4 && s.send(letter{text: []byte("\r\n")}) != nil { // a ping, and its pong: RFC 5626, 4.4.1
-				return
-			}
-			continue
-		}
 		whole := false
 		err = guard(func() error {
 			_, _ = parser.Write(buf[:n]) // it never fails
-			for parser.Buffer().Len() > 0 {
+			for {
+				if !partial || whole { // between messages
+					for range alive.skip(parser.Buffer()) {
+						_ = s.send(letter{text: []byte(pong)}) // a full queue is reported by send
+					}
+					if parser.Buffer().Len() == 0 {
+						return nil
+					}
+				}
 				m, _, err := parser.ParseNext()
 				if err == nil {
 					whole = true
@@ -147,7 +128,6 @@ func (p *Port) read(s *stream, nc net.Conn) {
 					return err
 				}
 			}
-			return nil
 		})
 		switch goesOn := errors.Is(err, io.ErrUnexpectedEOF); {
 		case err == nil:
