@@ -62,10 +62,14 @@ groups:
           summary: "{{ $labels.instance }}: a write to the disk takes {{ $value | humanizeDuration }}"
           description: A node whose disk hangs ends, so that another one can lead. Find out what else writes there.
 
-      # What T-Servers and the switch suffer from. A series begins with its first event, which
-      # is no increase: hence what wasn't there before.
+      # Errors that clients and the switch see. A series starts with its first event, which increase()
+      # misses. So a counter is also compared with its last sample from over 5 minutes ago, which
+      # bridges failed scrapes. Without such a sample, or after a restart, its whole value counts.
       - alert: HoldlineSwitchDoesNotAnswer
-        expr: increase(holdline_link_requests_total{outcome="timeout"}[5m]) > 5 or (holdline_link_requests_total{outcome="timeout"} unless holdline_link_requests_total{outcome="timeout"} offset 5m) > 5
+        expr: |
+          increase(holdline_link_requests_total{outcome="timeout"}[5m]) > 5
+          or (holdline_link_requests_total{outcome="timeout"} - last_over_time(holdline_link_requests_total{outcome="timeout"}[1d] offset 5m) >= 0
+            or holdline_link_requests_total{outcome="timeout"}) > 5
         labels:
           severity: warning
         annotations:
@@ -79,14 +83,26 @@ groups:
           summary: "{{ $labels.listener }}: a client was told that it missed events"
           description: It was too slow or away for too long, and took snapshots instead. linkctl sessions shows how far each is behind.
       - alert: HoldlineRequestsRefused
-        expr: increase(holdline_csta_client_refused_total[5m]) > 0 or increase(holdline_cisco_client_refused_total[5m]) > 0 or (holdline_csta_client_refused_total unless holdline_csta_client_refused_total offset 5m) > 0 or (holdline_cisco_client_refused_total unless holdline_cisco_client_refused_total offset 5m) > 0
+        expr: |
+          increase(holdline_csta_client_refused_total[5m]) > 0
+          or (holdline_csta_client_refused_total - last_over_time(holdline_csta_client_refused_total[1d] offset 5m) >= 0
+            or holdline_csta_client_refused_total) > 0
+          or increase(holdline_cisco_client_refused_total[5m]) > 0
+          or (holdline_cisco_client_refused_total - last_over_time(holdline_cisco_client_refused_total[1d] offset 5m) >= 0
+            or holdline_cisco_client_refused_total) > 0
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.listener }}: requests were refused, {{ $labels.reason }}"
           description: A client without its rights, or somebody who tries. The node's log has the address.
       - alert: HoldlineBadInput
-        expr: increase(holdline_csta_client_bad_input_total[5m]) > 10 or increase(holdline_cisco_client_bad_input_total[5m]) > 10 or (holdline_csta_client_bad_input_total unless holdline_csta_client_bad_input_total offset 5m) > 10 or (holdline_cisco_client_bad_input_total unless holdline_cisco_client_bad_input_total offset 5m) > 10
+        expr: |
+          increase(holdline_csta_client_bad_input_total[5m]) > 10
+          or (holdline_csta_client_bad_input_total - last_over_time(holdline_csta_client_bad_input_total[1d] offset 5m) >= 0
+            or holdline_csta_client_bad_input_total) > 10
+          or increase(holdline_cisco_client_bad_input_total[5m]) > 10
+          or (holdline_cisco_client_bad_input_total - last_over_time(holdline_cisco_client_bad_input_total[1d] offset 5m) >= 0
+            or holdline_cisco_client_bad_input_total) > 10
         labels:
           severity: warning
         annotations:

@@ -87,3 +87,31 @@ tests:
               summary: "tservers: requests were refused, scope"
               description: A client without its rights, or somebody who tries. The node's log has the address.
       - {eval_time: 8m, alertname: HoldlineRequestsRefused}
+
+  - name: failed scrapes do not make old counts new
+    interval: 1m
+    input_series:
+      - {series: 'holdline_csta_client_refused_total{job="holdline", instance="n1", listener="t", reason="stranger"}', values: 3x19 stale 3x20}
+      - {series: 'holdline_cisco_client_refused_total{job="holdline", instance="n1", listener="c", reason="stranger"}', values: 3x9 stale _x9 3x20}
+      - {series: 'holdline_csta_client_bad_input_total{job="holdline", instance="n1", listener="t", reason="xml"}', values: 40x19 stale 40x20}
+      - {series: 'holdline_cisco_client_bad_input_total{job="holdline", instance="n1", listener="c", reason="frame"}', values: 40x19 stale 42x20}
+      - {series: 'holdline_link_requests_total{job="holdline", instance="n1", link="a", outcome="timeout"}', values: 40x19 stale 40x20}
+    alert_rule_test:
+      - {eval_time: 22m, alertname: HoldlineRequestsRefused}
+      - {eval_time: 25m, alertname: HoldlineRequestsRefused}
+      - {eval_time: 25m, alertname: HoldlineBadInput}
+      - {eval_time: 25m, alertname: HoldlineSwitchDoesNotAnswer}
+
+  - name: the first timeouts after a restart count although the series existed before
+    interval: 1m
+    input_series:
+      - {series: 'holdline_link_requests_total{job="holdline", instance="n1", link="a", outcome="timeout"}', values: 40x9 stale _x9 7x20}
+    alert_rule_test:
+      - eval_time: 22m
+        alertname: HoldlineSwitchDoesNotAnswer
+        exp_alerts:
+          - exp_labels: {severity: warning, job: holdline, instance: n1, link: a, outcome: timeout}
+            exp_annotations:
+              summary: "link a: the switch left 7 requests unanswered in 5 minutes"
+              description: linkctl links shows how long answers take.
+      - {eval_time: 27m, alertname: HoldlineSwitchDoesNotAnswer}
