@@ -52,6 +52,7 @@ HTTP
       stoprouter   {"link": 1, "association": 0, "device": "6000"}
       stopregister {"link": 1, "association": 0}
       stopsession  {"link": 1, "association": 0}
+      grant        {"link": 1, "association": 0, "seconds": 15}   limit session timer resets
       clear        {}
    With --protocol ami there are crash, drop, refuse, forget and clear only.
    With --protocol xsi a link is an XSP, and there are also

@@ -82,21 +82,6 @@ func (c *Conn) awaitStatus(ctx context.Context) error {
 	}
 }
 
-// keepSession resets the timer of an explicit association at a third of its time.
-func (c *Conn) keepSession() {
-	for range c.Every(c.o.Session / 3) {
-		c.ask(&request{
-			class: driver.Urgent,
-			build: just(&csta.ResetApplicationSessionTimer{SessionID: c.session, RequestedSessionDuration: new(int(c.o.Session / time.Second))}),
-			answered: func(m csta.Message, _ error) {
-				if _, refused := m.(*csta.ResetApplicationSessionTimerNegResponse); refused {
-					c.End(ErrTerminated)
-				}
-			},
-		})
-	}
-}
-
 // register asks to be told of status changes. Switches that don't know the
 // service refuse or say nothing; both are fine.
 func (c *Conn) register() {

@@ -20,6 +20,7 @@ var faults = map[string]func(a *association, f host.Fault){
 	"stoprouter":   func(a *association, f host.Fault) { a.f.routers.abort(a, f.Device) },
 	"stopregister": func(a *association, _ host.Fault) { a.abortRegistration() },
 	"stopsession":  func(a *association, _ host.Fault) { a.terminate("resourceLimitation") },
+	"grant":        func(a *association, f host.Fault) { a.session.most = int(f.Seconds) },
 }
 
 // Cause causes a fault of links, associations or requests.

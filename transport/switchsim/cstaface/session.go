@@ -13,6 +13,7 @@ import (
 type session struct {
 	id     string // "" = none
 	expiry *model.Timer
+	most   int // seconds that a fault limits grants to; 0: no limit
 }
 
 const (
@@ -87,6 +88,9 @@ func (q *request) grant() {
 		seconds = defaultSession
 	}
 	seconds = min(seconds, maxSession)
+	if most := q.a.session.most; most > 0 {
+		seconds = min(seconds, most)
+	}
 	q.a.session.expiry.Stop()
 	q.a.session.expiry = q.m.After(time.Duration(seconds)*time.Second, func() { q.a.terminate("sessionTimerExpired") })
 	q.w.number("actualSessionDuration", seconds)

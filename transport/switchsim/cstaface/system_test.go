@@ -1,6 +1,7 @@
 package cstaface
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -115,6 +116,13 @@ func TestSession_StartResetStop(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		c.send(4, sessionMsg("ResetApplicationSessionTimer", "<sessionID>100000001</sessionID><requestedSessionDuration>90</requestedSessionDuration>"))
 		c.want(4, sessionMsg("ResetApplicationSessionTimerPosResponse", "<actualSessionDuration>90</actualSessionDuration>"))
+		for _, step := range [][2]int{{15, 15}, {0, 90}} {
+			if err := r.s.Break(host.Fault{Kind: "grant", Seconds: float64(step[0])}); err != nil {
+				t.Fatal(err)
+			}
+			c.send(4, sessionMsg("ResetApplicationSessionTimer", "<sessionID>100000001</sessionID><requestedSessionDuration>90</requestedSessionDuration>"))
+			c.want(4, sessionMsg("ResetApplicationSessionTimerPosResponse", fmt.Sprintf("<actualSessionDuration>%d</actualSessionDuration>", step[1])))
+		}
 		c.send(5, sessionMsg("ResetApplicationSessionTimer", "<sessionID>1</sessionID>"))
 		c.want(5, sessionMsg("ResetApplicationSessionTimerNegResponse", "<errorCode><definedError>invalidSessionID</definedError></errorCode>"))
 		time.Sleep(80 * time.Second)

@@ -32,6 +32,7 @@ import (
 //	stoprouter   end route registrations from the switch's side: {"device": "6000"}, {"association": 7} or all
 //	stopregister end registrations for the status from the switch's side: {"association": 7} or all
 //	stopsession  end explicit associations from the switch's side: {"association": 7} or all
+//	grant        grant later timer resets of an explicit {"association": 7}, or of all, at most {"seconds": 15}; 0 ends it
 //	clear        end all standing faults
 //
 // Only of a switch that speaks Xsi, whose XSPs are its links:
