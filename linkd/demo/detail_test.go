@@ -13,6 +13,10 @@ func TestPage_Details(t *testing.T) {
 	b.open(url + "/cluster")
 	b.until(`/leader for \d+ s/.test(view.innerText) && view.querySelectorAll(".u-axis").length == 6`)
 
+	if b.eval(`[...view.querySelectorAll("a[href^='#node/']")].every(a => a.closest("tr").cells[3].innerText)`) != "true" {
+		t.Errorf("a node has no uptime:\n%s", b.eval("view.innerText"))
+	}
+
 	// A follower is drained once it has been up for a while.
 	const follower = `[...view.querySelectorAll("tr")].find(r => /follower|drained/.test(r.cells[2]?.innerText) && r.querySelector("a[href^='#node/']"))`
 	b.until(`parseInt(` + follower + `.cells[3].innerText) > 15`)

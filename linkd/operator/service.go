@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
@@ -91,6 +92,8 @@ type Service struct {
 	setup provision.Setup
 	rates rates
 
+	started time.Time
+
 	watches, follows, traces room
 
 	feedTurn  chan struct{} // one slot: for who reads the feed
@@ -101,6 +104,8 @@ type Service struct {
 // New makes the service.
 func New(o Options) *Service {
 	return &Service{
+		started: time.Now(),
+
 		o: o, setup: provision.Setup{Log: o.Log, Replica: o.Replica}, traceTurn: make(chan struct{}, 1), feedTurn: make(chan struct{}, 1), fileTurn: make(chan struct{}, 1),
 		watches: room{in: access.Shares{What: "open streams of the feed", Most: watchesMax, Each: watchesEach}},
 		follows: room{in: access.Shares{What: "traces that go on", Most: followsMax, Each: followsEach}},
