@@ -26,9 +26,28 @@ func (t *txn) advanceClock(c *fsmpb.AdvanceClock) Result {
 	postpone(&t.State.intents, by, func(i *Intent) *int64 { return &i.DueMs })
 	postpone(&t.State.routes, by, func(r *Route) *int64 { return &r.DueMs })
 	postpone(&t.State.routes, by, func(r *Route) *int64 { return &r.ReplyDueMs })
-	postpone(&t.State.tombstones, by, func(b *Tombstone) *int64 { return &b.DueMs })
 	postpone(&t.State.signOns, by, func(o *SignOn) *int64 { return &o.DueMs })
 	postpone(&t.State.devices, by, func(d *Device) *int64 { return &d.ReleaseMs })
+	// The times that decide whether an event is another monitor's copy, or shows a request's effect.
+	for _, c := range slices.Collect(t.Calls()) {
+		t.State.calls.edit(c, func(c *Call) {
+			c.BeganMs, c.ChangedMs = c.BeganMs+by, c.ChangedMs+by
+			for _, x := range slices.Concat(c.Connections, c.Gone) {
+				x.SinceMs += by
+			}
+			for _, tr := range c.Recent {
+				tr.TimeMs += by
+			}
+		})
+	}
+	for _, b := range slices.Collect(values(t.State.tombstones.all())) {
+		t.State.tombstones.edit(b, func(b *Tombstone) {
+			b.DueMs += by
+			for _, x := range b.Gone {
+				x.SinceMs += by
+			}
+		})
+	}
 	return Result{}
 }
 

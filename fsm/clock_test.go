@@ -35,3 +35,13 @@ func TestAdvanceClockKeepsRemainingTime(t *testing.T) {
 	}
 	r.refused(advance(1<<62), "operation", "invalidParameterValue")
 }
+
+func TestAdvanceClockBetweenTheCopiesOfAnEvent(t *testing.T) {
+	r := connected(t)
+	r.m.s.level = LevelClock
+	r.say("A: Held x/A\nA: Retrieved x/A").seen()
+	r.apply(advance(r.now + 2*hour))
+	r.now += 2 * hour
+	r.say("B: Held x/A\nB: Retrieved x/A")
+	r.want("").wantCalls("1 A=connected B=connected")
+}

@@ -16,21 +16,31 @@ import (
 const (
 	maxLag       = 10 * time.Second // of log time behind the majority's clocks
 	catchUpEvery = 10 * time.Second
+	foundingWait = 2 * time.Second
 )
 
 // setLogTime prepares log time before a new leader starts its duties.
 func (g *Group) setLogTime(ctx context.Context) {
 	if !g.logClock.Anchored() { // the log is empty
-		now, ok := g.o.AgreedTime(ctx)
-		if !ok {
-			now = g.o.Clock.Now()
-		}
-		g.logClock.Observe(now.UnixMilli())
+		g.logClock.Observe(g.foundingTime(ctx).UnixMilli())
 	}
 	g.proposer.LeaderChanged()
 	if g.lags(g.o.Clock.Now()) { // otherwise a failover does not wait for the other clocks
 		g.catchUp(ctx)
 	}
+}
+
+// foundingTime gives the other nodes of a new cluster a moment to report their clocks, and
+// falls back on this one's.
+func (g *Group) foundingTime(ctx context.Context) time.Time {
+	ctx, cancel := context.WithTimeout(ctx, foundingWait)
+	defer cancel()
+	for ; ctx.Err() == nil && len(g.Configuration().Servers) > 1; clock.Sleep(ctx, foundingWait/20) {
+		if now, ok := g.o.AgreedTime(ctx); ok {
+			return now
+		}
+	}
+	return g.o.Clock.Now()
 }
 
 // keepLogTime is the leader's duty to catch up once the clocks agree.

@@ -34,7 +34,7 @@ func (n *Node) Clocks() map[string]time.Duration {
 }
 
 // agreedTime asks the voters for their wall clocks, and returns as soon as a majority of
-// them agrees within clockOff.
+// them agrees within clockOff. A lone voter has no clock to check its own against.
 func (n *Members) agreedTime(ctx context.Context) (time.Time, bool) {
 	voters := slices.DeleteFunc(slices.Clone(n.Configuration().Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	var asking sync.WaitGroup
@@ -53,7 +53,7 @@ func (n *Members) agreedTime(ctx context.Context) (time.Time, bool) {
 		if p := <-responses; p != nil {
 			offsets = append(offsets, p.Now.Sub(n.o.Clock.Now()))
 		}
-		if offset, ok := agreed(offsets, len(voters)/2+1); ok {
+		if offset, ok := agreed(offsets, max(2, len(voters)/2+1)); ok {
 			return n.o.Clock.Now().Add(offset), true
 		}
 	}

@@ -66,3 +66,17 @@ func TestLogTimeWaitsForClocksThatAgree(t *testing.T) {
 func TestFounderWithAWrongClock(t *testing.T) {
 	withStalling(t, func(v *stalling) { v.logTimeLags(0) }, func(v *stalling) { v.hosts["n1"].offset.Store(int64(year)) })
 }
+
+func TestLoneVoterDoesNotTrustItsClock(t *testing.T) {
+	withStalling(t, func(v *stalling) {
+		for _, id := range []string{"n2", "n3"} {
+			if err := v.nodes["n1"].Members().Remove(v.t.Context(), id, true); err != nil {
+				v.t.Fatal(err)
+			}
+			v.kill(id)
+		}
+		v.hosts["n1"].offset.Store(int64(year))
+		time.Sleep(time.Minute)
+		v.logTimeLags(0)
+	})
+}
