@@ -163,9 +163,8 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		},
 		OnFailed: func(op string, err error) {
 			help := "make room on the disk, or mend it, and start linkd again"
-			if op == store.Read {
-				help = "start linkd again, and it joins anew"
-				briefly(func() { _ = store.Condemn(d.c.Node.DataDir, fmt.Sprintf("its log can't be read: %v", err)) })
+			if op == store.Read || op == store.ReadSnapshot {
+				help = "start linkd again: it checks its data, and joins anew if necessary"
 			}
 			d.sick(fmt.Errorf("the disk under %s fails (%s: %w); ending the process so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
 		},

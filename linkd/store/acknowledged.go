@@ -31,6 +31,7 @@ type acknowledged struct {
 
 	mu    sync.Mutex
 	index uint64
+	floor uint64 // of the newest snapshot stored since the start
 }
 
 // openAcknowledged reads the record of a directory; fresh says that its data is new.
@@ -64,9 +65,22 @@ func (a *acknowledged) last() uint64 {
 	return a.index
 }
 
+// covered records a durable snapshot, which Raft acknowledges as it does entries.
+func (a *acknowledged) covered(index uint64) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.floor = max(a.floor, index)
+	return a.writeLocked(a.index)
+}
+
 func (a *acknowledged) write(index uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	return a.writeLocked(index)
+}
+
+func (a *acknowledged) writeLocked(index uint64) error {
+	index = max(index, a.floor)
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 12), index)
 	if _, err := a.file.WriteAt(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)), 0); err != nil {
 		return fmt.Errorf("record the last log index: %w", err)

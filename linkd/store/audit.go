@@ -1,9 +1,12 @@
 package store
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -12,8 +15,8 @@ import (
 // audit checks at start that the snapshots and the log together hold a complete history,
 // before Raft votes with it. It discards entries that the newest snapshot makes obsolete
 // if they are corrupt or conflict with it, and fails with ErrDamaged for any other defect.
-func audit(logs raft.LogStore, snaps raft.SnapshotStore, log hclog.Logger) error {
-	base, newest, err := usableSnapshot(snaps)
+func audit(dir string, logs raft.LogStore, snaps raft.SnapshotStore, log hclog.Logger) error {
+	base, corrupt, err := usableSnapshot(snaps)
 	if err != nil {
 		return err
 	}
@@ -25,8 +28,15 @@ func audit(logs raft.LogStore, snaps raft.SnapshotStore, log hclog.Logger) error
 	if err != nil {
 		return damaged(err)
 	}
-	if base.Index < newest && (last < newest || first > base.Index+1) {
-		return damaged(fmt.Errorf("the snapshot at entry %d is corrupt, and the log does not replace it", newest))
+	for _, bad := range corrupt {
+		if bad.Index > base.Index && (last < bad.Index || first > base.Index+1) {
+			return damaged(fmt.Errorf("snapshot %s is corrupt, and the log does not replace it", bad.ID))
+		}
+		// Raft would try to send it to followers, again and again.
+		log.Warn("discarding a corrupt Raft snapshot that the log replaces", "id", bad.ID)
+		if err := os.RemoveAll(filepath.Join(dir, "snapshots", bad.ID)); err != nil {
+			return err
+		}
 	}
 	if last == 0 {
 		return nil
@@ -43,7 +53,10 @@ func audit(logs raft.LogStore, snaps raft.SnapshotStore, log hclog.Logger) error
 		switch {
 		case err == nil:
 		case index > base.Index:
-			return damaged(fmt.Errorf("read log entry %d: %w", index, err))
+			return fmt.Errorf("%w: read log entry %d: %w", ErrDamaged, index, err) // a bad sector, too
+		case errors.Is(err, raft.ErrLogNotFound): // earlier releases left a gap in bbolt
+			log.Info("discarding a Raft log that predates the installed snapshot", "last", index, "snapshot", base.Index)
+			return logs.DeleteRange(first, index)
 		default:
 			log.Warn("discarding corrupt Raft log entries that a snapshot covers", "through", index, "error", err)
 			return logs.DeleteRange(first, index)
@@ -52,27 +65,32 @@ func audit(logs raft.LogStore, snaps raft.SnapshotStore, log hclog.Logger) error
 	return nil
 }
 
-// usableSnapshot returns the snapshot that Raft will start from, which is the newest one
-// that passes its checksum, and the index of the newest one. Both are zero without any.
-func usableSnapshot(snaps raft.SnapshotStore) (base raft.SnapshotMeta, newest uint64, err error) {
+// usableSnapshot returns the newest snapshot that passes its checksum, or a zero one, and
+// the newer ones that do not.
+func usableSnapshot(snaps raft.SnapshotStore) (base raft.SnapshotMeta, corrupt []*raft.SnapshotMeta, err error) {
 	all, err := snaps.List()
 	if err != nil {
-		return base, 0, fmt.Errorf("list the snapshots: %w", err)
+		return base, nil, fmt.Errorf("list the snapshots: %w", err)
 	}
-	var failure error
-	for _, meta := range all {
+	for i, meta := range all {
 		// The metadata has no checksum, but its term and index are also in its name.
 		if !strings.HasPrefix(meta.ID, fmt.Sprintf("%d-%d-", meta.Term, meta.Index)) {
-			return base, 0, damaged(fmt.Errorf("snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
+			return base, nil, damaged(fmt.Errorf("snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
 		}
 		_, data, err := snaps.Open(meta.ID)
 		if err == nil {
-			return *meta, all[0].Index, data.Close()
+			return *meta, all[:i], data.Close()
 		}
-		failure = cmp.Or(failure, damaged(fmt.Errorf("open snapshot %s: %w", meta.ID, err)))
+		if !isCorruption(err) && !errors.Is(err, os.ErrNotExist) {
+			return base, nil, fmt.Errorf("open snapshot %s: %w", meta.ID, err)
+		}
 	}
-	if failure == nil {
-		return base, 0, nil
-	}
-	return base, 0, failure
+	return base, all, nil
+}
+
+// isCorruption tells bad content or a bad sector from a refusal by the system, such as a
+// missing permission.
+func isCorruption(err error) bool {
+	var errno syscall.Errno
+	return err != nil && (!errors.As(err, &errno) || errno == syscall.EIO)
 }

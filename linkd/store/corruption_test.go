@@ -189,6 +189,7 @@ func TestCorruptSnapshot(t *testing.T) {
 	}{
 		"the log replaces it":         {4, "state.bin", "state", false},
 		"the log does not replace it": {9, "state.bin", "state", true},
+		"metadata unreadable":         {9, "meta.json", `{"Version"`, true},
 		"index in its metadata":       {4, "meta.json", `"Index":4`, true},
 	} {
 		dir := fiveEntries(t, WAL, raft.Log{Index: 2, Term: 3}, raft.Log{Index: c.newest, Term: 3})
@@ -198,6 +199,27 @@ func TestCorruptSnapshot(t *testing.T) {
 			t.Errorf("%s: unfit is %t", name, got)
 		}
 	}
+}
+
+func TestSnapshotCorruptedWhileRunning(t *testing.T) {
+	dir := fiveEntries(t, WAL, raft.Log{Index: 4, Term: 3})
+	var failed error
+	s, err := Open(dir, Options{OnFailed: func(_ string, err error) { failed = err }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, _ := s.Snapshots.List()
+	flip(t, filepath.Join(dir, "snapshots", all[0].ID, "state.bin"), "state", 0, 1)
+	if _, _, err := s.Snapshots.Open(all[0].ID); err == nil || failed == nil {
+		t.Errorf("Open returned %v, and reported %v", err, failed)
+	}
+	closeStore(t, s)
+	s = open(t, dir)
+	defer closeStore(t, s)
+	if all, _ := s.Snapshots.List(); len(all) != 0 {
+		t.Error("the corrupt snapshot is still offered after a restart")
+	}
+	holds(t, s, 1, 5)
 }
 
 type fullLog struct{ raft.LogStore }

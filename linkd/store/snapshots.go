@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -15,7 +16,9 @@ import (
 type snapshots struct {
 	raft.SnapshotStore
 	settle func() error
-	dir    string // empty: they are in memory
+	dog    *watchdog
+	acked  *acknowledged // nil in memory
+	dir    string        // empty: they are in memory
 
 	mu  sync.Mutex
 	err error
@@ -25,6 +28,19 @@ func (s *snapshots) note(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.err = err
+}
+
+// ReadSnapshot is the name of the call that opens a snapshot, for OnFailed.
+const ReadSnapshot = "OpenSnapshot"
+
+// Open implements raft.SnapshotStore. Raft would retry a corrupt snapshot without end, and
+// the follower that needs it would wait.
+func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, data, err := s.SnapshotStore.Open(id)
+	if s.dir != "" && isCorruption(err) {
+		err = s.dog.note(ReadSnapshot, err)
+	}
+	return meta, data, err
 }
 
 // Create implements raft.SnapshotStore.
@@ -37,7 +53,7 @@ func (s *snapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Co
 		s.note(err)
 		return nil, err
 	}
-	noted := &notedSink{SnapshotSink: sink, of: s}
+	noted := &notedSink{SnapshotSink: sink, of: s, index: index}
 	if s.dir != "" {
 		noted.file, err = os.OpenFile(filepath.Join(s.dir, "snapshots", sink.ID()+".tmp", "state.bin"), os.O_WRONLY, 0)
 		if err != nil {
@@ -56,6 +72,7 @@ const syncEvery = 512 << 10
 type notedSink struct {
 	raft.SnapshotSink
 	of       *snapshots
+	index    uint64
 	file     *os.File // the sink's, once more
 	unsynced int
 }
@@ -76,6 +93,9 @@ func (s *notedSink) Write(b []byte) (int, error) {
 // Close implements raft.SnapshotSink.
 func (s *notedSink) Close() error {
 	err := s.SnapshotSink.Close()
+	if err == nil && s.of.acked != nil {
+		err = s.of.acked.covered(s.index)
+	}
 	s.of.note(err)
 	_ = s.file.Close() // synced
 	return err

@@ -134,11 +134,11 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the snapshots: %w", err)
 	}
-	if err := audit(acked, snaps, opts.Logger); err != nil {
+	if err := audit(dir, acked, snaps, opts.Logger); err != nil {
 		return nil, err
 	}
 	s := New(acked, bolt, snaps, opts)
-	s.snaps.dir, s.acked = dir, acked
+	s.snaps.dir, s.snaps.acked, s.acked = dir, acked, acked
 	s.bolt, s.Joins = bolt, !LastAside(dir).IsZero()
 	s.close = append(s.close, opened...)
 	if opts.Metrics != nil {
@@ -168,7 +168,7 @@ func New(logs raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, 
 	})
 	votes := &votes{StableStore: &watchedStable{stable, dog}}
 	cached, _ := raft.NewLogCache(logCacheSize, &watchedLogs{logs, dog, votes.settle, logsFrom(stable), writes}) // fails for sizes below 1 only
-	noted := &snapshots{SnapshotStore: snaps, settle: votes.settle}
+	noted := &snapshots{SnapshotStore: snaps, settle: votes.settle, dog: dog}
 	return &Store{Logs: verifiedLogs{cached, dog}, Stable: votes, Snapshots: noted, snaps: noted, writes: writes, close: []io.Closer{votes, dog}}
 }
 

@@ -84,6 +84,7 @@ func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *r
 		if err == nil {
 			return nil
 		}
+		n.config.Logger.Debug("append failed, retrying", "peer", id, "error", err)
 		n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
 		clock.Sleep(n.ctx, n.config.HeartbeatTimeout/10)
 		if !n.leads(q.Term) || !slices.ContainsFunc(n.Raft().GetConfiguration().Configuration().Servers, member) {
