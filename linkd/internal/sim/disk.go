@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"maps"
 	"math/rand/v2"
@@ -26,6 +27,8 @@ type entry struct {
 	sum  uint32
 }
 
+func entryOf(l *raft.Log) entry { return entry{l.Term, l.Type, crc32.ChecksumIEEE(l.Data)} }
+
 // disk is a node's data directory, with faults between the store and its real files.
 type disk struct {
 	dir   string
@@ -34,6 +37,8 @@ type disk struct {
 
 	mu      sync.Mutex
 	written map[uint64]entry // the last content stored at each index
+	acked   uint64           // the last index that was stored successfully, and not deleted
+	logs    raft.LogStore    // of the running process
 	tear    func()           // cuts the power in the next write
 }
 
@@ -43,7 +48,34 @@ func (d *disk) mount(logs raft.LogStore) raft.LogStore {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.written, func(index uint64, _ entry) bool { return index > last }) // torn or wiped
+	d.logs = logs
 	return &mounted{LogStore: logs, disk: d}
+}
+
+// audit says how the log of a node that starts to vote differs from what it stored. last is
+// the end of its log or snapshot; fresh says that it has replaced its data.
+func (d *disk) audit(last uint64, fresh bool) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if fresh {
+		d.acked = 0
+	}
+	if last < d.acked {
+		return fmt.Errorf("it has lost the entries %d to %d", last+1, d.acked)
+	}
+	for index, stored := range d.written {
+		var l raft.Log
+		if d.logs.GetLog(index, &l) == nil && entryOf(&l) != stored {
+			return fmt.Errorf("entry %d is corrupt", index)
+		}
+	}
+	return nil
+}
+
+func (d *disk) acknowledge(index uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.acked = index
 }
 
 func (d *disk) at(index uint64) (entry, bool) {
@@ -83,14 +115,18 @@ func (m *mounted) StoreLogs(logs []*raft.Log) error {
 			m.standIn = l.Index
 		}
 		if l.Index != m.standIn {
-			m.written[l.Index] = entry{l.Term, l.Type, crc32.ChecksumIEEE(l.Data)}
+			m.written[l.Index] = entryOf(l)
 		}
 	}
 	powerOff := m.tear
 	m.tear = nil
 	m.mu.Unlock()
 	if powerOff == nil {
-		return m.LogStore.StoreLogs(logs)
+		err := m.LogStore.StoreLogs(logs)
+		if err == nil {
+			m.acknowledge(logs[len(logs)-1].Index)
+		}
+		return err
 	}
 	m.off.Store(true)
 	powerOff()
@@ -102,6 +138,7 @@ func (m *mounted) DeleteRange(from, to uint64) error {
 		return errPowerOff
 	}
 	if last, _ := m.LastIndex(); to >= last {
+		m.acknowledge(max(from, 1) - 1)
 		m.mu.Lock()
 		for index := from; index <= last; index++ {
 			delete(m.written, index)
@@ -139,7 +176,7 @@ func (d *disk) lastSegment() (name string, used []byte) {
 	return name, bytes.TrimRight(data, "\x00")
 }
 
-// flipBit corrupts a stopped node's data: mostly recent entries, sometimes a snapshot.
+// flipBit corrupts a node's data: mostly recent entries, sometimes a snapshot.
 func (d *disk) flipBit(rnd *rand.Rand) error {
 	name, data := d.lastSegment()
 	from := max(0, len(data)-[]int{100, 4000, segmentBytes}[rnd.IntN(3)])

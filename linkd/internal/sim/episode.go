@@ -53,6 +53,12 @@ func (w *world) inject(f Fault, m *machine) {
 	w.note("END %s on %s", f.Kind, m.id)
 }
 
+// missed takes a fault out of the counts that found nothing to strike. It is assumed to have
+// counted as during traffic, so that figure is a lower bound.
+func (w *world) missed(k Kind) {
+	w.count(func(r *Result) { r.Injected[k], r.InTraffic[k] = r.Injected[k]-1, max(0, r.InTraffic[k]-1) })
+}
+
 // expectation is what an episode allows.
 type expectation struct {
 	episode   Episode

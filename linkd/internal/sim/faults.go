@@ -33,7 +33,7 @@ const (
 	SlowDisk  Kind = "slow-disk"  // 20 ms to 4 s a write
 	FullDisk  Kind = "full-disk"
 	TornWrite Kind = "torn-write" // power loss during a write
-	BitFlip   Kind = "bit-flip"   // in the files of a killed node
+	BitFlip   Kind = "bit-flip"   // in the files of a node, which is killed before or after
 	Wipe      Kind = "wipe"       // the data directory is lost
 	Join      Kind = "join"       // linkd rejoin: the node leaves and joins as a new member
 	ClockStep Kind = "clock-step" // the wall clock is off by a minute to a year
@@ -50,6 +50,7 @@ type kind struct {
 	gap      time.Duration
 	harmless bool // the node stays healthy
 	destroys bool // the node's data may be lost
+	minority bool // it is injected only while a quorum is unharmed
 	// lossy kinds can lose events although a quorum is unharmed, and are not in Kinds.
 	lossy bool
 }
@@ -75,10 +76,10 @@ var kinds = map[Kind]kind{
 	SlowDisk:  {inject: slowDisk, gap: timedOut},
 	FullDisk:  {inject: fullDisk, gap: detected},
 	TornWrite: {inject: tornWrite, gap: timedOut},
-	BitFlip:   {inject: bitFlip, gap: detected, destroys: true},
-	Wipe:      {inject: wipe, gap: detected, destroys: true},
-	Join:      {inject: join, gap: detected, destroys: true},
-	ClockStep: {inject: clockStep, gap: planned},
+	BitFlip:   {inject: bitFlip, gap: detected, destroys: true, minority: true},
+	Wipe:      {inject: wipe, gap: detected, destroys: true, minority: true},
+	Join:      {inject: join, gap: detected, destroys: true, minority: true},
+	ClockStep: {inject: clockStep, gap: planned, minority: true},
 	Drain:     {inject: drain, gap: planned, harmless: true},
 	Transfer:  {inject: transfer, gap: planned, harmless: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
@@ -116,11 +117,13 @@ var pauseLines = []string{
 // pauseAtLine also moves leadership to or from the node, which is when most lines are logged.
 func pauseAtLine(ctx context.Context, m *machine, variant int) {
 	end, _ := ctx.Deadline()
-	p := &pause{pauseLines[variant%len(pauseLines)], min(time.Until(end), 8*time.Second)}
+	p := &pause{line: pauseLines[variant%len(pauseLines)], lasts: min(time.Until(end), 8*time.Second)}
 	m.pause.Store(p)
-	transfer(ctx, m, 0)
+	m.takeOver(ctx, true)
 	<-ctx.Done()
-	m.pause.CompareAndSwap(p, nil)
+	if m.pause.CompareAndSwap(p, nil); !p.struck.Load() {
+		m.w.missed(Pause)
+	}
 }
 
 func (m *machine) peers() (ips []string) {
@@ -186,6 +189,7 @@ func tornWrite(ctx context.Context, m *machine, variant int) {
 		crash(ctx, m, variant)
 	case <-ctx.Done():
 		m.disk.tearNext(nil)
+		m.w.missed(TornWrite)
 		select {
 		case restore := <-heal:
 			restore()
@@ -195,11 +199,21 @@ func tornWrite(ctx context.Context, m *machine, variant int) {
 }
 
 func bitFlip(ctx context.Context, m *machine, variant int) {
-	defer m.down((*process).kill)()
-	m.disk.clearAside() // a node sets its data aside once an hour at most
-	if err := m.disk.flipBit(rand.New(rand.NewPCG(m.w.o.Seed, uint64(variant)))); err != nil && !os.IsNotExist(err) {
-		m.w.fail("flip a bit on %s: %v", m.id, err)
+	flip := func() {
+		m.disk.clearAside() // a node sets its data aside once an hour at most
+		if err := m.disk.flipBit(rand.New(rand.NewPCG(m.w.o.Seed, uint64(variant)))); err != nil {
+			m.w.missed(BitFlip) // the file was deleted meanwhile
+		}
 	}
+	if variant%4 == 0 && m.rotting.CompareAndSwap(false, true) {
+		defer m.rotting.Store(false)
+		flip()
+		<-ctx.Done()
+		m.down((*process).kill)()
+		return
+	}
+	defer m.down((*process).kill)()
+	flip()
 	<-ctx.Done()
 }
 
@@ -214,6 +228,7 @@ func wipe(ctx context.Context, m *machine, _ int) {
 func join(_ context.Context, m *machine, _ int) {
 	if err := linkd.Rejoin(m.config); err != nil {
 		m.w.note("rejoin %s: %v", m.id, err) // it was wiped
+		m.w.missed(Join)
 	}
 }
 
@@ -239,10 +254,13 @@ func drain(ctx context.Context, m *machine, _ int) {
 	}
 	// An operator does not drain the last nodes that can serve.
 	if !m.w.draining.CompareAndSwap(false, true) {
+		m.w.missed(Drain)
 		return
 	}
 	defer m.w.draining.Store(false)
-	set(ctx, true)
+	if !set(ctx, true) {
+		m.w.missed(Drain)
+	}
 	<-ctx.Done()
 	undo, cancel := context.WithTimeout(context.Background(), settleLimit)
 	defer cancel()
@@ -252,17 +270,27 @@ func drain(ctx context.Context, m *machine, _ int) {
 }
 
 func transfer(ctx context.Context, m *machine, variant int) {
+	if !m.takeOver(ctx, variant%2 == 0) {
+		m.w.missed(Transfer)
+	}
+}
+
+// takeOver requests a transfer of leadership, to m if named and m does not lead. It reports
+// whether there was a leader to request it from.
+func (m *machine) takeOver(ctx context.Context, named bool) bool {
 	leader := m.w.leader()
 	if leader == nil {
-		return
+		return false
 	}
 	var to []string
-	if variant%2 == 0 && leader != m {
+	if named && leader != m {
 		to = []string{m.id}
 	}
-	if n := leader.running(); n != nil {
+	n := leader.running()
+	if n != nil {
 		m.w.note("transfer from %s to %v: %v", leader.id, to, n.Transfer(context.WithoutCancel(ctx), to...))
 	}
+	return n != nil
 }
 
 func reconnect(_ context.Context, m *machine, _ int) {

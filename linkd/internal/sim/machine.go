@@ -32,6 +32,10 @@ type machine struct {
 	linked atomic.Int64 // when the daemon last opened its link, since the start of the run
 	pause  atomic.Pointer[pause]
 
+	diskName  string      // of the last process that ran Raft
+	rotting   atomic.Bool // a bit was flipped under the running process
+	unplanned atomic.Bool // the node has called an election of its own
+
 	mu      sync.Mutex
 	held    int // faults that keep the daemon down
 	process *process
@@ -85,8 +89,14 @@ func (m *machine) run(ctx context.Context, p *process) {
 	}
 }
 
-// started scales Raft's snapshot settings down to the length of a run.
+// started checks the data that a node votes with, and scales Raft's snapshot settings down
+// to the length of a run.
 func (m *machine) started(p *process, n *node.Node) {
+	name := n.Self().Disk
+	if err := m.disk.audit(n.Raft().LastIndex(), name != m.diskName); err != nil && !m.rotting.Load() {
+		m.w.fail("%s keeps its vote, but %v", m.id, err)
+	}
+	m.diskName = name
 	c := n.Raft().ReloadableConfig()
 	c.SnapshotInterval, c.SnapshotThreshold, c.TrailingLogs = 5*time.Second, 400, 100
 	if err := n.Raft().ReloadConfig(c); err != nil {
@@ -101,7 +111,7 @@ func (m *machine) exit(p *process, err error) {
 		m.w.fail("%s exited: %v", m.id, err)
 	}
 	p.kill()
-	if n := p.node.Load(); n != nil && strings.Contains(err.Error(), "fails ("+store.Read) {
+	if n := p.node.Load(); n != nil && strings.Contains(err.Error(), "fails ("+store.Read+":") {
 		n.Raft().Shutdown()
 		runtime.Goexit() // Raft would panic if the read returned
 	}
@@ -143,8 +153,9 @@ func (m *machine) running() *node.Node {
 
 // pause stalls the next goroutine that logs a line.
 type pause struct {
-	line  string
-	lasts time.Duration
+	line   string
+	lasts  time.Duration
+	struck atomic.Bool
 }
 
 // logger is a daemon's log, at whose lines it is observed and paused.
@@ -157,15 +168,23 @@ func (l logger) Named(name string) hclog.Logger { return logger{l.Logger.Named(n
 
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
+	if strings.HasPrefix(text, "standing for election") || strings.HasPrefix(text, "pre-vote successful") {
+		l.m.unplanned.Store(true)
+	}
 	switch now := time.Since(l.m.w.began); text {
 	case "link associated":
 		l.m.linked.Store(int64(now))
+	case "entering leader state":
+		l.m.w.elected(l.m)
+	case "entering follower state":
+		l.m.unplanned.Store(false)
 	case "link claimed":
-		if now-time.Duration(l.m.linked.Load()) < alignTime {
+		if l.m.unplanned.Load() && now-time.Duration(l.m.linked.Load()) < alignTime {
 			l.m.w.oracle.unaligned.Store(true)
 		}
 	}
 	if p := l.m.pause.Load(); p != nil && p.line == text && l.m.pause.CompareAndSwap(p, nil) {
+		p.struck.Store(true)
 		l.m.w.note("%s pauses at %q for %s", l.m.id, text, p.lasts)
 		time.Sleep(p.lasts)
 	}

@@ -31,8 +31,10 @@ type oracle struct {
 	report   tserver.Report
 	term     uint64
 
-	// unaligned: in this episode, a node took over whose link had just been opened.
+	// unaligned: in this episode, a node whose link had just been opened won an unplanned election.
 	unaligned atomic.Bool
+
+	leaders sync.Map // *machine by term
 
 	mu        sync.Mutex
 	committed map[uint64]entry // as first seen on any node
@@ -75,6 +77,16 @@ func (w *world) watch(ctx context.Context) {
 			w.oracle.mu.Unlock()
 		case sent:
 			waiting = time.Now()
+		}
+	}
+}
+
+// elected checks that a term has one leader.
+func (w *world) elected(m *machine) {
+	if n := m.running(); n != nil {
+		term := n.Raft().CurrentTerm()
+		if first, _ := w.oracle.leaders.LoadOrStore(term, m); first != m {
+			w.fail("%s and %s both lead term %d", first.(*machine).id, m.id, term)
 		}
 	}
 }

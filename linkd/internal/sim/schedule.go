@@ -56,7 +56,7 @@ func (e Episode) allowedGap() (gap time.Duration, worst Kind) {
 
 // Generate draws episodes of the given kinds. In most of them the harmful faults strike a
 // minority of the nodes, so that no event may be lost. In the others they strike any node,
-// but destroy no data.
+// but destroy no data and step no clock.
 func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	for len(all) < episodes {
@@ -76,7 +76,7 @@ func Generate(seed uint64, nodes, episodes int, from []Kind) (all []Episode) {
 			if kind.harmless {
 				f.Node = rnd.IntN(nodes)
 			}
-			if minority && f.Kind != Outage || !minority && !kind.destroys {
+			if minority && f.Kind != Outage || !minority && !kind.minority {
 				e = append(e, f)
 			}
 		}

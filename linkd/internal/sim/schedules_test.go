@@ -10,7 +10,10 @@ import (
 
 // schedules have each exposed a defect. They are {kind, node, at, for, variant}.
 var schedules = map[string][]Episode{
-	"pause after winning an election (hashicorp/raft#695)": {{{"pause", 1, 0, 8000, 0}}, {{"pause", 2, 0, 8000, 1}}},
+	"pause after winning an election (hashicorp/raft#695)": {
+		{{"pause", 1, 0, 8000, 0}, {"transfer", 0, 6500, 100, 1}},
+		{{"pause", 2, 0, 8000, 0}, {"transfer", 0, 6500, 100, 1}},
+	},
 	"drain with a dead voter (hashicorp/raft#696)": {
 		{{"crash", 1, 0, 14000, 0}, {"drain", 0, 4000, 8000, 0}},
 		{{"crash", 2, 0, 14000, 0}, {"drain", 0, 4000, 8000, 0}},

@@ -40,8 +40,8 @@ type Options struct {
 	Settings string
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
-	// Strict makes it a violation to lose events when a node takes over whose link has just
-	// been opened. Such a node has no events to fill the gap with, and resyncs instead.
+	// Strict makes it a violation to lose events when an unplanned election is won by a node
+	// whose link has just been opened. It has no events to fill the gap with, and resyncs.
 	Strict bool
 	// Planted are defects in the daemons that the run should detect.
 	Planted  linkd.Faults
