@@ -43,7 +43,7 @@ func change(t *testing.T, f setting.Field) {
 	}
 	before := fmt.Sprint(f.Value)
 	low, high, _ := strings.Cut(f.Tag.Get("range"), "..")
-	texts := append(strings.Split(f.Tag.Get("oneof"), "|"), low, high, "true", "90s", "text")
+	texts := append(strings.Split(f.Tag.Get("oneof"), "|"), low, high, "true", "90s", "text", "Local/{dn}@q")
 	for _, text := range texts {
 		if text != "" && f.Set(text) == nil && fmt.Sprint(f.Value) != before {
 			return

@@ -25,6 +25,9 @@ func (s driverState) Kind(device string) fsmpb.DeviceKind { return s.device(devi
 // Aliases implements driver.State.
 func (s driverState) Aliases(device string) []string { return s.device(device).GetAliases() }
 
+// DN implements driver.Directory.
+func (s driverState) DN(name string) string { return s.device(name).GetId() }
+
 // Wanted implements driver.State.
 func (s driverState) Wanted(device string) bool {
 	v := s.view()
@@ -79,6 +82,7 @@ func (s driverState) Parts(device string) (parts []driver.Part) {
 		p := driver.Part{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
 		talks := false
 		for _, x := range c.Connections {
+			p.Parties = append(p.Parties, driver.Party{Device: x.Device, State: x.State})
 			if x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD {
 				p.Talking++
 				talks = talks || x.Device == d.Id

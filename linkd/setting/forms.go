@@ -69,6 +69,9 @@ var forms = map[string]form{
 		network, address, _ := strings.Cut(s, "://")
 		return slices.Contains([]string{"udp", "tcp", "tls"}, network) && isAddress(address, false)
 	}},
+	"member": {"an Asterisk interface with {dn} for the DN, like Local/{dn}@from-queue/n", func(s string) bool {
+		return len(s) <= 255 && strings.Contains(s, "{dn}") && strings.ContainsAny(s, "/:") && !strings.ContainsAny(s, " \t\r\n\x00,&")
+	}},
 	"text": {"1 to 255 bytes", func(s string) bool { return s != "" && len(s) <= 255 }},
 }
 

@@ -21,36 +21,52 @@ type agent struct {
 	wrapsUp int
 }
 
-// member is a device in one queue.
-type member struct {
-	queue, interf string // interf: how Asterisk calls it there
-	dynamic       bool
-	paused        bool
-	reason        string
-	wrapUp        time.Duration
+// memberKey identifies a queue member by Asterisk's names.
+type memberKey struct{ queue, interf string }
+
+func keyOf(m *ami.Message) memberKey {
+	return memberKey{m.Get("Queue"), cmp.Or(m.Get("Interface"), m.Get("Location"))}
 }
 
-func (a *agent) in(queue, interf string) *member {
+// member is a device in one queue.
+type member struct {
+	memberKey
+	stateInterface string
+	dynamic        bool
+	paused         bool
+	reason         string
+	wrapUp         time.Duration
+}
+
+func (a *agent) in(key memberKey) *member {
 	for _, x := range a.members {
-		if x.queue == queue && x.interf == interf {
+		if x.memberKey == key {
 			return x
 		}
 	}
 	return nil
 }
 
-func (p *picture) memberTold(m *ami.Message) {
-	interf := cmp.Or(m.Get("Interface"), m.Get("Location"))
-	device := interfaceDevice(cmp.Or(m.Get("StateInterface"), interf))
-	a := p.agents[device]
-	if a == nil {
-		a = &agent{state: fsmpb.AgentState_AGENT_NULL, busy: make(map[*channel]bool)}
-		p.agents[strings.Clone(device)] = a
+// agent returns the agent at a device, and creates it if necessary.
+func (p *picture) agent(device string) *agent {
+	if p.agents[device] == nil {
+		p.agents[device] = &agent{state: fsmpb.AgentState_AGENT_NULL, busy: make(map[*channel]bool)}
 	}
-	x := a.in(m.Get("Queue"), interf)
+	return p.agents[device]
+}
+
+func (p *picture) memberTold(m *ami.Message) {
+	key := keyOf(m)
+	device := p.memberDevice(key.interf, m.Get("StateInterface"))
+	if was, ok := p.members[key]; ok && was != device {
+		p.memberGone(m)
+	}
+	a := p.agent(device)
+	x := a.in(key)
 	if x == nil {
-		x = &member{queue: strings.Clone(m.Get("Queue")), interf: strings.Clone(interf)}
+		x = &member{memberKey: memberKey{strings.Clone(key.queue), strings.Clone(key.interf)}, stateInterface: strings.Clone(m.Get("StateInterface"))}
 		a.members = append(a.members, x)
+		p.members[x.memberKey], p.queues[x.queue] = device, true
 	}
 	x.dynamic = m.Get("Membership") == "dynamic"
 	x.paused, x.reason = m.Get("Paused") == "1", strings.Clone(m.Get("PausedReason"))
@@ -59,40 +75,28 @@ func (p *picture) memberTold(m *ami.Message) {
 }
 
 func (p *picture) memberGone(m *ami.Message) {
-	device := interfaceDevice(cmp.Or(m.Get("StateInterface"), m.Get("Interface")))
-	if a := p.agents[device]; a != nil {
-		gone := a.in(m.Get("Queue"), m.Get("Interface"))
-		a.members = slices.DeleteFunc(a.members, func(x *member) bool { return x == gone })
+	key := keyOf(m)
+	device, a := p.agentAt(key)
+	if delete(p.members, key); a != nil {
+		a.members = slices.DeleteFunc(a.members, func(x *member) bool { return x.memberKey == key })
 		p.agentChanged(device)
 	}
 }
 
-// interfaceDevice is the device that a queue's member is: PJSIP/1001; Local/1001@from-queue/n; or
-// hint:1001@ext-local, as FreePBX has it.
-func interfaceDevice(interf string) string {
-	_, name, ok := strings.Cut(interf, "/")
+// agentAt returns the agent of a queue member, and its device; nil if there is none. A member that
+// left the queue during its call may still be an agent through another queue.
+func (p *picture) agentAt(key memberKey) (string, *agent) {
+	device, ok := p.members[key]
 	if !ok {
-		_, name, _ = strings.Cut(interf, ":")
+		device = p.memberDevice(key.interf, "")
 	}
-	name, _, _ = strings.Cut(name, "/")
-	name, _, _ = strings.Cut(name, "@")
-	return name
-}
-
-// agentAt is the agent whom queues call so, and its device; nil: there is none.
-func (p *picture) agentAt(interf string) (string, *agent) {
-	for device, a := range p.agents {
-		if slices.ContainsFunc(a.members, func(x *member) bool { return x.interf == interf }) {
-			return device, a
-		}
-	}
-	return "", nil
+	return device, p.agents[device]
 }
 
 // agentConnects is for an agent who gets a call from a queue.
 func (p *picture) agentConnects(m *ami.Message) {
 	c := p.seen(m, "Dest")
-	device, a := p.agentAt(m.Get("Interface"))
+	device, a := p.agentAt(keyOf(m))
 	if c == nil || c.call == nil || a == nil {
 		return
 	}
@@ -111,11 +115,11 @@ func (p *picture) serves(c *channel, device string) {
 
 func (p *picture) agentCompletes(m *ami.Message) {
 	caller := p.channels[m.Get("Uniqueid")]
-	device, a := p.agentAt(m.Get("Interface"))
+	device, a := p.agentAt(keyOf(m))
 	if a == nil {
 		return
 	}
-	if x := a.in(m.Get("Queue"), m.Get("Interface")); x != nil && cmp.Or(x.wrapUp, p.wrapUp) > 0 {
+	if x := a.in(keyOf(m)); x != nil && cmp.Or(x.wrapUp, p.wrapUp) > 0 {
 		a.wrapsUp++
 		p.later(cmp.Or(x.wrapUp, p.wrapUp), func() { // no event says that it is over
 			a.wrapsUp--
@@ -196,7 +200,12 @@ func (p *picture) queueJoin(m *ami.Message) {
 	if c == nil || c.call == nil {
 		return
 	}
-	c.queue = strings.Clone(m.Get("Queue"))
+	queue := strings.Clone(m.Get("Queue"))
+	p.queues[queue] = true
+	p.originates(c, m)
+	c.call.reached(m.Get("Exten"), p.resolve(queue))
+	p.leaveDialplan(c, party(queue))
+	c.queue, c.taken = p.resolve(queue), false
 	p.forgetFailed(c.call, why{cause: "callForwardBusy", to: party(c.queue)})
 	count, position := int32(m.Int("Count")), int32(m.Int("Position"))
 	p.update(c.call, c.queue, why{more: func(e *fsmpb.CallEvent) {
@@ -206,13 +215,16 @@ func (p *picture) queueJoin(m *ami.Message) {
 
 func (p *picture) queueLeave(m *ami.Message) {
 	c := p.seen(m, "")
-	if c == nil || c.queue == "" {
+	if c == nil || c.call == nil || c.queue == "" {
 		return
+	}
+	if p.releaseBefore(c); c.request != 0 && !c.taken {
+		p.release(c) // the caller abandoned
 	}
 	queue := c.queue
 	c.queue = ""
 	w := why{}
-	if answered := c.call.talking(c.device); len(answered) > 0 {
+	if answered := c.call.talking(c.device); len(answered) > 0 && (c.taken || !c.wire()) {
 		w = why{cause: "distributed", to: party(answered[len(answered)-1])}
 	} else if !c.hanging {
 		w = why{to: partyOr("")} // its time in the queue is over
@@ -228,25 +240,31 @@ func (p *picture) deviceState(m *ami.Message) {
 		return
 	}
 	endpoint = strings.Clone(endpoint)
-	if p.dial[endpoint] == "" {
-		p.dial[endpoint] = strings.Clone(name)
-	}
+	known := p.dial[endpoint] != ""
 	away := m.Get("State") == "UNAVAILABLE" || m.Get("State") == "INVALID"
-	if away == p.away[endpoint] {
+	if known && away == p.away[endpoint] {
 		return
+	}
+	device := p.resolve(endpoint)
+	was := p.outOfService(device)
+	if !known {
+		p.dial[endpoint] = strings.Clone(name)
 	}
 	if p.away[endpoint] = away; !away {
 		delete(p.away, endpoint)
 	}
-	if p.wanted(endpoint) {
-		p.tell(p.service(endpoint))
+	if p.outOfService(device) != was && p.wanted(device) {
+		p.tell(p.service(device))
 	}
 }
+
+// outOfService reports whether none of a device's endpoints is registered.
+func (p *picture) outOfService(device string) bool { return p.away[p.endpoint(device)] }
 
 // service says whether a device is there.
 func (p *picture) service(device string) *fsmpb.Fact {
 	typ := fsmpb.EventType_BACK_IN_SERVICE
-	if p.away[device] {
+	if p.outOfService(device) {
 		typ = fsmpb.EventType_OUT_OF_SERVICE
 	}
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Feature{Feature: &fsmpb.FeatureEvent{Type: typ, Via: device, Device: device}}}

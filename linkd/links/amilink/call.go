@@ -11,15 +11,17 @@ import (
 // pairs are between them. It keeps its name, which is that of its first channel and so the same on
 // every connection, while channels come and go.
 type call struct {
-	name     string
-	channels []*channel
-	parts    []*part  // that somebody may be told of, in their order
-	left     []string // devices whose part ended
-	calling  string
-	called   string
-	clicked  bool   // Asterisk calls its caller first
-	parked   string // where it waits to be taken back
-	via      string // the last device for which it was told
+	name      string
+	channels  []*channel
+	parts     []*part  // that somebody may be told of, in their order
+	left      []string // devices whose part ended
+	calling   string
+	called    string
+	clicked   bool   // Asterisk calls its caller first
+	ending    bool   // a party hung up, and nobody was dialled since
+	requested bool   // a client asked for it, and called is the client's destination
+	parked    string // where it waits to be taken back
+	via       string // the last device for which it was told
 }
 
 // part is a device's part in a call as it was last told.
@@ -48,6 +50,9 @@ func (c *call) members() []*channel {
 }
 
 func (c *call) part(device string) *part {
+	if c == nil {
+		return nil
+	}
 	for _, x := range c.parts {
 		if x.device == device {
 			return x
@@ -99,6 +104,9 @@ func (c *call) state(device string) (state fsmpb.ConnectionState) {
 		}
 		if x.queue == device && device != "" {
 			return fsmpb.ConnectionState_QUEUED_STATE
+		}
+		if x.app == device && device != "" {
+			return fsmpb.ConnectionState_CONNECTED
 		}
 	}
 	if x := c.part(device); state == fsmpb.ConnectionState_NULL && x != nil && x.kept {
@@ -204,6 +212,7 @@ func (p *picture) tellCall(c *call, typ fsmpb.EventType, device string, w why) *
 	if w.last != "" {
 		e.LastRedirection = party(w.last)
 	}
+	c.addCallerName(e)
 	if w.more != nil {
 		w.more(e)
 	}

@@ -11,80 +11,44 @@ import (
 // channel is one of Asterisk's: a phone's or trunk's part in a call, or one half of a Local pair,
 // which is wire between others and of which nobody is told.
 type channel struct {
-	id, name string
-	device   string // whom it is told as; empty: wire
-	exten    string // that it dialled
-	ringing  bool
-	caller   bool // it called, or Asterisk called it first to make a call for it
-	answered bool // it was called, and took the call
-	held     bool // its phone holds the call
-	unsure   bool // only Asterisk's lists have told of it, and they don't know all who hold
-	double   bool // it is in another call, too, which it holds
-	hanging  bool // its end was asked for
-	failed   string
-	bridge   string
-	pair     *channel // the other half of a Local pair
-	dialler  *channel // who called it, until one of the two leaves a bridge
-	queue    string   // it waits there
-	agent    string   // whose call from a queue it is
-	call     *call    // nil: it has left its call, and is about to end
+	id, name   string
+	endpoint   string // empty: wire
+	device     string // whom it is told as; empty: wire
+	phone      bool   // device is the endpoint's own, not the number of an external party
+	preset     bool   // it had a caller ID when it was first seen
+	callerName string
+	exten      string // that it dialled
+	desc       string // Asterisk's state of it, as ChannelStateDesc
+	dialled    bool   // Asterisk called it
+	ringing    bool
+	caller     bool // it called, or Asterisk called it first to make a call for it
+	answered   bool // it was called, and took the call
+	held       bool // its phone holds the call
+	listed     bool // it was first seen in a list
+	runs       bool // the list showed it in an application that calls no other party
+	unsure     bool // only Asterisk's lists have told of it, and they don't know all who hold
+	double     bool // it is in another call, too, which it holds
+	hanging    bool // its end was asked for
+	request    int  // the place of its hangup request among all; 0: it made none
+	leftFirst  bool // it left its last bridge while the other party was still in it
+	abandoned  bool // its dial ended without an answer
+	overdue    bool // a list has lacked it before
+	released   bool // its connection was cleared ahead of its Hangup
+	failed     string
+	bridge     string
+	pair       *channel // the other half of a Local pair
+	dialler    *channel // who called it, until one of the two leaves a bridge
+	queue      string   // the device of the queue that it waits in
+	taken      bool     // a party that it dialled has answered since it joined the queue
+	app        string   // the device of the dialplan application that answered it
+	agent      string   // whose call from a queue it is
+	call       *call    // nil: it has left its call
 }
 
 func (c *channel) wire() bool { return c.device == "" }
 
-// split splits a channel's name, PJSIP/1001-0000004c, into what actions call the device and the
-// endpoint's own name.
-func split(name string) (dialString, endpoint string) {
-	dialString = name
-	if i := strings.LastIndexByte(name, '-'); i > 0 {
-		dialString = name[:i]
-	}
-	_, endpoint, _ = strings.Cut(dialString, "/")
-	return dialString, endpoint
-}
-
-// deviceOf is the device that a channel is by what it says of itself: an endpoint whose name is a
-// number is a phone of that number; any other is most likely a trunk, and known by the number of its
-// caller ID.
-func deviceOf(name, number string) string {
-	tech, _, _ := strings.Cut(name, "/")
-	_, endpoint := split(name)
-	switch {
-	case slices.Contains(inner, tech) || endpoint == "":
-		return ""
-	case isNumber(endpoint) || number == "" || !clean(number):
-		return endpoint
-	}
-	return number
-}
-
-// deviceOf is the device that a channel is told as. Anybody outside can say that the number of one of
-// the PBX's devices is theirs: they are known by the trunk's name then, as if they gave no number. A
-// phone that is watched by its name is known by that.
-func (p *picture) deviceOf(name, number string) string {
-	device := deviceOf(name, number)
-	if _, endpoint := split(name); device != "" && (p.wanted(endpoint) || p.wanted(device) || p.dial[device] != "") {
-		return endpoint
-	}
-	return device
-}
-
-// learn notes what actions call a device, of which only a channel of its own endpoint tells.
-func (p *picture) learn(c *channel) {
-	if dialString, endpoint := split(c.name); c.device == endpoint && p.wanted(endpoint) {
-		p.dial[endpoint] = dialString
-	}
-}
-
-// inner are the technologies of channels that Asterisk makes for itself.
-var inner = []string{"Local", "AsyncGoto", "Surrogate", "Parked", "Bridge", "Message", "CBAnn", "CBRec", "Announcer", "Recorder", "Snoop"}
-
-func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789*#+") == "" }
-
-// clean tells whether what somebody outside gave as their number can be a device's name.
-func clean(s string) bool {
-	return len(s) <= 64 && !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
-}
+// talks reports whether a party is connected to its call, or holds it.
+func (c *channel) talks() bool { return !c.wire() && (c.caller || c.answered) }
 
 // seen finds the channel that an event names with the headers of a prefix. One that isn't known,
 // because Asterisk doesn't tell events of one moment in a fixed order, is made from what the event
@@ -97,21 +61,24 @@ func (p *picture) seen(m *ami.Message, prefix string) *channel {
 	c := p.channels[id]
 	if c == nil {
 		c = &channel{id: strings.Clone(id), name: strings.Clone(m.Get(prefix + "Channel"))}
-		c.device = strings.Clone(p.deviceOf(c.name, m.Get(prefix+"CallerIDNum")))
+		p.identify(c, m.Get(prefix+"CallerIDNum"), m.Get(prefix+"Context"))
 		c.call = p.newCall(c.id)
 		c.call.channels = append(c.call.channels, c)
 		p.channels[c.id] = c
-	} else if _, endpoint := split(c.name); c.device == endpoint && c.call != nil && c.call.part(c.device) == nil {
-		// The number of a trunk that is called stands there only once it is dialled.
-		c.device = strings.Clone(p.deviceOf(c.name, m.Get(prefix+"CallerIDNum")))
+	} else if !c.wire() && !c.phone && !c.dialled && c.device == c.endpoint && c.call != nil && c.call.part(c.device) == nil {
+		c.device = p.external(c, m.Get(prefix+"CallerIDNum")) // the number may arrive after Newchannel
 	}
+	if desc := m.Get(prefix + "ChannelStateDesc"); desc != "" && desc != c.desc {
+		c.desc = strings.Clone(desc)
+	}
+	c.noteName(m.Get(prefix + "CallerIDName"))
 	return c
 }
 
 // state is the channel's part in its call as ECMA-269 has it; null: none that anybody is told of.
 func (c *channel) state() fsmpb.ConnectionState {
 	switch {
-	case c.wire():
+	case c.wire() || c.released:
 		return fsmpb.ConnectionState_NULL
 	case c.failed != "":
 		return fsmpb.ConnectionState_FAIL

@@ -2,11 +2,13 @@
 //
 // The interface tells everything of the whole PBX to every connection, in the same words. So a
 // connection draws one picture of it (picture.go): channels (channel.go) that bridges, Local pairs
-// and those who ring join to calls (call.go, join.go), queues and their members (agent.go). What
+// and those who ring join to calls (call.go, dial.go, join.go, hangup.go), queues and their members
+// (agent.go), all under their DNs (names.go). What
 // changes there is told as facts. The picture begins with Asterisk's lists and is then a function
 // of the stream alone, its time included, so that all connections tell the same and a hot standby
 // has a copy of each fact. A snapshot of a device is read off it; Asterisk is asked for its lists
-// again only if somebody wants to know whether the picture is right (load.go).
+// again only if somebody wants to know whether the picture is right (look.go, load.go,
+// reconcile.go).
 //
 // A call that Asterisk makes for a client has the intent's number as its first channel's ID
 // (requests.go): a second one with the same ID isn't made while the first lives.

@@ -34,8 +34,8 @@ var expected = map[string]string{
 		connection_cleared a/1002
 		originated b/1003
 		delivered b/1002
-		connection_cleared b/1002
 		connection_cleared b/1003
+		connection_cleared b/1002
 		originated c/1003
 		failed c/1004
 		connection_cleared c/1003
@@ -44,8 +44,8 @@ var expected = map[string]string{
 		originated a/1001
 		delivered a/95550199
 		established a/95550199
-		connection_cleared a/95550199
-		connection_cleared a/1001`,
+		connection_cleared a/1001
+		connection_cleared a/95550199`,
 	"call-forwarded-by-phone": `
 		originated a/1003
 		diverted a/1002 to 1001
@@ -56,6 +56,8 @@ var expected = map[string]string{
 	"call-pickup": `
 		delivered a/1001
 		originated b/1003
+		established b/*81001
+		connection_cleared b/*81001
 		connection_cleared b/1003
 		established a/1003
 		connection_cleared a/1001
@@ -76,9 +78,13 @@ var expected = map[string]string{
 	"conference-room": `
 		originated a/1001
 		originated b/1002
+		established a/8001
+		established b/8001
+		connection_cleared b/8001
 		connection_cleared b/1002
 		delivered c/1002
 		established c/1002
+		connection_cleared a/8001
 		conferenced c/1002 and a to 1001 [5550100 connected] [1002 connected] [1001 connected]
 		connection_cleared c/1001
 		connection_cleared c/5550100
@@ -95,8 +101,8 @@ var expected = map[string]string{
 		connection_cleared c/1003
 		delivered a/1003
 		established a/1003
-		connection_cleared a/5550100
 		connection_cleared a/1003
+		connection_cleared a/5550100
 		connection_cleared b/5550101`,
 	// Nobody takes the caller back in time, and who parked them rings.
 	"call-parked-comes-back": `
@@ -121,13 +127,13 @@ var expected = map[string]string{
 		originated c/1002
 		connection_cleared c/1002
 		established a/1002
-		connection_cleared a/1002
 		connection_cleared a/1003
+		connection_cleared a/1002
 		originated d/1001
 		connection_cleared d/1001
 		established b/1001
-		connection_cleared b/1004
-		connection_cleared b/1001`,
+		connection_cleared b/1001
+		connection_cleared b/1004`,
 	"conference-room-hold": `
 		originated a/1010
 		originated b/1011
@@ -185,15 +191,15 @@ var expected = map[string]string{
 		delivered a/1011
 		established a/1011
 		established a/1010
+		connection_cleared a/1004
 		connection_cleared a/1011
-		connection_cleared a/1010
-		connection_cleared a/1004`,
+		connection_cleared a/1010`,
 	"queue-abandon": `
 		queued a/7001
 		delivered a/1001
+		connection_cleared a/5550100
 		connection_cleared a/7001
-		connection_cleared a/1001
-		connection_cleared a/5550100`,
+		connection_cleared a/1001`,
 	"queue-answer": `
 		queued a/7001
 		delivered a/1001
@@ -201,8 +207,8 @@ var expected = map[string]string{
 		diverted a/7001 to 1001
 		agent_busy_event 1001
 		agent_ready_event 1001
-		connection_cleared a/1001
-		connection_cleared a/5550100`,
+		connection_cleared a/5550100
+		connection_cleared a/1001`,
 	"queue-local-busy": `
 		queued a/7001
 		delivered a/1014
@@ -281,8 +287,8 @@ var expected = map[string]string{
 		established a/1011
 		connection_cleared a/1010
 		connection_cleared a/1012
-		connection_cleared a/5550100
-		connection_cleared a/1011`,
+		connection_cleared a/1011
+		connection_cleared a/5550100`,
 	"ring-group-pickup": `
 		delivered a/1010
 		delivered a/1011
@@ -303,11 +309,11 @@ var expected = map[string]string{
 		originated b/1003
 		delivered b/1002
 		queued c/7001
+		connection_cleared b/1003
 		connection_cleared b/1002
+		connection_cleared c/5550100
 		connection_cleared c/7001
 		agent_ready_event 1001
-		connection_cleared c/5550100
-		connection_cleared b/1003
 		connection_cleared a/5550100
 		connection_cleared a/1001`,
 	"transfer-attended-feature-code": `
@@ -344,8 +350,8 @@ var expected = map[string]string{
 		retrieved a/1001
 		transferred a/1001 and b to 1003 [5550100 connected] [1003 connected]
 		agent_ready_event 1001
-		connection_cleared a/1003
-		connection_cleared a/5550100`,
+		connection_cleared a/5550100
+		connection_cleared a/1003`,
 	"transfer-attended-while-ringing": `
 		delivered a/1001
 		established a/1001
@@ -355,8 +361,8 @@ var expected = map[string]string{
 		retrieved a/1001
 		transferred a/1001 and b to 1002 [5550100 connected] [1002 alerting]
 		established a/1002
-		connection_cleared a/1002
-		connection_cleared a/5550100`,
+		connection_cleared a/5550100
+		connection_cleared a/1002`,
 	// Who called consults and transfers, and who was called sends the rest on.
 	"transfer-by-caller": `
 		originated a/1001
@@ -381,4 +387,183 @@ var expected = map[string]string{
 		established a/1002
 		connection_cleared a/5550100
 		connection_cleared a/1002`,
+	"agent-login": `
+		originated a/1004
+		connection_cleared a/1004
+		queued b/7004
+		established b/1004
+		diverted b/7004 to 1004
+		agent_busy_event 2001
+		agent_ready_event 2001
+		connection_cleared b/5550171
+		connection_cleared b/1004`,
+	"app-calls-outside": `
+		originated a/1002
+		delivered a/5550142
+		established a/5550142
+		connection_cleared a/1002
+		connection_cleared a/5550142`,
+	"attended-transfer-into-queue": `
+		delivered a/1003
+		established a/1003
+		held a/1003
+		originated b/1003
+		queued b/7003
+		retrieved a/1003
+		transferred a/1003 and b to 7003 [5550177 connected] [7003 queued]
+		agent_logged_on 1004
+		agent_ready_event 1004
+		delivered a/1004
+		established a/1004
+		diverted a/7003 to 1004
+		agent_busy_event 1004
+		agent_ready_event 1004
+		connection_cleared a/5550177
+		connection_cleared a/1004
+		agent_logged_off 1004`,
+	"caller-hangs-up-first": `
+		queued a/7001
+		delivered a/1001
+		established a/1001
+		diverted a/7001 to 1001
+		agent_busy_event 1001
+		held a/1001
+		retrieved a/1001
+		agent_ready_event 1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"carrier-rings-with-183": `
+		originated a/1003
+		delivered a/5550142
+		established a/5550142
+		connection_cleared a/5550142
+		connection_cleared a/1003`,
+	"chan-sip-missed-call": `
+		delivered a/1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"chan-sip-trunk-to-queue": `
+		queued a/7001
+		delivered a/1001
+		established a/1001
+		diverted a/7001 to 1001
+		agent_busy_event 1001
+		agent_ready_event 1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"click-to-call-by-local": `
+		service_initiated a/1003
+		originated a/1003
+		delivered a/5550142
+		established a/5550142
+		connection_cleared a/5550142
+		connection_cleared a/1003`,
+	"desk-and-app-desk-answers": `
+		delivered a/1002
+		established a/1002
+		connection_cleared a/5550177
+		connection_cleared a/1002`,
+	"dialler-calls-customer": `
+		queued a/7001
+		delivered a/1001
+		established a/1001
+		diverted a/7001 to 1001
+		agent_busy_event 1001
+		agent_ready_event 1001
+		connection_cleared a/5550142
+		connection_cleared a/1001`,
+	"menu-to-queue": `
+		queued a/7001
+		delivered a/1001
+		established a/1001
+		diverted a/7001 to 1001
+		agent_busy_event 1001
+		held a/1001
+		retrieved a/1001
+		agent_ready_event 1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"named-queue": `
+		queued a/7010
+		delivered a/1001
+		established a/1001
+		diverted a/7010 to 1001
+		agent_busy_event 1001
+		agent_ready_event 1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"outbound-transfer-to-queue": `
+		originated a/1003
+		delivered a/5550142
+		established a/5550142
+		transferred a/1003 to 7001 [5550142 connected]
+		queued a/7001
+		delivered a/1001
+		connection_cleared a/5550142
+		connection_cleared a/1001
+		connection_cleared a/7001`,
+	"trunk-dialled-in-subroutine": `
+		originated a/1003
+		delivered a/5550242
+		established a/5550242
+		connection_cleared a/5550242
+		connection_cleared a/1003`,
+	"trunk-named-by-number": `
+		delivered a/1001
+		established a/1001
+		connection_cleared a/5550177
+		connection_cleared a/1001`,
+	"two-contacts": `
+		delivered a/1005
+		established a/1005
+		connection_cleared a/5550177
+		connection_cleared a/1005`,
+	"agent-login-two-calls": `
+		originated a/1014
+		established a/*60
+		connection_cleared a/1014
+		connection_cleared a/*60
+		queued b/7002
+		established b/1014
+		diverted b/7002 to 1014
+		agent_busy_event 2001
+		agent_ready_event 2001
+		connection_cleared b/5550100
+		connection_cleared b/1014
+		queued c/7002
+		established c/1014
+		diverted c/7002 to 1014
+		agent_busy_event 2001
+		agent_ready_event 2001
+		connection_cleared c/5550101
+		connection_cleared c/1014`,
+	"anonymous-callers-in-a-room": `
+		originated a/1010
+		established a/8001
+		connection_cleared a/8001
+		established a/anonymous
+		established a/anonymous-00000008
+		connection_cleared a/anonymous
+		connection_cleared a/anonymous-00000008
+		connection_cleared a/1010`,
+	"deflected-and-cleared-by-ami": `
+		delivered a/1010
+		diverted a/1010 to
+		delivered a/1012
+		established a/1012
+		connection_cleared a/5550101
+		connection_cleared a/1012`,
+	"pickup-by-replaces": `
+		delivered a/1010
+		originated b/1012
+		connection_cleared b/1012
+		established a/1012
+		connection_cleared a/1010
+		connection_cleared a/5550100
+		connection_cleared a/1012`,
+	"voicemail": `
+		originated a/1010
+		established a/*97
+		connection_cleared a/1010
+		connection_cleared a/*97`,
 }

@@ -22,6 +22,9 @@ func (p *picture) bridgeEnter(m *ami.Message) {
 	if c == nil {
 		return
 	}
+	if m.Get("BridgeType") == agentHold {
+		p.agentWaits(c)
+	}
 	if holds(m) {
 		return
 	}
@@ -44,16 +47,20 @@ func (p *picture) bridgeLeave(m *ami.Message) {
 	if c.call != nil && holds(m) {
 		c.call.parked = "" // it was taken back, or nobody did that in time
 	}
+	c.leftFirst = len(p.bridges[c.bridge]) == 2
 	p.leaveBridge(c)
 }
 
 // holds tells whether a bridge is one for those who are parked or wait: they don't hear each other.
 func holds(bridge *ami.Message) bool { return bridge.Get("BridgeTechnology") == "holding_bridge" }
 
+// agentHold is the type of the bridge in which agents of AgentLogin wait for calls.
+const agentHold = "agent_hold"
+
 func (p *picture) bridgeMerge(m *ami.Message) {
 	bridge := strings.Clone(m.Get("ToBridgeUniqueid"))
 	p.merging[bridge]++
-	p.later(meetingWait, func() {
+	p.forgetLater(meetingWait, func() {
 		if p.merging[bridge]--; p.merging[bridge] == 0 {
 			delete(p.merging, bridge)
 		}
@@ -64,6 +71,11 @@ func (p *picture) bridgeMerge(m *ami.Message) {
 func (p *picture) meet(c *channel) {
 	if c.call == nil || c.bridge == "" {
 		return
+	}
+	if !p.waits(c) {
+		for _, x := range p.bridges[c.bridge] {
+			p.leaveDialplan(x, nil)
+		}
 	}
 	if first := p.held(c); first != nil && slices.ContainsFunc(p.bridges[c.bridge], func(x *channel) bool { return x.call == first }) {
 		p.comeBack(c, first)
@@ -102,12 +114,16 @@ func (p *picture) join(c, with *channel) {
 // move takes a channel from its call into another one.
 func (p *picture) move(c *channel, into *call, cause string) {
 	p.take(c, into, cause)
+	if c.collides(into) {
+		c.device = c.distinct()
+	}
 	c.caller, c.answered = false, true
 	p.update(into, c.device, why{cause: cause})
 }
 
 // take puts a channel into another call, and tells that it left the one that it was in.
 func (p *picture) take(c *channel, into *call, cause string) {
+	p.leaveDialplan(c, nil)
 	from := c.call
 	p.enter(c, into)
 	p.update(from, c.device, why{cause: cause})
@@ -197,6 +213,7 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 				x.dialler = to
 			}
 		}
+		to.queue, to.app, to.taken, two.queue, two.app = two.queue, two.app, false, "", "" // it takes the transferer's place
 	}
 	p.leave(first, device)
 	p.leave(second, device)
@@ -229,13 +246,20 @@ func (p *picture) confer(first, second *call, device string) {
 // merge makes one call of two, and lists who is in it and where they were before. An event that
 // follows says so.
 func (p *picture) merge(first, second *call) []*fsmpb.ListItem {
-	was, parts := make(map[string]string), second.parts
-	for _, x := range parts {
-		was[x.device] = second.name
+	was := make(map[string]*fsmpb.SwitchConn)
+	for _, x := range second.parts {
+		was[x.device] = &fsmpb.SwitchConn{Call: second.name, Device: x.device}
+	}
+	for _, x := range second.channels {
+		if x.talks() && x.collides(first) {
+			was[x.distinct()] = was[x.device]
+			x.setDevice(x.distinct())
+		}
 	}
 	for _, x := range first.parts {
-		was[x.device] = first.name
+		delete(was, x.device)
 	}
+	parts := second.parts
 	p.absorb(first, second)
 	for _, x := range parts {
 		if first.part(x.device) == nil {
@@ -245,14 +269,15 @@ func (p *picture) merge(first, second *call) []*fsmpb.ListItem {
 	for _, x := range first.parts {
 		x.state = first.state(x.device)
 	}
+	first.parts = slices.DeleteFunc(first.parts, func(x *part) bool { return x.state == fsmpb.ConnectionState_NULL })
 	return first.items(was)
 }
 
-// items lists the parts of a call, and in which call each was before.
-func (c *call) items(was map[string]string) (list []*fsmpb.ListItem) {
+// items lists the parts of a call. was has the earlier connections of those that came from another call.
+func (c *call) items(was map[string]*fsmpb.SwitchConn) (list []*fsmpb.ListItem) {
 	for _, x := range c.parts {
 		list = append(list, &fsmpb.ListItem{
-			NewConnection: &fsmpb.SwitchConn{Call: c.name, Device: x.device}, OldConnection: &fsmpb.SwitchConn{Call: cmp.Or(was[x.device], c.name), Device: x.device},
+			NewConnection: &fsmpb.SwitchConn{Call: c.name, Device: x.device}, OldConnection: cmp.Or(was[x.device], &fsmpb.SwitchConn{Call: c.name, Device: x.device}),
 			Endpoint: party(x.device), State: x.state, HasState: true,
 		})
 	}

@@ -34,34 +34,42 @@ var errSpan = errors.New("more events came than are kept while the lists were re
 type known func(device string) []driver.Part
 
 // draw makes a picture of the lists. It tells nothing.
-func draw(l lists, wanted func(string) bool, known known) *picture {
-	p := newPicture(wanted, func(*fsmpb.Fact) {})
+func draw(l lists, names directory, known known) *picture {
+	p := newPicture(names, func(*fsmpb.Fact) {})
 	p.wrapUp = l.wrapUp
 	for _, m := range l.devices {
 		p.deviceState(m)
 	}
-	l.channels = slices.DeleteFunc(slices.Clone(l.channels), func(m *ami.Message) bool { return m.Get("Uniqueid") == "" })
-	holding := make(map[string]bool)
+	l.channels = slices.DeleteFunc(slices.Clone(l.channels), func(m *ami.Message) bool { return m.Get("Uniqueid") == "" || unlisted(m.Get("Channel")) })
+	holding, agents := make(map[string]bool), make(map[string]bool)
 	for _, m := range l.bridges {
-		holding[m.Get("BridgeUniqueid")] = holds(m)
+		holding[m.Get("BridgeUniqueid")], agents[m.Get("BridgeUniqueid")] = holds(m), m.Get("BridgeType") == agentHold
 	}
 	for _, m := range l.channels {
 		p.listed(m, holding)
 	}
 	for _, m := range l.queues {
 		switch m.Event() {
+		case "QueueParams":
+			p.queues[strings.Clone(m.Get("Queue"))] = true
 		case "QueueMember":
 			p.memberTold(m)
 			if m.Get("InCall") == "1" {
-				p.inCall(interfaceDevice(cmp.Or(m.Get("StateInterface"), m.Get("Location"))), l.channels)
+				p.inCall(keyOf(m), l.channels)
 			}
 		case "QueueEntry":
 			if c := p.channels[m.Get("Uniqueid")]; c != nil {
-				c.queue = strings.Clone(m.Get("Queue"))
+				c.queue = p.resolve(strings.Clone(m.Get("Queue")))
 			}
 		}
 	}
 	p.connect(l.channels)
+	p.identifyListed(l.channels)
+	for _, m := range l.channels {
+		if agents[m.Get("BridgeID")] {
+			p.agentWaits(p.channels[m.Get("Uniqueid")])
+		}
+	}
 	p.name(l.channels, known)
 	for _, c := range p.calls {
 		p.refresh(c, why{})
@@ -72,15 +80,54 @@ func draw(l lists, wanted func(string) bool, known known) *picture {
 	for _, m := range l.span {
 		p.event(m)
 	}
+	p.adopt(known)
 	return p
 }
 
-// inCall is for an agent who has a call from a queue. By which of a phone's channels isn't said.
-func (p *picture) inCall(device string, rows []*ami.Message) {
+// inCall marks a member as busy with a queue's call. The list does not name the channel: it is the
+// phone's, that of its AgentLogin, or else the Local channel through which the queue reached it.
+func (p *picture) inCall(key memberKey, rows []*ami.Message) {
+	device := p.members[key]
+	var found *channel
 	for _, m := range rows {
-		if c := p.channels[m.Get("Uniqueid")]; c.device == device && c.answered {
-			p.serves(c, device)
-			return
+		c := p.channels[m.Get("Uniqueid")]
+		login, _, _ := strings.Cut(m.Get("Data"), ",")
+		if c.device == device && c.answered || m.Get("Application") == "AgentLogin" && p.resolve(login) == device {
+			found = c
+			break
+		}
+		if through, _ := split(c.name); c.answered && dials(key.interf, through) != "" {
+			found = c
+		}
+	}
+	if found != nil {
+		p.serves(found, device)
+	}
+}
+
+// identifyListed corrects the devices of dialled channels from the arguments of the Dial that called
+// them, and separates external parties that have the same number.
+func (p *picture) identifyListed(rows []*ami.Message) {
+	data := make(map[*call][]string)
+	for _, m := range rows {
+		if c := p.channels[m.Get("Uniqueid")]; m.Get("Application") == "Dial" {
+			data[c.call] = append(data[c.call], m.Get("Data"))
+		}
+	}
+	for _, m := range rows {
+		c := p.channels[m.Get("Uniqueid")]
+		to, _ := split(c.name)
+		for _, d := range data[c.call] {
+			if dialString := dials(d, to); c.dialled && dialString != "" {
+				p.identifyDialled(c, dialString, m.Get("CallerIDNum"))
+			}
+		}
+	}
+	for _, c := range p.calls {
+		for _, x := range slices.SortedFunc(slices.Values(c.channels), func(a, b *channel) int { return byAge(b.id, a.id) }) {
+			if x.talks() && x.collides(c) {
+				x.device = x.distinct()
+			}
 		}
 	}
 }
@@ -98,8 +145,10 @@ func (p *picture) listed(m *ami.Message, holding map[string]bool) {
 	case "Up":
 		c.caller, c.answered = !outgoing, outgoing
 	}
-	c.unsure = true
-	c.exten = strings.Clone(m.Get("DNID"))
+	app := m.Get("Application")
+	c.dialled = strings.HasPrefix(app, "App") || outgoing && (c.ringing || c.answered)
+	c.listed, c.unsure, c.runs = true, true, !outgoing && app != "Dial" && app != "Queue"
+	c.exten = address(m.Get("DNID"))
 	if bridge := m.Get("BridgeID"); !holding[bridge] && bridge != "" {
 		p.enterBridge(c, bridge)
 	}
@@ -178,32 +227,6 @@ func (p *picture) consults(rows []*ami.Message, held *ami.Message, first *call) 
 	}
 }
 
-// holdsAs has those hold who do so in the state, if neither the lists nor an event since have said it.
-func (p *picture) holdsAs(known known) {
-	for _, c := range p.channels {
-		if !c.unsure || c.call == nil {
-			continue
-		}
-		for _, part := range known(c.device) {
-			if part.Holds && slices.Contains(part.Tracking, c.call.name) {
-				c.held = true // nobody is told what the state has
-				p.update(c.call, c.device, why{})
-			}
-		}
-	}
-}
-
-// keepHolds has those hold who do so in an earlier picture: the lists don't know it of who is in a room, or
-// alone.
-func (p *picture) keepHolds(old *picture) {
-	for id, c := range p.channels {
-		if o := old.channels[id]; o != nil && c.call != nil {
-			c.held, c.unsure = c.held || o.held, c.unsure && o.unsure
-			p.update(c.call, c.device, why{})
-		}
-	}
-}
-
 // called rates how well two rows fit together as who calls and who is called; 0: not at all. Each names the
 // other's number, and both have one Linkedid, unless the call was transferred while it rang. Of the phones
 // of a group the caller names none, but Dial's data do.
@@ -218,21 +241,23 @@ func called(caller, other *ami.Message) (fits int) {
 	if n := caller.Get("CallerIDNum"); n != "" && n == other.Get("ConnectedLineNum") && caller.Get("ConnectedLineNum") == other.Get("CallerIDNum") {
 		fits += 2
 	}
-	if to, _ := split(other.Get("Channel")); fits > 0 && app == "Dial" && dials(caller.Get("Data"), to) {
-		fits += 4
+	if to, _ := split(other.Get("Channel")); app == "Dial" && dials(caller.Get("Data"), to) != "" {
+		fits += 1 + 3*min(fits, 1) // alone it is the weakest evidence: several callers may dial one phone
 	}
 	return fits
 }
 
-// dials tells whether Dial's data, Local/1010@group/n&PJSIP/1011,30,tT, name whom an action calls so.
-func dials(data, to string) bool {
+// dials returns the entry of Dial's arguments, Local/1010@group/n&PJSIP/5550142@trunk,30,tT, that
+// calls the endpoint with the dial string to; empty if there is none.
+func dials(data, to string) string {
 	data, _, _ = strings.Cut(data, ",")
+	tech, endpoint, _ := strings.Cut(to, "/")
 	for x := range strings.SplitSeq(data, "&") {
-		if x == to || strings.HasPrefix(x, to+"/") {
-			return true
+		if x == to || strings.HasPrefix(x, to+"/") || strings.HasPrefix(x, tech+"/") && strings.HasSuffix(x, "@"+endpoint) {
+			return x
 		}
 	}
-	return false
+	return ""
 }
 
 // waits tells whether a channel is in no bridge with another one.
@@ -246,9 +271,9 @@ func has(m *ami.Message, variable string) bool {
 // may be gone: it is the Linkedid of the others then, and perhaps that of another call of theirs, too. So
 // the state is asked first; but that of a node that has just begun is of long ago.
 func (p *picture) name(rows []*ami.Message, known known) {
-	linked := make(map[string]string)
+	linked, logins := make(map[string]string), make(map[string]bool)
 	for _, m := range rows {
-		linked[m.Get("Uniqueid")] = m.Get("Linkedid")
+		linked[m.Get("Uniqueid")], logins[m.Get("Uniqueid")] = m.Get("Linkedid"), m.Get("Application") == "AgentLogin"
 	}
 	calls := slices.SortedFunc(maps.Values(p.calls), func(a, b *call) int { return byAge(a.name, b.name) })
 	for _, c := range calls {
@@ -268,10 +293,43 @@ func (p *picture) name(rows []*ami.Message, known known) {
 		}
 	}
 	for _, c := range calls {
-		if !named[c] {
+		if named[c] {
+			continue
+		}
+		switch part := p.onlyCall(c, known); {
+		case part != nil:
+			p.rename(c, part.Tracking[0])
+			c.calling, c.called = part.Calling, part.Called
+		case c.find(func(x *channel) bool { return logins[x.id] }) != nil: // its Linkedid is the agent's, for the whole shift
+			if caller := c.find(func(x *channel) bool { return !logins[x.id] }); caller != nil {
+				p.rename(c, caller.id)
+			}
+		default:
 			p.rename(c, c.oldest(func(x *channel) string { return linked[x.id] }))
 		}
 	}
+}
+
+// onlyCall finds the state's call for a phone that shares no ID with it, as when the others have left
+// a conference room. A channel has been in the phone's only known call if it is older than that call,
+// or is in the room that the call went to.
+func (p *picture) onlyCall(c *call, known known) *driver.Part {
+	for _, x := range c.channels {
+		parts := known(x.device)
+		if len(parts) != 1 || len(parts[0].Tracking) == 0 || p.calls[parts[0].Tracking[0]] != nil {
+			continue
+		}
+		if name := parts[0].Tracking[0]; sameSystem(x.id, name) && byAge(x.id, name) < 0 || x.runs && x.bridge != "" && x.exten != "" && x.exten == parts[0].Called {
+			return &parts[0]
+		}
+	}
+	return nil
+}
+
+// sameSystem reports whether two IDs are both of the form [systemname-]seconds.counter.
+func sameSystem(a, b string) bool {
+	const stamp = "0123456789."
+	return strings.Contains(a, ".") && strings.Contains(b, ".") && strings.TrimRight(a, stamp) == strings.TrimRight(b, stamp)
 }
 
 // oldest is the oldest of the IDs that a call's channels have.
@@ -291,8 +349,10 @@ func (c *call) partIn(known known, of func(*channel) []string) *driver.Part {
 		ids = append(ids, of(x)...)
 	}
 	for _, x := range c.channels {
-		for _, part := range known(x.device) {
-			if slices.ContainsFunc(part.Tracking, func(id string) bool { return id != "" && slices.Contains(ids, id) }) {
+		for _, part := range slices.Concat(known(x.device), known(x.queue)) {
+			if slices.ContainsFunc(part.Tracking, func(id string) bool {
+				return id != "" && (slices.Contains(ids, id) || slices.Contains(ids, strings.TrimRight(id, "'"))) // see newCall
+			}) {
 				return &part
 			}
 		}
@@ -306,50 +366,4 @@ func (p *picture) rename(c *call, name string) {
 		c.name = strings.Clone(name)
 		p.calls[c.name] = c
 	}
-}
-
-// same tells whether two pictures have the same channels in the same calls.
-func (p *picture) same(o *picture) bool {
-	if len(p.channels) != len(o.channels) {
-		return false
-	}
-	for id, c := range p.channels {
-		d := o.channels[id]
-		if d == nil || c.shown() != d.shown() || c.bridge != d.bridge {
-			return false
-		}
-	}
-	return true
-}
-
-// shown is state, also of a channel that has left its call.
-func (c *channel) shown() fsmpb.ConnectionState {
-	if c.call == nil {
-		return fsmpb.ConnectionState_NULL
-	}
-	return c.state()
-}
-
-// snapshot is all that the picture has of a device.
-func (p *picture) snapshot(device string) *fsmpb.DeviceSnapshot {
-	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true}
-	for _, c := range p.calls {
-		x := c.part(device)
-		if x == nil {
-			continue
-		}
-		told := &fsmpb.SnapshotCall{
-			Call: c.name, Linkage: c.name, State: x.state, Detailed: true, Calling: partyOr(c.calling), Called: partyOr(c.called),
-		}
-		for _, y := range c.parts {
-			told.Parties = append(told.Parties, &fsmpb.SnapshotParty{Device: y.device, State: y.state, Connection: y.device})
-		}
-		s.Calls = append(s.Calls, told)
-	}
-	slices.SortFunc(s.Calls, func(a, b *fsmpb.SnapshotCall) int { return strings.Compare(a.Call, b.Call) })
-	if a := p.agents[device]; a != nil {
-		state, reason := a.now()
-		s.Agents = []*fsmpb.Agent{{AgentId: device, State: state, LoggedOn: true, Reason: reason}}
-	}
-	return s
 }

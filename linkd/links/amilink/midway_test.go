@@ -22,7 +22,7 @@ type rows struct {
 func (r *rows) event(m *ami.Message) {
 	for _, prefix := range []string{"", "Dest"} {
 		id := m.Get(prefix + "Uniqueid")
-		if id == "" {
+		if id == "" || m.Get(prefix+"Channel") == "" {
 			continue
 		}
 		if r.of[id] == nil {
@@ -98,7 +98,23 @@ func (j joined) talks(p *picture) (list string, ok bool) {
 		}
 	}
 	slices.Sort(all)
-	return strings.Join(all, ", "), len(p.due) == 0
+	return strings.Join(all, ", "), len(p.due)+len(p.stale) == 0
+}
+
+// stateOf is a state that has the calls of a picture.
+func stateOf(p *picture) known {
+	return func(device string) (parts []driver.Part) {
+		for _, c := range p.calls {
+			if c.part(device) != nil {
+				part := driver.Part{Tracking: []string{c.name}}
+				for _, x := range c.parts {
+					part.Parties = append(part.Parties, driver.Party{Device: x.device, State: x.state})
+				}
+				parts = append(parts, part)
+			}
+		}
+		return parts
+	}
 }
 
 // atOnce is how many events tell of one moment: Asterisk's lists can't say that a call is just being
@@ -116,27 +132,33 @@ func TestBeginsMidway(t *testing.T) {
 func beginsMidway(t *testing.T, current bool) {
 	for _, name := range slices.Sorted(maps.Keys(expected)) {
 		events, _, _ := recorded(t, name)
+		if name == "dialler-calls-customer" && !current {
+			continue // no list has the number that an Originate dialled
+		}
 		for begin := range events {
-			live, r, told := draw(before(t), everybody, nobody), rows{of: make(map[string]map[string]string)}, make(joined)
+			if begin > 0 && handlers[events[begin-1].Event()] == nil {
+				continue
+			}
+			start := before(t)
+			live, r, told := draw(start, everybody, nobody), newPBX(start), make(joined)
 			live.tell = told.told
 			for _, m := range events[:begin] {
 				live.event(m)
 				r.event(m)
 			}
-			l := before(t)
-			l.channels = r.list()
-			drawn := draw(l, everybody, func(device string) (parts []driver.Part) {
-				for _, c := range live.calls {
-					if current && c.part(device) != nil {
-						parts = append(parts, driver.Part{Tracking: []string{c.name}})
-					}
-				}
-				return parts
-			})
+			state := known(nobody)
+			if current {
+				state = stateOf(live)
+			}
+			drawn := draw(r.lists(start.devices), everybody, state)
 			for i, m := range events[begin:] {
 				want, settled := told.talks(live)
+				if settled {
+					drawn.adopt(state) // as when it leads
+				}
 				if got, _ := told.talks(drawn); settled && got != want && i >= atOnce {
 					t.Errorf("%s, begun before %d %s, %d events later: %q, want %q", name, begin, events[begin].Event(), i, got, want)
+					break
 				}
 				live.event(m)
 				drawn.event(m)

@@ -9,18 +9,50 @@ import (
 )
 
 func TestNames(t *testing.T) {
-	for _, x := range []struct{ channel, number, want string }{
-		{"PJSIP/1001-0000004c", "5550199", "1001"}, // whatever it says of itself
-		{"PJSIP/alice-0000004c", "1003", "1003"},
-		{"PJSIP/my-trunk-0000004c", "+15550100", "+15550100"},
-		{"PJSIP/my-trunk-0000004c", "", "my-trunk"},
-		{"PJSIP/trunk-0000004c", "a b", "trunk"},
-		{"SIP/1001-0000004c", "", "1001"},
-		{"Local/1001@from-queue-00000000;2", "1001", ""},
-		{"Announcer/ARI-00000000", "", ""},
+	p := draw(before(t), everybody, nobody)
+	for _, x := range []struct{ channel, number, context, want string }{
+		{"PJSIP/1001-0000004c", "5550199", "", "1001"}, // whatever it says of itself
+		{"PJSIP/acme-desk-7-0000004c", "5550199", "", "1051"},
+		{"PJSIP/991002-0000004c", "1002", "", "1002"},
+		{"PJSIP/alice-0000004c", "103", "", "103"},
+		{"PJSIP/104-0000004c", "104", "", "104"},
+		{"PJSIP/104-0000004c", "5550000", "from-internal", "104"},
+		{"PJSIP/480221-0000004c", "5550177", "from-trunk", "5550177"},
+		{"PJSIP/480221-0000004c", "", "from-trunk", "480221"},
+		{"DAHDI/1-1", "5550177", "from-pstn", "5550177"},
+		{"PJSIP/my-trunk-0000004c", "+15550100", "", "+15550100"},
+		{"PJSIP/my-trunk-0000004c", "", "", "my-trunk"},
+		{"PJSIP/trunk-0000004c", "a b", "", "trunk"},
+		{"PJSIP/trunk-0000004c", "s", "", "trunk"},
+		{"PJSIP/trunk-0000004c", "991002", "", "trunk"},
+		{"SIP/1001-0000004c", "", "", "1001"},
+		{"Local/1001@from-queue-00000000;2", "1001", "", ""},
+		{"Announcer/ARI-00000000", "", "", ""},
 	} {
-		if got := deviceOf(x.channel, x.number); got != x.want {
-			t.Errorf("%s, %q is %q, want %q", x.channel, x.number, got, x.want)
+		c := &channel{name: x.channel}
+		if p.identify(c, x.number, x.context); c.device != x.want {
+			t.Errorf("%s, %q is %q, want %q", x.channel, x.number, c.device, x.want)
+		}
+	}
+	for _, x := range []struct{ channel, preset, dialString, number, want string }{
+		{"PJSIP/trunk-01", "", "5550142@trunk", "s", "5550142"},
+		{"PJSIP/trunk-01", "", "PJSIP/5550142@trunk", "7001", "5550142"}, // a queue member
+		{"PJSIP/trunk-01", "5550000", "5550142@trunk", "5550000", "5550142"},
+		{"PJSIP/trunk-01", "", "5550142@trunk", "95550142", "95550142"},
+		{"PJSIP/trunk-01", "", "trunk/sip:+15550142@example.net", "s", "+15550142"},
+		{"PJSIP/trunk-01", "", "1003@trunk", "s", "trunk"},
+		{"PJSIP/trunk-01", "", "trunk", "s", "trunk"},
+		{"PJSIP/480221-01", "", "5550142@480221", "s", "5550142"},
+		{"SIP/trunk-01", "", "trunk/5550142", "s", "5550142"},
+		{"IAX2/site-b-01", "", "user@site-b/5550142@inbound", "s", "5550142"},
+		{"DAHDI/1-1", "", "g0/5550142", "s", "5550142"},
+		{"PJSIP/alice-01", "103", "alice/sip:48213765@192.0.2.1", "103", "103"},
+		{"PJSIP/104-01", "", "104", "600", "104"}, // rung by a group
+	} {
+		c := &channel{name: x.channel}
+		p.identify(c, x.preset, "")
+		if p.identifyDialled(c, x.dialString, x.number); c.device != x.want {
+			t.Errorf("%s dialled as %s is %q, want %q", x.channel, x.dialString, c.device, x.want)
 		}
 	}
 	for interf, want := range map[string]string{"PJSIP/1001": "1001", "Local/1001@from-queue/n": "1001", "hint:1001@ext-local": "1001", "SIP/1001": "1001"} {
@@ -77,9 +109,9 @@ func TestListedCallerIDOfPhone(t *testing.T) {
 	l := lists{channels: slices.DeleteFunc(rows, func(m *ami.Message) bool { return m.Event() != "Status" })}
 	for name, x := range map[string]struct {
 		devices []*ami.Message
-		wanted  func(string) bool
+		wanted  directory
 	}{
-		"listed":  {before(t).devices, func(string) bool { return false }},
+		"listed":  {before(t).devices, watching(func(string) bool { return false })},
 		"watched": {nil, everybody},
 	} {
 		l.devices = x.devices
@@ -98,10 +130,11 @@ func TestListedCallerIDOfPhone(t *testing.T) {
 
 // A phone with a name is a device of that name if that is watched.
 func TestNamedPhone(t *testing.T) {
-	p := newPicture(func(device string) bool { return device == "alice" }, nil)
-	for channel, want := range map[string]string{"PJSIP/alice-0000004c": "alice", "PJSIP/bob-0000004d": "1003"} {
-		if got := p.deviceOf(channel, "1003"); got != want {
-			t.Errorf("%s is %q, want %q", channel, got, want)
+	p := newPicture(watching(func(device string) bool { return device == "alice" }), nil)
+	for name, want := range map[string]string{"PJSIP/alice-0000004c": "alice", "PJSIP/bob-0000004d": "1003"} {
+		c := &channel{name: name}
+		if p.identify(c, "1003", ""); c.device != want {
+			t.Errorf("%s is %q, want %q", name, c.device, want)
 		}
 	}
 }
@@ -109,7 +142,7 @@ func TestNamedPhone(t *testing.T) {
 // A device that is watched only once a caller has its number isn't called at the trunk either.
 func TestLearnsFromOwnEndpoint(t *testing.T) {
 	watched := false
-	p := newPicture(func(string) bool { return watched }, nil)
+	p := newPicture(watching(func(string) bool { return watched }), nil)
 	for _, x := range []struct{ endpoint, want string }{{"PJSIP/trunk", ""}, {"SIP/1003", "SIP/1003"}} {
 		m := &ami.Message{Headers: []ami.Header{{Key: "Uniqueid", Value: x.endpoint}, {Key: "Channel", Value: x.endpoint + "-0000004c"}, {Key: "CallerIDNum", Value: "1003"}}}
 		watched = false

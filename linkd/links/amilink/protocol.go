@@ -34,6 +34,10 @@ type Settings struct {
 	WrapUp time.Duration `hcl:"wrap_up" option:"ami_wrap_up" range:"1s..1h" off:"true" default:"0s"`
 	// Notify says that phones obey a NOTIFY that asks them to talk or to hold.
 	Notify bool `hcl:"notify" option:"ami_notify" default:"false"`
+	// MemberInterface and MemberStateInterface are the interfaces with which a client logs a DN on to
+	// a queue; {dn} stands for the DN. Empty: those of its other queues, or its endpoint.
+	MemberInterface      string `hcl:"member_interface" option:"ami_member_interface" form:"member"`
+	MemberStateInterface string `hcl:"member_state_interface" option:"ami_member_state_interface" form:"member"`
 }
 
 // PasswordPath implements driver.Guarded.

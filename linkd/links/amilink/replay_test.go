@@ -2,7 +2,9 @@ package amilink
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,12 +18,16 @@ import (
 	"github.com/holdline/holdline/transport/ami"
 )
 
-const recordings = "../../../transport/ami/testdata/asterisk-22.10/"
+const recordings = "../../../transport/ami/testdata/asterisk-*/"
 
 // written is what a real Asterisk wrote.
 func written(t *testing.T, name string) (all []*ami.Message) {
 	t.Helper()
-	text, err := os.ReadFile(recordings + name + ".txt")
+	files, _ := filepath.Glob(recordings + name + ".txt")
+	if len(files) != 1 {
+		t.Fatalf("recording %s: found %q", name, files)
+	}
+	text, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,6 +72,7 @@ const phones = "Event: DeviceStateChange\r\nDevice: PJSIP/%d\r\nState: %s"
 
 var members = [][2]string{
 	{"7002", "Local/1001@from-queue/n"}, {"7001", "PJSIP/1001"}, {"7001", "PJSIP/1002"}, {"7001", "Local/1013@from-internal"}, {"7001", "Local/1014@from-internal/n"},
+	{"7004", "Local/2001@agents"},
 }
 
 // before is how the PBX of the recordings was before anything happened.
@@ -111,8 +118,8 @@ func newScene(t *testing.T) *scene {
 	s := &scene{t: t, log: instant.New(clock.Monotonic()), names: make(map[string]string)}
 	s.state = s.log.Join(func(err error) { t.Error(err) })
 	devices := []*fsmpb.DeviceSetup{{Id: "7001", Kind: fsmpb.DeviceKind_ACD}, {Id: "7002", Kind: fsmpb.DeviceKind_ACD}, {Id: "7003", Kind: fsmpb.DeviceKind_ACD}}
-	for _, n := range []int{1001, 1002, 1003, 1004, 1010, 1011, 1012, 1013, 1014} {
-		devices = append(devices, &fsmpb.DeviceSetup{Id: fmt.Sprint(n)})
+	for _, n := range []string{"1001", "1002", "1003", "1004", "1005", "1010", "1011", "1012", "1013", "1014", "1051", "2001", "7004", "7010"} {
+		devices = append(devices, &fsmpb.DeviceSetup{Id: n, Kind: everybody.kind(n), Aliases: aliases[n]})
 	}
 	s.put(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: fsm.MaxLevel}}}})
 	s.put(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
@@ -225,6 +232,7 @@ func (s *scene) check(m *ami.Message) {
 // over is for the end of a recording: nothing is left, and the state machine took all as it came.
 func (s *scene) over() {
 	s.t.Helper()
+	maps.DeleteFunc(s.p.channels, func(_ string, c *channel) bool { return c.call == nil && c.device == "1004" }) // stays in AgentLogin
 	if len(s.p.channels)+len(s.p.calls)+len(s.p.bridges) > 0 {
 		s.t.Errorf("left: %d channels, %d calls, %d bridges", len(s.p.channels), len(s.p.calls), len(s.p.bridges))
 	}
@@ -250,15 +258,12 @@ func play(t *testing.T, events []*ami.Message) []string {
 }
 
 func TestRecorded(t *testing.T) {
-	files, err := os.ReadDir(recordings)
+	files, err := filepath.Glob(recordings + "*.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range files {
-		name, ok := strings.CutSuffix(f.Name(), ".txt")
-		if !ok {
-			continue
-		}
+		name := strings.TrimSuffix(filepath.Base(f), ".txt")
 		t.Run(name, func(t *testing.T) {
 			events, _, _ := recorded(t, name)
 			told := play(t, events)

@@ -24,7 +24,8 @@ type request struct {
 	*driver.Order
 	intent   uint64
 	result   *fsmpb.Outcome
-	open     int // actions without an answer
+	check    *ami.Action // asks whether the destination exists; nil: Asterisk checks that itself
+	open     int         // actions without an answer
 	finished func(error)
 }
 
@@ -64,6 +65,9 @@ func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), done 
 		patience += time.Duration(len(actions)) * digitTakes
 	}
 	limit := c.After(patience, func() { c.InTurn(func() { r.finished(driver.ErrTimeout) }) })
+	if r.check != nil && !r.destinationExists(limit, &told) {
+		return
+	}
 	for _, a := range actions {
 		done := make(chan struct{})
 		if err := c.ask(a, func(_ ami.Answer, err error) {
@@ -80,6 +84,31 @@ func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), done 
 				return
 			}
 		}
+	}
+}
+
+// destinationExists runs the request's check, and settles the request if it must not be sent.
+// Redirect and BlindTransfer accept any extension, and Asterisk then hangs up on the caller. Without
+// func_dialplan the value is empty and the request goes ahead.
+func (r *request) destinationExists(limit driver.Timer, finished *bool) bool {
+	exists := make(chan bool, 1)
+	if err := r.ask(*r.check, func(a ami.Answer, err error) {
+		unknown := err == nil && a.Response.Get("Value") == "0"
+		if unknown && !*finished {
+			limit.Stop()
+			r.result = refuse("operation", "invalidDestination")
+			r.settle()
+		}
+		exists <- !*finished
+	}); err != nil {
+		r.InTurn(func() { r.answered(err, limit) })
+		return false
+	}
+	select {
+	case ok := <-exists:
+		return ok
+	case <-r.Done():
+		return false
 	}
 }
 
@@ -160,6 +189,7 @@ func (r *request) refusal() *fsmpb.Outcome {
 func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	q := r.Request
 	goTo := func(name string, on *channel) []ami.Action {
+		r.check = new(ami.NewAction("Getvar", "Channel", on.id, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, q.Destination)))
 		return []ami.Action{ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", q.Destination, "Priority", "1")}
 	}
 	for _, s := range []string{q.Destination, q.Device, q.Group} {
@@ -171,7 +201,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	case fsmpb.Service_MAKE_CALL:
 		id := r.channelID()
 		r.result.Connection = &fsmpb.SwitchConn{Call: id, Device: q.Device}
-		return []ami.Action{ami.NewAction("Originate", "Channel", r.dial(q.Device), "Context", r.own.Context, "Exten", q.Destination, "Priority", "1",
+		return []ami.Action{ami.NewAction("Originate", "Channel", r.picture.dialString(q.Device), "Context", r.own.Context, "Exten", q.Destination, "Priority", "1",
 			"Async", "true", "ChannelId", id, "Variable", to+"="+q.Destination)}, nil
 	case fsmpb.Service_SET_AGENT_STATE:
 		return r.agent()
@@ -193,8 +223,14 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 			list = append(list, ami.NewAction("Hangup", "Channel", x.id, "Cause", "16"))
 		}
 	case fsmpb.Service_DEFLECT_CALL: // who called is sent on
-		by := at[0].call.caller()
-		if by == nil || at[0].answered || by == at[0] && by.queue != r.First.Device {
+		by := at[0]
+		if device := r.picture.resolve(r.First.Device); by.queue != device && by.app != device {
+			by = nil
+			if !at[0].talks() {
+				by = cmp.Or(at[0].source(), at[0].call.caller())
+			}
+		}
+		if by == nil {
 			return nil, refuse("stateIncompatibility", "invalidConnectionState")
 		}
 		return goTo("Redirect", by), nil
@@ -220,20 +256,19 @@ func dialable(s string) bool {
 	return len(s) <= 80 && strings.Trim(strings.ToLower(s), "0123456789*#+._-abcdefghijklmnopqrstuvwxyz") == ""
 }
 
-// dial is what Asterisk calls a device.
-func (c *Conn) dial(device string) string {
-	name := c.endpoint(device)
-	return cmp.Or(c.picture.dial[name], "PJSIP/"+name)
-}
-
-// channels are those that a request is about: a device's in a call, or all of the call.
+// channels are those that a request is about: a device's in a call, or all of the call. Of a device's
+// channels, the one that is connected comes first.
 func (r *request) channels() (list []*channel) {
 	x := r.First
 	if x == nil {
 		return nil
 	}
+	device, all := r.picture.resolve(x.Device), r.Request.Service == fsmpb.Service_CLEAR_CALL
 	for _, y := range r.picture.calls[x.Call].members() {
-		if !y.wire() && (y.device == x.Device || r.Request.Service == fsmpb.Service_CLEAR_CALL || y.queue == x.Device) {
+		switch {
+		case y.device == device && y.talks() && !all:
+			list = slices.Insert(list, 0, y)
+		case !y.wire() && (y.device == device || all), device != "" && (y.queue == device || y.app == device):
 			list = append(list, y)
 		}
 	}
@@ -242,30 +277,37 @@ func (r *request) channels() (list []*channel) {
 
 // agent are the actions that change an agent's state: that of a device in one queue, or in all.
 func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
-	q := r.Request
-	if q.AgentId != "" && q.AgentId != q.Device {
+	q, p := r.Request, r.picture
+	device := p.resolve(q.Device)
+	if q.AgentId != "" && p.resolve(q.AgentId) != device {
 		return nil, refuse("operation", "invalidAgentIdentifier")
 	}
+	var members []*member // in the group, if the request names one
+	if a := p.agents[device]; a != nil {
+		members = slices.DeleteFunc(slices.Clone(a.members), func(x *member) bool { return q.Group != "" && p.resolve(x.queue) != p.resolve(q.Group) })
+	}
 	if q.Option == "loggedOn" {
-		if q.Group == "" {
-			return nil, refuse("operation", "invalidAgentGroup")
-		}
-		interf := r.dial(q.Device)
-		return []ami.Action{ami.NewAction("QueueAdd", "Queue", q.Group, "Interface", interf, "StateInterface", interf, "MemberName", q.Device)}, nil
-	}
-	var asked []string
-	a := r.picture.agents[q.Device]
-	if a == nil {
-		a = new(agent)
-	}
-	for _, x := range a.members {
 		switch {
-		case q.Group != "" && x.queue != q.Group:
+		case q.Group == "":
+			return nil, refuse("operation", "invalidAgentGroup")
+		case len(members) > 0: // under another interface Asterisk would add it again, and call the phone twice
+			return nil, refuse("operation", "invalidAgentState")
+		}
+		interf, state := p.newMember(device, r.own)
+		return []ami.Action{ami.NewAction("QueueAdd", "Queue", p.queueName(q.Group), "Interface", interf, "StateInterface", state, "MemberName", device)}, nil
+	}
+	var asked []memberKey
+	for _, x := range members {
+		key := x.memberKey
+		if q.Group == "" {
+			key.queue = "" // one action pauses an interface in all queues
+		}
+		switch {
 		case q.Option == "loggedOff" && x.dynamic:
 			list = append(list, ami.NewAction("QueueRemove", "Queue", x.queue, "Interface", x.interf))
-		case (q.Option == "ready" || q.Option == "notReady") && !slices.Contains(asked, x.interf):
-			asked = append(asked, x.interf)
-			list = append(list, ami.NewAction("QueuePause", "Queue", q.Group, "Interface", x.interf, "Paused", fmt.Sprint(q.Option == "notReady"), "Reason", strings.TrimSpace(q.Reason)))
+		case (q.Option == "ready" || q.Option == "notReady") && !slices.Contains(asked, key):
+			asked = append(asked, key)
+			list = append(list, ami.NewAction("QueuePause", "Queue", key.queue, "Interface", x.interf, "Paused", fmt.Sprint(q.Option == "notReady"), "Reason", strings.TrimSpace(q.Reason)))
 		}
 	}
 	if len(list) == 0 {

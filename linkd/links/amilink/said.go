@@ -36,7 +36,7 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 			is = trace.Element{Kind: trace.Part}
 		}
 		if is.Kind == trace.Device && strings.Contains(h.Value, "/") {
-			h.Value = deviceOf(h.Value, "")
+			h.Value = endpointOf(h.Value)
 		}
 		if h.Value != "" && h.Value != "<unknown>" {
 			out.Fields = append(out.Fields, trace.Field{Name: h.Key, Label: is.Label, Kind: is.Kind, Value: h.Value})

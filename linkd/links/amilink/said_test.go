@@ -3,6 +3,7 @@ package amilink
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -17,13 +18,13 @@ func TestSaidHides(t *testing.T) {
 		}
 		return ""
 	}}
-	files, err := os.ReadDir(recordings)
+	files, err := filepath.Glob(recordings + "*.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	read := 0
 	for _, f := range files {
-		text, err := os.ReadFile(recordings + f.Name())
+		text, err := os.ReadFile(f)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +40,7 @@ func TestSaidHides(t *testing.T) {
 			}
 			for _, secret := range []string{"5550100", "Phone 1", "Agent A", "lunch"} {
 				if strings.Contains(shown, secret) {
-					t.Fatalf("%s shows %s:\n%s", f.Name(), secret, shown)
+					t.Fatalf("%s shows %s:\n%s", f, secret, shown)
 				}
 			}
 		}

@@ -141,6 +141,12 @@ type State interface {
 	Heard(event string) (some, all bool)
 }
 
+// Directory is implemented by a State that can resolve aliases.
+type Directory interface {
+	// DN returns the device that has a name as its ID or as an alias; empty if there is none.
+	DN(name string) string
+}
+
 // Place is where a device's events stand, where the switch numbers them.
 type Place struct {
 	Subscription string
@@ -154,4 +160,12 @@ type Part struct {
 	Holds    bool     // the device does
 
 	Calling, Called string // who called whom: they may be gone
+
+	Parties []Party // all connections of the call, the device's own included
+}
+
+// Party is one connection of a call.
+type Party struct {
+	Device string
+	State  fsmpb.ConnectionState
 }

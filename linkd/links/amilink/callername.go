@@ -1,0 +1,60 @@
+package amilink
+
+import (
+	"encoding/xml"
+	"strings"
+	"unicode"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/transport/csta"
+)
+
+// ECMA-323 events have no element for a caller's name, and a name inside callingDevice would break
+// clients that look the number up. It travels as private data, and as a call variable for operators.
+const (
+	nameElement   = "callingName"
+	nameNamespace = "urn:holdline:asterisk"
+	maxCallerName = 80 // characters
+)
+
+// noteName keeps the caller ID name of a channel that called in. The dialplan may look an external
+// caller's name up, so the latest counts. A phone keeps its first, because outbound routes replace
+// it with the company's.
+func (c *channel) noteName(name string) {
+	if name != "" && name != c.callerName && !c.wire() && !c.dialled && (!c.phone || c.callerName == "") {
+		c.callerName = strings.Clone(name)
+	}
+}
+
+// addCallerName adds the calling party's name to the events that present a call to a device.
+func (c *call) addCallerName(e *fsmpb.CallEvent) {
+	if e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_QUEUED && e.Type != fsmpb.EventType_ESTABLISHED {
+		return
+	}
+	caller := c.find(func(x *channel) bool { return x.device == c.calling && !x.dialled })
+	if caller == nil {
+		return
+	}
+	name := printable(caller.callerName)
+	if name == "" || name == caller.device {
+		return
+	}
+	var text strings.Builder
+	text.WriteString("<" + nameElement + ` xmlns="` + nameNamespace + `">`)
+	_ = xml.EscapeText(&text, []byte(name)) // a strings.Builder does not fail
+	text.WriteString("</" + nameElement + ">")
+	e.Private = cstamap.PackData(&csta.PrivateData{Private: csta.RawXML(text.String())})
+	e.Data = &fsmpb.CallData{Variables: []*fsmpb.Variable{{Name: nameElement, Value: []byte(name)}}}
+}
+
+// printable makes a name from the network valid UTF-8 of bounded length, without control characters.
+func printable(name string) string {
+	var kept []rune
+	for _, r := range name {
+		if unicode.IsGraphic(r) && len(kept) < maxCallerName {
+			kept = append(kept, r)
+		}
+	}
+	return strings.TrimSpace(string(kept))
+}
