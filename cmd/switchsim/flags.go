@@ -1,11 +1,13 @@
 package main
 
 import (
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -43,6 +45,7 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.DurationFlag{Name: "segment-gap", Destination: &o.CSTA.SegmentGap, Usage: "pause between two segments"},
 		&cli.DurationFlag{Name: "keepalive", Destination: &o.CSTA.Keepalive, Usage: "idle time before the switch sends SystemStatus; negative = never", Value: 30 * time.Second},
 		&cli.DurationFlag{Name: "reply-timeout", Destination: &o.CSTA.ReplyTimeout, Usage: "time limit for a router's RouteSelect", Value: 2 * time.Second},
+		&cli.StringSliceFlag{Name: "ami-setup", Usage: "`NAME` of a way in which the Asterisk differs from a plain one; repeat for several: " + strings.Join(amiface.SetupNames(), ", ")},
 		&cli.StringFlag{Name: "xsi-domain", Destination: &o.Xsi.Domain, Usage: "domain part of user IDs", Value: "pbx.example"},
 		&cli.StringFlag{Name: "xsi-user", Destination: &o.Xsi.User, Usage: "user for Basic authentication", Value: "ctiadmin@pbx.example"},
 		&cli.StringFlag{Name: "xsi-password", Destination: &o.Xsi.Password, Usage: "password for Basic authentication", Value: "secret"},

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/amiface"
 )
 
 // started is the line that says where everything is.
@@ -25,6 +26,11 @@ func run(c *cli.Context, opt switchsim.Options) error {
 	if p := c.String("protocol"); p != "csta" && p != "xsi" && p != "ami" {
 		return fmt.Errorf("--protocol %q: want csta, xsi or ami", p)
 	}
+	setup, err := amiface.ParseSetup(c.StringSlice("ami-setup")...)
+	if err != nil {
+		return fmt.Errorf("--ami-setup: %w", err)
+	}
+	opt.AMI.Setup = setup
 	links, err := listen(c.StringSlice("listen"))
 	if err != nil {
 		return err

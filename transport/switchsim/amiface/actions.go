@@ -1,6 +1,9 @@
 package amiface
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
@@ -18,7 +21,11 @@ var actions = map[string]func(b *book, q map[string]string) error{
 			}
 		}
 		b.ids = append(b.ids, q["ChannelId"])
-		if _, err := b.m.Phones.MakeCall(q["Channel"][len("PJSIP/"):], q["Exten"], false, model.Data{}); err != nil {
+		var err error = errChannel
+		if d := b.station(q["Channel"]); d != nil {
+			_, err = b.m.Phones.MakeCall(d.ID, q["Exten"], false, model.Data{})
+		}
+		if err != nil {
 			b.ids = nil
 			b.f.tell("OriginateResponse", "ActionID", q["ActionID"], "Response", "Failure", "Reason", 0, "Uniqueid", q["ChannelId"])
 		}
@@ -37,6 +44,10 @@ var actions = map[string]func(b *book, q map[string]string) error{
 	},
 	"Redirect": func(b *book, q map[string]string) error { // of who called, while it rings or waits
 		return b.on(q, func(c *model.Call, x *channel) error {
+			if !b.exists(q["Exten"]) { // Asterisk does not check: the caller's dialplan ends
+				b.m.Calls.Drop(c, x.device, "normalClearing")
+				return nil
+			}
 			for _, k := range c.Conns {
 				if k.State == model.Alerting || k.State == model.Queued {
 					return b.m.Phones.Deflect(c, k.Device, q["Exten"], model.Data{})
@@ -74,10 +85,31 @@ func (b *book) on(q map[string]string, do func(c *model.Call, x *channel) error)
 }
 
 func (b *book) agent(q map[string]string, state string) error {
-	d := b.m.Own(q["Interface"][min(len("PJSIP/"), len(q["Interface"])):], model.Station)
+	d := b.station(q["Interface"])
 	if d == nil {
 		return fault("Interface not found")
 	}
-	_, err := b.m.Agents.Request(b.m.Agents.Of(d), d, q["Queue"], state)
+	queue := q["Queue"]
+	if dn := strings.TrimPrefix(queue, "queue-"); queue != "" && b.queueName(dn) != queue {
+		return fault("No such queue")
+	}
+	_, err := b.m.Agents.Request(b.m.Agents.Of(d), d, strings.TrimPrefix(queue, "queue-"), state)
 	return err
+}
+
+// exists reports whether the dialplan has an extension.
+func (b *book) exists(exten string) bool {
+	return model.IsOutside(exten) || slices.ContainsFunc(b.m.Devices, func(d *model.Device) bool { return d.ID == exten })
+}
+
+// variable is the value that Getvar returns. DIALPLAN_EXISTS is the only function.
+func (b *book) variable(name string) string {
+	arguments, ok := strings.CutPrefix(name, "DIALPLAN_EXISTS(")
+	switch list := strings.Split(arguments, ","); {
+	case !ok || len(list) < 2:
+		return ""
+	case b.exists(strings.TrimSuffix(list[1], ")")):
+		return "1"
+	}
+	return "0"
 }

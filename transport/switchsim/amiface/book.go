@@ -20,6 +20,7 @@ type book struct {
 	tracking map[string]string // Uniqueid → the call that it was in
 	versions map[string]uint64 // of agents' states, by device
 	ids      []string          // that clients gave for calls that are about to be made
+	late     []func()          // Hangup events that wait for the end of the batch
 }
 
 // call is a call with its channels.
@@ -35,7 +36,10 @@ type call struct {
 // channel is a device's part in a call.
 type channel struct {
 	id, name, device string
-	state            string // as ChannelStateDesc
+	number           string   // its caller ID
+	early            bool     // it has early media, and is still Down
+	twin             *channel // the second endpoint that rings with it
+	state            string   // as ChannelStateDesc
 	exten            string
 	linked           string
 	bridge           string
@@ -45,11 +49,11 @@ type channel struct {
 	agent            string // the queue from which it has the call
 }
 
-var stateNumbers = map[string]int{"Down": 0, "Ring": 4, "Ringing": 5, "Up": 6, "Busy": 7}
+var stateNumbers = map[string]int{"Down": 0, "Ring": 4, "Ringing": 5, "Up": 6, "Busy": 7, "Pre-ring": 9}
 
 func (c *channel) lines(prefix string) string {
 	return fmt.Sprintf("%[1]sChannel: %[2]s\r\n%[1]sChannelState: %[3]d\r\n%[1]sChannelStateDesc: %[4]s\r\n%[1]sCallerIDNum: %[5]s\r\n%[1]sExten: %[6]s\r\n%[1]sUniqueid: %[7]s\r\n%[1]sLinkedid: %[8]s\r\n",
-		prefix, c.name, stateNumbers[c.state], c.state, c.device, c.exten, c.id, c.linked)
+		prefix, c.name, stateNumbers[c.state], c.state, c.number, c.exten, c.id, c.linked)
 }
 
 func (b *book) call(id model.CallID) *call {
@@ -81,11 +85,7 @@ func (c *call) other(but *channel) *channel {
 }
 
 func (b *book) begin(c *call, device, state, exten string) *channel {
-	name := "PJSIP/" + device
-	if model.IsOutside(device) {
-		name = "PJSIP/trunk"
-	}
-	x := &channel{id: fmt.Sprintf("%d.%d", b.m.Now.Unix(), b.last), name: fmt.Sprintf("%s-%08x", name, b.last), device: device, state: state, exten: exten}
+	x := &channel{id: fmt.Sprintf("%d.%d", b.m.Now.Unix(), b.last), name: fmt.Sprintf("%s-%08x", b.endpoint(device), b.last), device: device, number: device, state: state, exten: exten}
 	b.last++
 	if len(b.ids) > 0 && state == "Down" && len(c.channels) == 0 {
 		x.id, b.ids = b.ids[0], b.ids[1:]
@@ -97,7 +97,19 @@ func (b *book) begin(c *call, device, state, exten string) *channel {
 	c.channels = append(c.channels, x)
 	c.ids = append(c.ids, x.id)
 	b.tracking[x.id] = c.id.String()
+	switch outside := model.IsOutside(device); {
+	case outside && state == "Ring" && b.has(DAHDI):
+		x.state, x.number, x.exten = "Pre-ring", "<unknown>", "s"
+	case outside && state == "Ring" && b.has(ChanSIP):
+		x.state = "Down"
+	case outside && state == "Down" && b.has(Subroutine):
+		x.number = "s"
+	}
 	b.f.tell("Newchannel", "", x)
+	if state == "Ring" {
+		x.number, x.exten = device, exten
+		b.become(x, state)
+	}
 	return x
 }
 
@@ -122,9 +134,9 @@ func (b *book) dial(c *call, ev *model.Event) *channel {
 	x := b.begin(c, ev.Device, "Down", "s")
 	if x.app = "AppDial"; from != nil {
 		x.dialler, from.app = from, "Dial" // also if it was called itself, and transferred
-		b.f.tell("DialBegin", "", from, "Dest", x, "DialString", ev.Device)
+		b.f.tell("DialBegin", "", from, "Dest", x, "DialString", b.dialString(ev.Device))
 	} else {
-		b.f.tell("DialBegin", "Dest", x, "DialString", ev.Device)
+		b.f.tell("DialBegin", "Dest", x, "DialString", b.dialString(ev.Device))
 	}
 	return x
 }
@@ -192,7 +204,12 @@ func (b *book) hangUp(c *call, cause int, asked bool, all ...*channel) {
 		}
 		b.agentLeaves(x)
 		c.channels = slices.DeleteFunc(c.channels, func(y *channel) bool { return y == x })
-		b.f.tell("Hangup", "", x, "Cause", cause)
+		b.cancelApp(x, cause)
+		if hangup := func() { b.f.tell("Hangup", "", x, "Cause", cause) }; asked && x.state == "Up" && b.has(LateHangup) {
+			b.late = append(b.late, hangup)
+		} else {
+			hangup()
+		}
 	}
 	if len(c.channels) == 0 {
 		delete(b.calls, c.id)
@@ -214,7 +231,8 @@ func (b *book) member(a *model.Agent, device string, g model.Group) []any {
 	if g.State == model.AgentNotReady || g.Pending == model.AgentNotReady {
 		paused = 1
 	}
-	return []any{"Queue", g.Group, "MemberName", a.ID, "Interface", "PJSIP/" + device, "StateInterface", "PJSIP/" + device, "Membership", "dynamic",
+	member, state := b.interfaces(device)
+	return []any{"Queue", b.queueName(g.Group), "MemberName", a.ID, "Interface", member, "StateInterface", state, "Membership", "dynamic",
 		"Paused", paused, "Wrapuptime", 0}
 }
 
@@ -222,7 +240,8 @@ func (b *book) agentLeaves(x *channel) {
 	if queue := x.agent; queue != "" {
 		x.agent = ""
 		b.versions[x.device] = b.m.Seq
-		b.f.tell("AgentComplete", "Queue", queue, "Interface", "PJSIP/"+x.device, "Dest", x, "Reason", "agent")
+		member, _ := b.interfaces(x.device)
+		b.f.tell("AgentComplete", "Queue", b.queueName(queue), "Interface", member, "Dest", x, "Reason", "agent")
 	}
 }
 
@@ -245,9 +264,19 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 				}
 				other := ""
 				if y := cmp.Or(x.dialler, c.other(x)); y != nil {
-					other = y.device
+					other = y.number
 				}
-				row("Status", "", x, "ConnectedLineNum", other, "BridgeID", x.bridge, "Application", app, "DNID", x.exten, "Variable", fmt.Sprintf("CHANNEL(onhold)=%d", held))
+				var targets []string
+				for _, y := range c.channels {
+					if tech, _, _ := strings.Cut(y.name, "/"); y != x && app == "Dial" {
+						targets = append(targets, tech+"/"+b.dialString(y.device))
+					}
+				}
+				row("Status", "", x, "ConnectedLineNum", other, "BridgeID", x.bridge, "Application", app, "Data", strings.Join(targets, "&"), "DNID", x.exten,
+					"Variable", fmt.Sprintf("CHANNEL(onhold)=%d", held))
+				if x.twin != nil {
+					row("Status", "", x.twin, "ConnectedLineNum", other, "Application", app)
+				}
 			}
 		}
 	},
@@ -261,11 +290,16 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 	"DeviceStateList": func(b *book, row func(string, ...any)) {
 		for _, d := range b.m.Devices {
 			if d.Kind == model.Station {
-				row("DeviceStateChange", "Device", "PJSIP/"+d.ID, "State", "NOT_INUSE")
+				row("DeviceStateChange", "Device", b.endpoint(d.ID), "State", "NOT_INUSE")
 			}
 		}
 	},
 	"QueueStatus": func(b *book, row func(string, ...any)) {
+		for _, d := range b.m.Devices {
+			if d.Kind == model.Queue {
+				row("QueueParams", "Queue", b.queueName(d.ID))
+			}
+		}
 		for _, a := range b.m.Agents.All {
 			for _, g := range a.Groups {
 				busy := 0
@@ -280,7 +314,7 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 		}
 		for _, id := range slices.Sorted(maps.Keys(b.calls)) {
 			if c := b.calls[id]; c.queue != "" && len(c.channels) > 0 {
-				row("QueueEntry", "Queue", c.queue, "Position", 1, "Uniqueid", c.channels[0].id)
+				row("QueueEntry", "Queue", b.queueName(c.queue), "Position", 1, "Uniqueid", c.channels[0].id)
 			}
 		}
 	},
@@ -293,6 +327,8 @@ type Truth struct {
 	Calls    []CallTruth       `json:"calls"`
 	Agents   []AgentTruth      `json:"agents"`
 	Tracking map[string]string `json:"tracking"` // Uniqueid of each channel that ever was → its call
+	// VerboseLines counts the lines that clients caused in the verbose log, one for each global variable set.
+	VerboseLines int `json:"verbose_lines"`
 }
 
 // CallTruth is a call's parts.
@@ -312,6 +348,7 @@ type AgentTruth struct {
 func (f *Face) Truth() Truth {
 	t := Truth{Tracking: make(map[string]string)}
 	f.s.Locked(func() {
+		t.VerboseLines = f.verbose
 		maps.Copy(t.Tracking, f.book.tracking)
 		for _, id := range slices.Sorted(maps.Keys(f.book.calls)) {
 			t.Calls = append(t.Calls, f.book.calls[id].truth())
@@ -332,7 +369,7 @@ func (c *call) truth() CallTruth {
 		switch {
 		case x.state == "Ringing" && x.dialler == nil && len(c.channels) == 1:
 			state = model.Initiated
-		case x.state == "Ringing":
+		case x.state == "Ringing", x.state == "Down" && x.early:
 			state = model.Alerting
 		case x.state == "Down":
 			continue

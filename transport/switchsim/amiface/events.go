@@ -23,6 +23,10 @@ func (b *book) hear(ev *model.Event) {
 		}
 		return
 	}
+	if b.has(Reloads) && (ev.Kind == model.EvAgentLoggedOn || ev.Kind == model.EvAgentLoggedOff) {
+		b.f.tell("Reload", "Module", "app_queue.so", "Status", 0)
+		return
+	}
 	switch ev.Kind {
 	case model.EvAgentLoggedOff:
 		m := b.member(&model.Agent{ID: ev.AgentID}, ev.Device, model.Group{Group: ev.Group})
@@ -42,7 +46,7 @@ func (b *book) initiated(c *call, ev *model.Event) {
 	if ev.Cause == "makeCall" {
 		x := b.begin(c, ev.Device, "Down", "s")
 		b.f.tell("VarSet", "", x, "Variable", "HOLDLINE_TO", "Value", ev.Called)
-		b.f.tell("DialBegin", "Dest", x, "DialString", ev.Device)
+		b.f.tell("DialBegin", "Dest", x, "DialString", b.dialString(ev.Device))
 		b.become(x, "Ringing")
 	}
 }
@@ -61,13 +65,19 @@ func (b *book) delivered(c *call, ev *model.Event) {
 	var x *channel
 	if c.queue != "" && ev.Cause == "distributed" {
 		if x = b.dial(c, ev); x.dialler != nil {
-			b.f.tell("AgentCalled", "Queue", c.queue, "Interface", "PJSIP/"+ev.Device, "", x.dialler, "Dest", x)
+			member, _ := b.interfaces(ev.Device)
+			b.f.tell("AgentCalled", "Queue", b.queueName(c.queue), "Interface", member, "", x.dialler, "Dest", x)
 		}
 		x.app = "AppQueue"
 	} else {
 		x = b.dial(c, ev)
 	}
+	if x.early = b.has(EarlyMedia) && model.IsOutside(x.device) && x.dialler != nil; x.early {
+		b.f.tell("DialState", "", x.dialler, "Dest", x, "DialStatus", "PROGRESS")
+		return
+	}
 	b.become(x, "Ringing")
+	b.ringApp(x)
 }
 
 func (b *book) established(c *call, ev *model.Event) {
@@ -75,12 +85,14 @@ func (b *book) established(c *call, ev *model.Event) {
 	from := x.dialler
 	b.become(x, "Up")
 	b.dialEnds(x, "ANSWER")
+	b.cancelApp(x, 26) // answered elsewhere
 	if queue := c.queue; queue != "" {
 		b.leaveQueue(c)
 		if d := b.m.Own(x.device, model.Station); d != nil && d.Agent() != nil && d.Agent().In(queue) != nil {
 			x.agent = queue
 			b.versions[x.device] = b.m.Seq
-			b.f.tell("AgentConnect", "Queue", queue, "Interface", "PJSIP/"+x.device, "", c.other(x), "Dest", x)
+			member, _ := b.interfaces(x.device)
+			b.f.tell("AgentConnect", "Queue", b.queueName(queue), "Interface", member, "", c.other(x), "Dest", x)
 		}
 	}
 	if from == nil {
@@ -118,14 +130,14 @@ func (b *book) queued(c *call, ev *model.Event) {
 	b.become(from, "Up")
 	clear(c.failed)
 	c.queue = ev.Device
-	b.f.tell("QueueCallerJoin", "", from, "Queue", c.queue, "Position", ev.NumberQueued, "Count", ev.NumberQueued)
+	b.f.tell("QueueCallerJoin", "", from, "Queue", b.queueName(c.queue), "Position", ev.NumberQueued, "Count", ev.NumberQueued)
 }
 
 func (b *book) leaveQueue(c *call) {
 	if c.queue != "" {
 		queue := c.queue
 		c.queue = ""
-		b.f.tell("QueueCallerLeave", "", c.other(nil), "Queue", queue, "Position", 1, "Count", 0)
+		b.f.tell("QueueCallerLeave", "", c.other(nil), "Queue", b.queueName(queue), "Position", 1, "Count", 0)
 	}
 }
 
@@ -149,6 +161,7 @@ func (b *book) fails(c *call, ev *model.Event) {
 	}
 	x := b.dial(c, ev)
 	from := x.dialler
+	b.cancelApp(x, 16)
 	b.f.tell("HangupRequest", "", x, "Cause", 17)
 	b.dialEnds(x, "BUSY")
 	b.leave(x)
@@ -170,7 +183,7 @@ func (b *book) cleared(c *call, ev *model.Event) {
 	}
 	if x == c.channels[0] && c.queue != "" {
 		b.f.tell("HangupRequest", "", x, "Cause", 16)
-		b.f.tell("QueueCallerAbandon", "", x, "Queue", c.queue)
+		b.f.tell("QueueCallerAbandon", "", x, "Queue", b.queueName(c.queue))
 		b.leaveQueue(c)
 	}
 	b.hangUp(c, 16, true, x)
@@ -201,6 +214,9 @@ func (b *book) transferred(c *call, ev *model.Event) {
 	far, target := c.other(one), second.other(two)
 	all := []any{"Result", "Success", "OrigTransferer", one, "SecondTransferer", two, "Transferee", far}
 	switch {
+	case far != nil && second.queue != "" && target == nil: // the caller takes the transferer's place in the queue
+		b.f.tell("AttendedTransfer", append(all, "DestType", "App", "DestApp", "Queue")...)
+		b.leave(one, far)
 	case far == nil || target == nil:
 		b.f.tell("AttendedTransfer", append(all, "DestType", "App")...)
 	case target.state != "Up":
@@ -257,7 +273,7 @@ func (b *book) merge(first, second *call, ev *model.Event) {
 func (b *book) conferenced(c *call, ev *model.Event) {
 	if ev.Secondary.Call == 0 {
 		x := b.begin(c, ev.To, "Down", "s")
-		b.f.tell("DialBegin", "Dest", x, "DialString", ev.To)
+		b.f.tell("DialBegin", "Dest", x, "DialString", b.dialString(ev.To))
 		b.become(x, "Up")
 		b.dialEnds(x, "ANSWER")
 		if one := c.at(ev.Device); one != nil {

@@ -20,6 +20,8 @@ type Options struct {
 	Relisten func(port int) (net.Listener, error)
 	// User and Secret are who may log in. Default "cti" and "secret".
 	User, Secret string
+	// Setup says how this Asterisk differs from a plain one.
+	Setup Setup
 }
 
 // SetDefaults fills in what was left out.
@@ -36,6 +38,7 @@ type Face struct {
 	ports    []*port
 	sessions []*session
 	book     book
+	verbose  int       // lines in the verbose log
 	last     time.Time // of the last event: no two have the same
 }
 
@@ -85,6 +88,10 @@ func (f *Face) Hear(events []*model.Event) {
 	for _, ev := range events {
 		f.book.hear(ev)
 	}
+	for _, hangup := range slices.Backward(f.book.late) {
+		hangup()
+	}
+	f.book.late = nil
 }
 
 // Cause causes a fault of ports and connections.

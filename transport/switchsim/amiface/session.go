@@ -115,7 +115,10 @@ func (s *session) take(q map[string]string) {
 		answer("", fault("Permission denied"))
 	case q["Action"] == "Ping":
 		answer("Pong", nil)
+	case q["Action"] == "Getvar":
+		s.write(fmt.Sprintf("Response: Success\r\nActionID: %s\r\nVariable: %s\r\nValue: %s\r\n\r\n", id, q["Variable"], s.f.book.variable(q["Variable"])))
 	case q["Action"] == "Setvar":
+		s.f.verbose++
 		answer("Variable Set", nil)
 		s.f.tell("VarSet", "Channel", "none", "Uniqueid", "none", "Variable", q["Variable"], "Value", q["Value"])
 	case lists[q["Action"]] != nil:
