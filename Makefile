@@ -126,7 +126,7 @@ api-check: $(OLD) ## check that the exported Go API of the last release still ex
 # Some would have it in /usr/sbin, which isn't in everybody's path.
 ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)
 
-test-asterisk: ## a cluster, a real Asterisk (ASTERISK=path) and SIP phones; KILLS (3) leaders die
+test-asterisk: ## a cluster, a real Asterisk (ASTERISK=path) and SIP phones; KILLS (20) leaders die
 	@test -n "$(ASTERISK)" || { echo "there is no asterisk here: say where with ASTERISK=path"; exit 1; }
 	ASTERISK=$(ASTERISK) go test ./linkd/drill -run TestRealAsterisk -count 1 -timeout 60m -v
 

@@ -12,9 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/asterisk"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
 
 // An Asterisk under traffic, whose leader is killed: the truths are equal, calls keep their IDs,
@@ -31,11 +34,12 @@ func TestAsterisk(t *testing.T) {
 	}
 }
 
-// A real Asterisk, SIP phones that call, hold, transfer and wait in a queue, and a cluster whose
-// leader is killed again and again; at last Asterisk itself. After each, the phones, every node and
+// A real Asterisk with a FreePBX-style dialplan and aliases, SIP phones that call, hold, transfer and
+// wait in a queue, and a cluster that is resynced and whose leader is killed again and again; at last Asterisk itself. After each, the phones, every node and
 // every T-Server say the same of every call, and no node had to make up for an event.
 //
-// make test-asterisk runs it; ASTERISK is the program, KILLS how many leaders die (3).
+// make test-asterisk runs it; ASTERISK is the program, KILLS how many leaders die (20), and
+// CALLS_PER_SECOND the traffic (5).
 func TestRealAsterisk(t *testing.T) {
 	program := os.Getenv("ASTERISK")
 	if program == "" {
@@ -44,15 +48,20 @@ func TestRealAsterisk(t *testing.T) {
 	s := newSwitchboard(t, program)
 	kills, err := strconv.Atoi(os.Getenv("KILLS"))
 	if err != nil {
-		kills = 3
+		kills = 20
 	}
-	s.traffic(5)
+	rate, err := strconv.Atoi(os.Getenv("CALLS_PER_SECOND"))
+	if err != nil || rate < 1 {
+		rate = 5
+	}
+	s.traffic(rate)
 	s.judge("before anything is killed")
 	for i := range kills {
 		leader, err := s.cluster.Leader(s.ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
+		s.resync()
 		leader.Kill()
 		if _, err := s.cluster.Leader(s.ctx); err != nil {
 			t.Fatal(err)
@@ -67,9 +76,7 @@ func TestRealAsterisk(t *testing.T) {
 		}
 		s.pace(2 * time.Second) // what its connection begins with may be ahead of the log
 	}
-	if n := madeUp(t, s.cluster); n != 0 {
-		t.Errorf("%d times a node held something else than Asterisk said: events were lost", n)
-	}
+	s.nothingRepaired()
 	s.stop() // in the middle of their calls
 	if s.judge("nobody does anything"); len(s.talks) == 0 {
 		t.Error("no call is up when Asterisk is killed")
@@ -91,6 +98,7 @@ func TestRealAsterisk(t *testing.T) {
 type switchboard struct {
 	t        *testing.T
 	ctx      context.Context
+	site     asterisk.Site
 	pbx      *asterisk.PBX
 	cluster  *Cluster
 	tservers []*tserver.TServer
@@ -111,15 +119,31 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 	limit, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
 	t.Cleanup(cancel)
 	s.ctx = limit
-	var stations, trunks []string
+	s.site = asterisk.Site{Queue: "sales", Endpoints: make(map[string]string), Apps: make(map[string]string)}
+	aliases := "dn \"7000\" {\n    kind    = \"acd\"\n    aliases = [\"sales\"]\n  }\n"
 	for i := range 24 {
-		stations = append(stations, strconv.Itoa(1000+i))
+		dn := strconv.Itoa(1000 + i)
+		s.site.Stations = append(s.site.Stations, dn)
+		switch {
+		case i%2 == 1:
+			s.site.Endpoints[dn] = "desk-" + dn
+		case i%8 == 0:
+			s.site.Apps[dn] = "99" + dn
+		}
+		if alias := s.site.Endpoints[dn] + s.site.Apps[dn]; alias != "" {
+			aliases += fmt.Sprintf("  dn %q {\n    aliases = [%q]\n  }\n", dn, alias)
+		}
 	}
-	for i := range 16 {
-		trunks = append(trunks, fmt.Sprintf("trunk%04d", 100+i))
+	for i := range 16 { // named, numeric, chan_sip, and one that sends 183
+		name := fmt.Sprintf("trunk%04d", 100+i)
+		if i%4 == 1 {
+			name = fmt.Sprintf("48%04d", 100+i)
+		}
+		s.site.Trunks = append(s.site.Trunks, asterisk.Trunk{Endpoint: name, Number: fmt.Sprintf("555%04d", 100+i), ChanSIP: i%4 == 2})
 	}
+	stations := s.site.Stations
 	var err error
-	if s.pbx, err = asterisk.New(program, stations, trunks, t.Fatalf); err != nil {
+	if s.pbx, err = asterisk.NewSite(program, s.site, t.Fatalf); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.pbx.Close)
@@ -131,7 +155,7 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own}
+	o := SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own + aliases}
 	if s.cluster, err = newCluster(o, []string{s.pbx.AMI}); err != nil {
 		t.Fatal(err)
 	}
@@ -162,10 +186,14 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 		}
 	}
 	for _, id := range stations[:4] { // agents take what comes
-		s.pbx.Phones[id].Ring = func(l *asterisk.Leg) { l.Take() }
+		s.pbx.Station(id).Ring = func(l *asterisk.Leg) { l.Take() }
 	}
-	for _, id := range slices.Concat(stations[4:], trunks) {
-		s.free = append(s.free, s.pbx.Phones[id])
+	for _, id := range stations[4:] {
+		s.free = append(s.free, s.pbx.Station(id))
+	}
+	for i := range s.site.Trunks {
+		s.trunk(i).EarlyMedia = i%4 == 3
+		s.free = append(s.free, s.trunk(i))
 	}
 	return s
 }
@@ -224,8 +252,8 @@ func (s *switchboard) person(ctx context.Context) {
 		f()
 		return true
 	}
-	kind := rand.IntN(5)
-	from, to, third := take(kind != 1), take(false), take(false)
+	kind := rand.IntN(7) // 1 is internal; 5 and 6 go out, and 6 is transferred by its caller
+	from, to, third := take(kind != 1 && kind < 5), take(kind >= 5), take(false)
 	if from == nil || to == nil || third == nil {
 		return
 	}
@@ -271,11 +299,14 @@ func (s *switchboard) person(ctx context.Context) {
 	case 0:
 		do(func() { b.Hold(true) })
 		do(func() { b.Hold(false) })
-	case 2:
+	case 2, 6:
 		do(func() {
+			if kind == 6 {
+				a, b = b, a
+			}
 			b.Transfer(third.Number, nil)
 			c = third.Rings()
-			b.Becomes("over")
+			b.HangUp() // a phone does not wait for the NOTIFY, which a loaded Asterisk may not send before the answer
 			is(a, c)
 		})
 		do(func() { c.Take(); c.Becomes("up"); b = c })
@@ -405,6 +436,44 @@ func (s *switchboard) compare() (calls int, wrong []string) {
 		}
 	}
 	return len(truth), wrong
+}
+
+func (s *switchboard) operator() (node apipbconnect.OperatorClient) {
+	for _, node = range s.cluster.Operators() {
+		break
+	}
+	return node
+}
+
+// resync has every device compared with Asterisk's lists, which must change nothing.
+func (s *switchboard) resync() {
+	s.t.Helper()
+	stream, err := s.operator().Resync(s.ctx, connect.NewRequest(&apipb.ResyncRequest{Switch: "pbx"}))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer stream.Close()
+	for stream.Receive() {
+		if p := stream.Msg(); p.Finished && (p.Cleared+p.Found+p.Unsynced != 0 || p.Error != "") {
+			s.t.Errorf("resync: %v", p)
+		}
+	}
+	if err := stream.Err(); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// nothingRepaired checks that no node found a difference between Asterisk's events and its lists.
+func (s *switchboard) nothingRepaired() {
+	s.t.Helper()
+	if n := madeUp(s.t, s.cluster); n != 0 {
+		s.t.Errorf("%d times a node held something else than Asterisk said: events were lost", n)
+	}
+	for _, p := range s.cluster.Nodes {
+		if log, _ := os.ReadFile(p.Log); strings.Contains(string(log), "lists say otherwise") {
+			s.t.Errorf("node %s: Asterisk's lists contradicted its events", p.ID)
+		}
+	}
 }
 
 // madeUp is how often a node wrote that a party was not as events had said.

@@ -16,6 +16,8 @@ import (
 type Phone struct {
 	Number string     // by which others know it
 	Ring   func(*Leg) // called for each call that rings; may be nil
+	// EarlyMedia has it send 183 instead of 180, as many carriers do.
+	EarlyMedia bool
 
 	fail func(string, ...any)
 	name string // of its endpoint
@@ -45,9 +47,6 @@ func newPhone(name string, asterisk int, fail func(string, ...any)) (*Phone, err
 		return nil, err
 	}
 	p := &Phone{fail: fail, name: name, Number: name, port: conn.LocalAddr().(*net.UDPAddr).Port, conn: conn, legs: make(map[string]*Leg), news: make(chan struct{})}
-	if strings.HasPrefix(name, "trunk") {
-		p.Number = "555" + name[5:]
-	}
 	p.reading.Go(p.read)
 	return p, nil
 }
@@ -121,14 +120,14 @@ func (p *Phone) take(text string) {
 	case method == "INVITE" && l == nil:
 		l = &Leg{phone: p, id: h["call-id"], own: fmt.Sprintf("t%d-%d", p.port, len(p.legs)), far: tag(h["from"]), to: uri(h["from"]), target: uri(h["contact"]), state: "ringing", invite: h}
 		p.legs[l.id] = l
-		l.answer(h, "180 Ringing", "")
+		l.alert(h)
 		if p.Ring != nil {
 			go p.Ring(l)
 		}
 	case l == nil:
 		p.reply(h, "481 No such call", "", "")
 	case method == "INVITE" && l.state == "ringing": // it comes again: the answer took too long
-		l.answer(h, "180 Ringing", "")
+		l.alert(h)
 	case method == "INVITE": // changes the sound
 		l.answer(h, "200 OK", p.sdp("sendrecv"))
 	case method == "ACK":
@@ -146,6 +145,14 @@ func (p *Phone) take(text string) {
 			l.ask("BYE", "", "")
 			l.state = "over"
 		}
+	}
+}
+
+func (l *Leg) alert(h map[string]string) {
+	if l.phone.EarlyMedia {
+		l.answer(h, "183 Session Progress", l.phone.sdp("sendrecv"))
+	} else {
+		l.answer(h, "180 Ringing", "")
 	}
 }
 
@@ -213,13 +220,22 @@ func (l *Leg) response(first string, h map[string]string) {
 }
 
 // Call dials a number.
-func (p *Phone) Call(to string) *Leg {
+func (p *Phone) Call(to string) *Leg { return p.invite(to, "") }
+
+// Replace picks up a call that rings at another phone with a Replaces header, as BLF keys do.
+func (p *Phone) Replace(l *Leg) *Leg {
+	var header string
+	l.do(func() { header = fmt.Sprintf("Replaces: %s;to-tag=%s;from-tag=%s\r\n", l.id, l.far, l.own) })
+	return p.invite(l.phone.Number, header)
+}
+
+func (p *Phone) invite(to, more string) *Leg {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.seq++
 	l := &Leg{phone: p, id: fmt.Sprintf("%s-%d-%d", p.name, p.port, p.seq), own: fmt.Sprintf("f%d-%d", p.port, p.seq), to: fmt.Sprintf("sip:%s@%s", to, p.conn.RemoteAddr()), state: "calling"}
 	p.legs[l.id] = l
-	l.ask("INVITE", "", p.sdp("sendrecv"))
+	l.ask("INVITE", more, p.sdp("sendrecv"))
 	return l
 }
 

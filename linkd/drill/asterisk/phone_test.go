@@ -20,6 +20,7 @@ func TestPhoneCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
+	p.Number = "5550100"
 	read := func(method string) (text string, from *net.UDPAddr) {
 		t.Helper()
 		buf := make([]byte, 1<<16)
