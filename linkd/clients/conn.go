@@ -73,6 +73,9 @@ type Conn struct {
 	missed   int   // heartbeats since the client was last heard
 	ended    error // why the loop has to end
 
+	Resets       bool          // the connection is reset if this process dies
+	ReplayMargin time.Duration // acknowledged events are replayed for this long: a reset may discard them
+
 	lostTold time.Time // when the client was last told of lost messages
 	lostMore string    // why it has to be told again; empty: it hasn't
 }
@@ -128,12 +131,18 @@ func (c *Conn) run() {
 	if c.Unasking {
 		probe(c.nc, c.l.o.Heartbeat, c.l.o.Misses)
 	}
+	if c.Resets {
+		resetOnDeath(c.nc, true)
+	}
 	var io sync.WaitGroup
 	stop := make(chan struct{}) // the loop takes no more
 	io.Go(func() { c.read(stop) })
 	io.Go(c.out.run)
 	err := c.loop()
 	close(stop)
+	if c.Resets {
+		resetOnDeath(c.nc, false)
+	}
 	c.farewell(err)
 	at, _ := c.out.Delivered()
 	_ = c.nc.Close()

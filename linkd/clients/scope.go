@@ -50,6 +50,11 @@ func (c *Conn) Hears(v *fsm.State, call *fsm.Call) bool {
 	return c.l.o.Scope != LocalScope || slices.Contains(v.SitesOf(call), c.l.d.Site)
 }
 
+// HearsDevice reports whether the client receives a device's agent and feature events.
+func (c *Conn) HearsDevice(v *fsm.State, d *fsm.Device) bool {
+	return c.l.o.Scope != LocalScope || v.SiteOf(d) == c.l.d.Site
+}
+
 // outside says why something is beyond the listener's scope; nil: it isn't. Any device may be
 // monitored: it may come to this site.
 func (c *Conn) outside(r Right, o Object) *fsm.Refusal {

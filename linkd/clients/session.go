@@ -482,6 +482,6 @@ func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
 // report has what the client is told go into the log from here on.
 func (s *Session) report() {
 	if s.met && s.reports == nil {
-		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.c.at, s.c.out)
+		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.c.at, s.c.delivery())
 	}
 }

@@ -52,7 +52,7 @@ func TestFullFile(t *testing.T) {
 			},
 		}},
 		Cisco: []ciscoserver.Options{{
-			Place: clients.Place{Name: "apps", Address: ":42027", Switch: "pbx"},
+			Place: clients.Place{Name: "apps", Address: ":42027", Switch: "pbx"}, ConnectionDeviceID: ciscoserver.PerCall, ReplayMargin: 500 * time.Millisecond,
 			Options: clients.Options{
 				Resume: clients.Replay, Scope: clients.ClusterScope, Strangers: clients.ServeStrangers, SessionLife: 3 * time.Minute, Heartbeat: time.Minute, Misses: 2,
 				MaxClients: 1000, MaxPerAddress: 100, QueueRecords: 20000, QueueBytes: 16 << 20, WriteTimeout: 10 * time.Second,

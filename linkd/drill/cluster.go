@@ -97,6 +97,9 @@ cisco_listener "applications" {
   strangers       = "serve"
   max_clients     = 2000
   max_per_address = 2000
+  {{- if .PerParty}}
+  connection_device_id = "party"
+  {{- end}}
 }
 {{end}}
 switch "pbx" {

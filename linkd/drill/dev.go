@@ -61,6 +61,7 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 		defer os.RemoveAll(dir)
 	}
 	o.Dir, o.Serve, o.TServers, o.Applications = dir, "any", 2, []uint32{24}
+	o.PerParty = true
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"

@@ -35,6 +35,7 @@ type SceneOptions struct {
 	Release       string        // a linkd of the last release, that the nodes run at first
 	TServers      int           // on one host, as a pair is
 	Applications  []uint32      // for Cisco CTI Server, by the protocol version of each
+	PerParty      bool          // the Cisco listener has connection_device_id = "party"
 	Named         bool          // the T-Servers have addresses and names of their own; only Linux has so many addresses
 	Sites         bool          // each node is at a site of its own, where people sign on
 	Listeners     []string      // names; the T-Servers connect to the first
@@ -154,7 +155,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		nodes := s.Cluster.Nodes // an application knows two of them
 		s.Applications = append(s.Applications, ciscoapp.New(ciscoapp.Options{
 			Name: fmt.Sprintf("application v%d", version), Version: version, Sides: [2]string{nodes[i%3].Cisco, nodes[(i+1)%3].Cisco},
-			Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Logger: o.TServerLogger,
+			Devices: s.Devices, PerParty: o.PerParty, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Logger: o.TServerLogger,
 		}))
 	}
 	return s, nil

@@ -1,4 +1,4 @@
-// Package ged188 reads and writes the messages of Cisco's CTI Server protocol, versions 14 to
+// Package ged188 reads and writes the messages of Cisco's CTI Server protocol, versions 13 to
 // 25, as its Message Reference Guide has them.
 //
 // A message has a fixed part, whose fields and sizes its type and the session's version decide,

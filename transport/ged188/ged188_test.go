@@ -162,7 +162,7 @@ func TestRefusals(t *testing.T) {
 		v     Version
 		want  Status
 	}{
-		"old":                 {frame(13), 0, InvalidVersion},
+		"old":                 {frame(12), 0, InvalidVersion},
 		"new":                 {frame(26), 0, InvalidVersion},
 		"no such message":     {octets(t, "00000000 00000fff"), 20, InvalidMessageType},
 		"of a later version":  {octets(t, "00000000 00000115"), 20, InvalidTypeForVersion},

@@ -10,10 +10,12 @@ import (
 // Version is a version of the protocol.
 type Version uint32
 
-// The versions that this package speaks.
+// The versions that this package speaks are OldestVersion to MaxVersion. MinVersion is the oldest
+// whose layouts were compared with the guide; version 13 is read and written with the same ones.
 const (
-	MinVersion Version = 14
-	MaxVersion Version = 25
+	OldestVersion Version = 13
+	MinVersion    Version = 14
+	MaxVersion    Version = 25
 )
 
 // tagSize is how many octets a floating field's tag has, and its length.
@@ -75,8 +77,8 @@ func Decode(t Type, body []byte, v Version) (*Message, error) {
 		v = Version(binary.BigEndian.Uint32(body[4:]))
 	}
 	switch {
-	case v < MinVersion || v > MaxVersion:
-		return nil, bad(InvalidVersion, "version %d; versions %d to %d are spoken", v, MinVersion, MaxVersion)
+	case v < OldestVersion || v > MaxVersion:
+		return nil, bad(InvalidVersion, "version %d; versions %d to %d are spoken", v, OldestVersion, MaxVersion)
 	case v < form.since:
 		return nil, bad(InvalidTypeForVersion, "%s is of version %d, the session has %d", t, form.since, v)
 	}

@@ -18,7 +18,8 @@ const (
 	ServiceAllEvents         = 0x10
 	ServicePeripheralMonitor = 0x20
 	ServiceActiveStandby     = 0x2000000
-	Services                 = 0x8278BDFF // all bits that are a service
+	Services                 = 0x8278BDFF // all bits that are a service, except ServiceConfigEvents
+	ServiceConfigEvents      = 0x40000
 )
 
 // Bits of CallMsgMask.

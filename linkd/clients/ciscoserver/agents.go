@@ -2,6 +2,7 @@ package ciscoserver
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,7 +21,28 @@ func (s *scene) agent(k *fsmpb.AgentChange) {
 		fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT: workState(k.Pending),
 	}
 	state, ok := states[k.Type]
-	if !ok || s.wants.agents&(1<<state) == 0 {
+	if !ok {
+		return
+	}
+	if !s.wants.current {
+		s.wants.replayed[k.Device] = true
+	}
+	s.agentState(k, state)
+}
+
+// agentsAt reports the agents that are logged on at a device, to a session that has just opened.
+func (s *scene) agentsAt(d *fsm.Device) {
+	var told []string // an agent has an entry for each group
+	for _, a := range d.Agents {
+		if a.LoggedOn && !slices.Contains(told, a.AgentId) {
+			told = append(told, a.AgentId)
+			s.agentState(&fsmpb.AgentChange{Device: d.Id, AgentId: a.AgentId, Pending: a.Pending}, stateOf(a))
+		}
+	}
+}
+
+func (s *scene) agentState(k *fsmpb.AgentChange, state uint16) {
+	if s.wants.agents&(1<<state) == 0 {
 		return
 	}
 	fields := append(agentFields(cmp.Or(k.AgentId, s.c.agentAt(k.Device).GetAgentId())), instrument(k.Device)...)
@@ -28,7 +50,7 @@ func (s *scene) agent(k *fsmpb.AgentChange) {
 		fields = append(fields, ged188.Short(ged188.TagNextAgentState, nextState(k.Pending)))
 	}
 	s.c.send(ged188.TypeAgentStateEvent, &ged188.AgentStateEvent{
-		MonitorID: number(s.monitor.Xref), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, SkillGroupState: state,
+		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, SkillGroupState: state,
 		SkillGroup: noGroup, AgentState: state, MRDID: voice, MaxTaskLimit: 1, ICMAgentID: ged188.None, AgentAvailabilityStatus: available(state),
 	}, fields...)
 }

@@ -14,7 +14,9 @@ import (
 // GED-188 speaks of a client's part in a call: BEGIN_CALL comes when it gets one, before all else, and
 // END_CALL when it no longer has one. All that comes between names the call by the same device, that of
 // BEGIN_CALL: the client's own. If it hears of all, that is a name made for the call: whoever is in it may
-// leave while the client is away. Who did something stands in a field of its own.
+// leave while the client is away. Who did something stands in a field of its own. With PerParty such
+// a client gets the caller's device in BEGIN_CALL, END_CALL and the other events of the whole call, and
+// in a party's events that party's device.
 
 // part is the part in a call that a monitor's client has.
 type part struct{ monitor, call uint64 }
@@ -30,7 +32,7 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 		if !ok { // it was just stopped
 			continue
 		}
-		s := &scene{c: c, monitor: h.Monitor, wants: wants}
+		s := &scene{c: c, monitor: h.Monitor, wants: wants, at: fsm.PositionOf(r.Position)}
 		switch k := r.Kind.(type) {
 		case *fsmpb.Record_Call:
 			s.call(k.Call, h.State)
@@ -51,10 +53,36 @@ type scene struct {
 	c       *conn
 	monitor *clients.Monitor
 	wants   *monitor
+	at      fsm.Position // of the event
 }
 
-// name is the device by which the client is to know a call.
-func (s *scene) name(call uint64) string { return cmp.Or(s.monitor.Device, madeName(call)) }
+// monitorID is the MonitorID of events: 0 for the ALL_EVENTS service, which has no monitor.
+func (s *scene) monitorID() uint32 {
+	if s.monitor.Everything() {
+		return 0
+	}
+	return number(s.monitor.Xref)
+}
+
+// perParty reports whether events name the connection of their own party.
+func (s *scene) perParty() bool {
+	return s.monitor.Device == "" && s.c.o.ConnectionDeviceID == PerParty
+}
+
+// name is the device by which the client is to know a call. k is the event that brings it, or nil.
+func (s *scene) name(call uint64, k *fsmpb.CallChange) string {
+	if !s.perParty() {
+		return cmp.Or(s.monitor.Device, madeName(call))
+	}
+	now := s.now(call, k)
+	if caller := now.Calling.GetId(); caller != "" && (there(k, caller) || slices.ContainsFunc(now.Connections, func(x *fsm.Connection) bool { return x.Device == caller })) {
+		return caller
+	}
+	if k.GetDevice() == "" && len(now.Connections) > 0 {
+		return now.Connections[0].Device
+	}
+	return cmp.Or(k.GetDevice(), madeName(call))
+}
 
 func madeName(call uint64) string { return "call" + strconv.FormatUint(uint64(number(call)), 10) }
 
@@ -106,15 +134,6 @@ func joins(t fsmpb.EventType) bool {
 	return false
 }
 
-// others tells who else is in a call, to a client that catches up.
-func (s *scene) others(call uint64, k *fsmpb.CallChange) {
-	for _, h := range k.Heard {
-		if !s.wants.current && (h.Device != k.Device || k.Type == fsmpb.EventType_CALL_INFORMATION) {
-			s.state(&fsmpb.CallChange{Call: call, Calling: k.Calling, Called: k.Called}, h.Device, h.State)
-		}
-	}
-}
-
 // leave tells the client that it has no part in a call any more: its device left, or everybody.
 func (s *scene) leave(call uint64, k *fsmpb.CallChange) {
 	device, known := s.part(call)
@@ -130,7 +149,7 @@ func (s *scene) leave(call uint64, k *fsmpb.CallChange) {
 
 // there tells whether a device is in the call after an event; without one, whether any is.
 func there(k *fsmpb.CallChange, device string) bool {
-	return slices.ContainsFunc(k.Heard, func(h *fsmpb.Hearer) bool {
+	return slices.ContainsFunc(k.GetHeard(), func(h *fsmpb.Hearer) bool {
 		return (device == "" || h.Device == device) && h.State != fsmpb.ConnectionState_NULL
 	})
 }
@@ -167,13 +186,13 @@ func (s *scene) joined(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 
 // begin tells the client that it has a part in a call. k is the event that brings it; nil: it is alive.
 func (s *scene) begin(call uint64, k *fsmpb.CallChange) {
-	device := s.name(call)
+	device := s.name(call, k)
 	s.c.calls[part{s.monitor.Xref, call}] = device
 	v := s.c.View()
 	now := s.now(call, k)
 	fields, named := contextFields(now)
 	s.send(ged188.MaskBeginCall, ged188.TypeBeginCallEvent, &ged188.BeginCall{
-		MonitorID: number(s.monitor.Xref), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: s.c.callType(v, now),
+		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: s.c.callType(v, now),
 		ConnectionDeviceIDType: s.idType(), ConnectionCallID: number(call), CalledPartyDisposition: ged188.None16,
 	}, append([]ged188.Field{connection(device)}, fields...)...)
 }
@@ -274,17 +293,9 @@ func (c *conn) catchUp(v *fsm.State, xref uint64, wants *monitor) {
 			if m.Everything() && d.Service == fsmpb.ServiceState_SERVICE_OUT {
 				s.service(&fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: d.Id})
 			}
+			if m.Everything() && !wants.replayed[d.Id] && c.HearsDevice(v, d) {
+				s.agentsAt(d)
+			}
 		}
-	}
-}
-
-// alive tells a call that lives, and who is in it.
-func (s *scene) alive(v *fsm.State, call *fsm.Call) {
-	if _, known := s.part(call.Id); known || !s.c.Hears(v, call) || len(call.Connections) == 0 {
-		return
-	}
-	s.begin(call.Id, nil)
-	for _, x := range call.Connections {
-		s.state(&fsmpb.CallChange{Call: call.Id, Calling: call.Calling, Called: call.Called, LastRedirection: call.LastRedirection}, x.Device, x.State)
 	}
 }

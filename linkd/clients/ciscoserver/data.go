@@ -69,7 +69,7 @@ func (s *scene) data(k *fsmpb.CallChange, call uint64) {
 	device, _ := s.part(call)
 	fields = append([]ged188.Field{connection(device), deviceField(ged188.TagNewConnectionDevice, device)}, fields...)
 	s.send(ged188.MaskCallDataUpdate, ged188.TypeCallDataUpdateEvent, &ged188.CallDataUpdate{
-		MonitorID: number(s.monitor.Xref), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: ged188.None16,
+		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: ged188.None16,
 		ConnectionDeviceIDType: s.idType(), ConnectionCallID: number(call), NewConnectionDeviceIDType: s.idType(), NewConnectionCallID: number(call), CalledPartyDisposition: ged188.None16,
 	}, fields...)
 }

@@ -16,14 +16,14 @@ func (s *scene) send(mask uint32, t ged188.Type, fixed any, fields ...ged188.Fie
 
 func (s *scene) head(call uint64) ged188.Call {
 	return ged188.Call{
-		MonitorID: number(s.monitor.Xref), PeripheralID: s.c.peripheral, PeripheralType: peripheralType,
+		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType,
 		ConnectionDeviceIDType: s.idType(), ConnectionCallID: number(call),
 	}
 }
 
 // idType says what kind of device the client knows its calls by.
 func (s *scene) idType() uint16 {
-	if s.monitor.Device == "" {
+	if s.monitor.Device == "" && !s.perParty() {
 		return ged188.ConnectionDynamic
 	}
 	return ged188.ConnectionStatic
@@ -79,6 +79,9 @@ func (p *parties) add(t ged188.Tag, who *fsmpb.Party, otherwise string) uint16 {
 // event tells an event of one call. local is the state of the client's part in it.
 func (s *scene) event(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 	device, _ := s.part(k.Call)
+	if s.perParty() && k.Device != "" {
+		device = k.Device
+	}
 	head, end, p := s.head(k.Call), ending(local, k.Cause), parties{connection(device)}
 	subject := func(t ged188.Tag) uint16 { return p.add(t, k.Subject, k.Device) }
 	calling := func() uint16 { return p.add(ged188.TagCallingDevice, k.Calling, "") }
@@ -142,14 +145,20 @@ func (s *scene) join(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 	}
 	primary, known := s.part(first)
 	if !known {
-		primary = s.name(first)
+		primary = s.name(first, k)
+	}
+	if s.perParty() {
+		primary = k.Device // the connections of the party that joins the calls
 	}
 	p := parties{deviceField(ged188.TagPrimaryDevice, primary)}
 	fixed := &ged188.CallJoined{
-		MonitorID: number(s.monitor.Xref), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, PrimaryDeviceIDType: s.idType(), PrimaryCallID: number(first),
+		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, PrimaryDeviceIDType: s.idType(), PrimaryCallID: number(first),
 		Line: noLine, SkillGroup: noGroup, SecondaryDeviceIDType: ged188.None16, SecondaryCallID: ged188.None, Ending: ending(local, k.Cause),
 	}
 	if secondary, known := s.part(second); known {
+		if s.perParty() {
+			secondary = k.Device
+		}
 		p = append(p, deviceField(ged188.TagSecondaryDevice, secondary))
 		fixed.SecondaryDeviceIDType, fixed.SecondaryCallID = s.idType(), number(second)
 	}
@@ -174,33 +183,6 @@ func partyFields(call uint64, device string) []ged188.Field {
 	return []ged188.Field{
 		ged188.Long(ged188.TagPartyCall, number(call)), ged188.Short(ged188.TagPartyDeviceType, ged188.ConnectionStatic), deviceField(ged188.TagPartyDevice, device),
 	}
-}
-
-// state tells how a device is in a call by the event that once led to it, marked as a snapshot's. k says
-// which call that is, and who calls whom. Of devices outside no event tells, and neither does this.
-func (s *scene) state(k *fsmpb.CallChange, device string, state fsmpb.ConnectionState) {
-	if _, ours := s.c.View().Device(s.c.o.Switch, device); !ours {
-		return
-	}
-	k.Device, k.State, k.Cause = device, state, snapshot
-	switch state {
-	case fsmpb.ConnectionState_INITIATED:
-		k.Type = fsmpb.EventType_SERVICE_INITIATED
-	case fsmpb.ConnectionState_ALERTING:
-		k.Type = fsmpb.EventType_DELIVERED
-	case fsmpb.ConnectionState_CONNECTED:
-		k.Type = fsmpb.EventType_ESTABLISHED
-		if k.Calling.GetId() == device {
-			k.Type = fsmpb.EventType_ORIGINATED
-		}
-	case fsmpb.ConnectionState_HOLD:
-		k.Type = fsmpb.EventType_HELD
-	case fsmpb.ConnectionState_QUEUED_STATE:
-		k.Type = fsmpb.EventType_QUEUED
-	case fsmpb.ConnectionState_FAIL:
-		k.Type = fsmpb.EventType_FAILED
-	}
-	s.event(k, state)
 }
 
 // localState is the guide's LocalConnectionState.

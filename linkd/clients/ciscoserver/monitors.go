@@ -14,17 +14,21 @@ import (
 type monitor struct {
 	calls, agents uint32 // masks
 	current       bool   // everything that is alive was told
+
+	// While the monitor catches up:
+	answers  map[connectionOf]*fsmpb.Position // see progress
+	replayed map[string]bool                  // devices whose agent events were replayed
 }
 
 // started notes a monitor that came up. What its client missed follows, then what is alive of which it
 // heard nothing by that, then what is new.
 func (c *conn) started(xref uint64, calls, agents uint32) {
-	m := &monitor{calls: calls, agents: agents}
+	m := &monitor{calls: calls, agents: agents, replayed: make(map[string]bool)}
 	c.monitors[xref] = m
 	c.Present(func(v *fsm.State) {
 		c.catchUp(v, xref, m)
 		c.over = nil
-		m.current = true
+		m.current, m.answers, m.replayed = true, nil, nil
 	})
 }
 
@@ -37,6 +41,9 @@ func (c *conn) forget(xref uint64) {
 // xrefOf finds a monitor by its number.
 func (c *conn) xrefOf(n uint32) (uint64, *monitor) {
 	xref := idOf(n, maps.Keys(c.monitors))
+	if n == 0 && c.services&ged188.ServiceAllEvents != 0 {
+		xref = c.own
+	}
 	return xref, c.monitors[xref]
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/transport/ged188"
 )
 
-// served is how a request is served, and what a client must have for it: one of some services, and a right.
+// served is how a request is served, and what a client must have for it: one of some services (0: any session), and a right.
 type served struct {
 	services uint32
 	right    clients.Right
@@ -39,6 +39,8 @@ var requests = map[ged188.Type]served{
 	ged188.TypeSetCallDataReq:       {toChange, clients.MayControl, false, (*conn).setCallData},
 	ged188.TypeReleaseCallReq:       {toChange, clients.MayMonitor, true, (*conn).grant},
 	ged188.TypeRegisterVariablesReq: {toChange, clients.MayMonitor, true, (*conn).grant},
+	ged188.TypeQueryDeviceInfoReq:   {toAsk, clients.MayMonitor, true, (*conn).queryDevice},
+	ged188.TypeClientEventReportReq: {0, clients.MayMonitor, true, (*conn).grant},
 }
 
 // oldAnswers is for how long a client that opens again may hear what became of earlier requests.
@@ -53,7 +55,7 @@ func (c *conn) request(m *ged188.Message) {
 	if !ok {
 		r = served{ged188.ServiceClientControl, clients.MayControl, false, (*conn).control}
 	}
-	if c.services&r.services == 0 {
+	if r.services != 0 && c.services&r.services == 0 {
 		c.refuse(m.InvokeID, ged188.FunctionNotAvailable)
 		return
 	}

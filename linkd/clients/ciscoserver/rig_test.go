@@ -308,6 +308,8 @@ func line(m *ged188.Message) string {
 		return part(f.ConnectionCallID, f.Ending)
 	case *ged188.CallEstablished:
 		return part(f.ConnectionCallID, f.Ending)
+	case *ged188.CallReachedNetwork:
+		return part(f.ConnectionCallID, f.Ending)
 	case *ged188.CallOfDevice:
 		return part(f.ConnectionCallID, f.Ending)
 	case *ged188.CallCleared:

@@ -60,7 +60,9 @@ func (c *conn) Message(message any) {
 	}
 	switch c.phase {
 	case open:
-		c.request(m)
+		if !c.configuration(m) {
+			c.request(m)
+		}
 	case standby:
 		c.refuse(m.InvokeID, ged188.FunctionNotAvailable)
 	default:
@@ -114,7 +116,7 @@ func (c *conn) wrong(r *ged188.OpenReq, f ged188.Fields) *ged188.Error {
 		return bad(ged188.RequiredDataMissing, "it has no ClientID")
 	case r.IdleTimeout < minIdle:
 		return bad(ged188.InvalidTimeout, "its IdleTimeout is %d s, and the least is %d", r.IdleTimeout, minIdle)
-	case unused(r.ServiceRequested, ged188.Services):
+	case unused(r.ServiceRequested, ged188.Services|ged188.ServiceConfigEvents):
 		return bad(ged188.InvalidServiceMask, "ServicesRequested %#x has bits that mean nothing", r.ServiceRequested)
 	case unused(r.CallMsgMask, ged188.CallMsgs):
 		return bad(ged188.InvalidCallMsgMask, "CallMsgMask %#x has bits that mean nothing", r.CallMsgMask)
@@ -290,6 +292,9 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 		InvokeID: r.InvokeID, ServiceGranted: c.services, MonitorID: number(monitor), PGStatus: c.pgStatus(), ICMTime: uint32(time.Now().Unix()),
 		PeripheralType: peripheralType, AgentState: ged188.AgentUnknown, SessionType: session,
 	}
+	if c.services&ged188.ServiceAllEvents != 0 {
+		conf.MonitorID = 0
+	}
 	if c.online {
 		conf.PeripheralOnline = 1
 	}
@@ -299,7 +304,7 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 		conf.AgentState = stateOf(agent)
 		own = append(agentFields(agent.GetAgentId()), instrument(c.device)...)
 	}
-	c.send(ged188.TypeOpenConf, conf, own...)
+	c.send(ged188.TypeOpenConf, conf, append(own, c.peripheralFields()...)...)
 }
 
 // Ping implements clients.Dialect: another client of this name and seat has come, and this one's

@@ -45,7 +45,7 @@ func TestRefusedOpening(t *testing.T) {
 		change func(*ged188.OpenReq)
 		status string
 	}{
-		"version 13":        {func(r *ged188.OpenReq) { r.VersionNumber = 13 }, "1"},
+		"version 12":        {func(r *ged188.OpenReq) { r.VersionNumber = 12 }, "1"},
 		"no device":         {func(r *ged188.OpenReq) { r.ServiceRequested = ged188.ServiceClientEvents }, "6"},
 		"peripheral":        {func(r *ged188.OpenReq) { r.PeripheralID = 7 }, "7"},
 		"idle time":         {func(r *ged188.OpenReq) { r.IdleTimeout = 19 }, "18"},

@@ -23,8 +23,10 @@ type Options struct {
 	// PerDevice says that the switch keeps the order of one device's events only: what
 	// a caller did may be told after what the called one made of it.
 	PerDevice bool
-	Journal   bool // keep every event of a call
-	Logger    hclog.Logger
+	// PerParty says that each party of a call has its own ConnectionDeviceID.
+	PerParty bool
+	Journal  bool // keep every event of a call
+	Logger   hclog.Logger
 }
 
 // What the guide has clients wait.

@@ -76,7 +76,10 @@ type identity struct {
 
 func (i identity) String() string { return fmt.Sprint(i.call) }
 
-func (m Message) identity(prefix string, tag uint16) identity {
+func (a *Application) identity(m Message, prefix string, tag uint16) identity {
+	if a.o.PerParty {
+		return identity{call: m.Numbers[prefix+"CallID"]}
+	}
 	return identity{m.Numbers[prefix+"CallID"], m.Numbers[prefix+"DevIDType"], m.text(tag)}
 }
 
@@ -117,7 +120,7 @@ func (a *Application) callEvent(m Message) (subject string) {
 	case "CALL_CONFERENCED_EVENT", "CALL_TRANSFERRED_EVENT":
 		return a.merged(m)
 	case "BEGIN_CALL_EVENT":
-		id := m.identity("Conn", tagConnection)
+		id := a.identity(m, "Conn", tagConnection)
 		if a.calls[id] != nil {
 			a.fault("call %s begins twice", id)
 		}
@@ -127,7 +130,7 @@ func (a *Application) callEvent(m Message) (subject string) {
 		a.look(id, c.peripheral)
 		return ""
 	}
-	id := m.identity("Conn", tagConnection)
+	id := a.identity(m, "Conn", tagConnection)
 	c := a.calls[id]
 	if c == nil {
 		a.fault("%s of call %s, which has not begun or has ended", m.Name, id)
@@ -149,7 +152,7 @@ func (a *Application) callEvent(m Message) (subject string) {
 		}
 	case "CALL_DATA_UPDATE_EVENT":
 		c.tell(m)
-		if now := m.identity("NewConn", tagNewConnection); now != id {
+		if now := a.identity(m, "NewConn", tagNewConnection); now != id {
 			delete(a.calls, id)
 			a.calls[now] = c
 		}
@@ -187,9 +190,9 @@ func (m Message) tells() bool {
 
 // merged takes a conference or a transfer: of two calls one goes on, with the parties that are listed.
 func (a *Application) merged(m Message) string {
-	ids := []identity{m.identity("Primary", tagPrimary)}
+	ids := []identity{a.identity(m, "Primary", tagPrimary)}
 	if m.Numbers["SecondaryCallID"] != nobody { // in a single step there is none
-		ids = append(ids, m.identity("Secondary", tagSecondary))
+		ids = append(ids, a.identity(m, "Secondary", tagSecondary))
 	}
 	controller := m.text(37)
 	if m.Name == "CALL_TRANSFERRED_EVENT" {
