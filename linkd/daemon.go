@@ -247,8 +247,8 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	d.node.Duty(func(ctx context.Context, _ uint64) error {
 		return provision.CarryOut(ctx, d.node.Log(), d.node.Replica(), d.log.Named("provision"))
 	})
-	d.node.Duty(func(ctx context.Context, _ uint64) error {
-		return logUnsyncedParties(ctx, d.node.Replica(), d.log.Named("resync"))
+	d.node.Duty(func(ctx context.Context, term uint64) error {
+		return logUnsyncedParties(ctx, d.node.Replica(), term, d.log.Named("resync"))
 	})
 	d.node.Duty(d.alarms.Lead)
 	err = d.start(ctx, p)

@@ -127,8 +127,8 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 	i.Duty(func(ctx context.Context, _ uint64) error {
 		return deadlines.Run(ctx, i.Log(), i.Replica(), i.Replica().NowMS, d.log.Named("deadlines"))
 	})
-	i.Duty(func(ctx context.Context, _ uint64) error {
-		return logUnsyncedParties(ctx, i.Replica(), d.log.Named("resync"))
+	i.Duty(func(ctx context.Context, term uint64) error {
+		return logUnsyncedParties(ctx, i.Replica(), term, d.log.Named("resync"))
 	})
 	if err := i.Begin(ctx); err != nil {
 		return nil, errors.Join(err, i.End())
