@@ -47,6 +47,7 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.DurationFlag{Name: "reply-timeout", Destination: &o.CSTA.ReplyTimeout, Usage: "time limit for a router's RouteSelect", Value: 2 * time.Second},
 		&cli.StringSliceFlag{Name: "ami-setup", Usage: "`NAME` of a way in which the Asterisk differs from a plain one; repeat for several: " + strings.Join(amiface.SetupNames(), ", ")},
 		&cli.StringFlag{Name: "xsi-domain", Destination: &o.Xsi.Domain, Usage: "domain part of user IDs", Value: "pbx.example"},
+		&cli.StringFlag{Name: "xsi-user-prefix", Destination: &o.Xsi.UserPrefix, Usage: "text before the number in user IDs, such as Desk_"},
 		&cli.StringFlag{Name: "xsi-user", Destination: &o.Xsi.User, Usage: "user for Basic authentication", Value: "ctiadmin@pbx.example"},
 		&cli.StringFlag{Name: "xsi-password", Destination: &o.Xsi.Password, Usage: "password for Basic authentication", Value: "secret"},
 		&cli.StringFlag{Name: "xsi-token", Destination: &o.Xsi.Token, Usage: "token for Bearer authentication", Value: "token"},

@@ -44,6 +44,7 @@ import (
 //	silence      write nothing more on the open channels of {"link": 1}, but answer their heartbeats
 //	answer       answer requests with {"status_code": 503, "retry_after": 5}: on {"link": 1}, {"services": ["heartbeat"]},
 //	             {"percent": 50} or {"count": 10} of them, for {"seconds": 60}; status_code 0 ends all of these
+//	token        accept only this Bearer {"token": "new"} from now on
 //	terminate    end the channels of {"link": 1} with a {"reason": "Expired"}
 //	forgetset    let all channel sets vanish, with their subscriptions, without a word; with {"alive": true} the heartbeats
 //	             of their channels are answered as before
@@ -83,6 +84,7 @@ type Fault struct {
 	Uncontrolled float64 `json:"uncontrolled"` // percent of the calls that are kept
 	Notice       Notice  `json:"notice"`
 	Alive        bool    `json:"alive"`
+	Token        string  `json:"token"`
 	Cut          Cut     `json:"cut"`
 }
 

@@ -32,6 +32,7 @@ type Face struct {
 func New(s *host.Switch, opt Options) *Face {
 	f := &Face{s: s, opt: opt, rng: s.Rand(0x587369), losses: newLosses(), budget: budget{tokens: opt.Rate, spent: s.Model.Now}}
 	users := newUsers(s.Model, opt.Domain)
+	users.prefix = opt.UserPrefix
 	f.subscriptions = subscriptions{f: f, byID: map[string]*subscription{}, about: map[*user][]*subscription{}}
 	f.channels = channels{f: f, open: map[string]*channel{}, sets: map[string]*set{}}
 	f.messages = messages{f: f, waiting: map[string]*message{}, answered: model.NewRing[string](answeredLimit), isAnswered: map[string]bool{}}

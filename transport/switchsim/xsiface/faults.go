@@ -1,6 +1,7 @@
 package xsiface
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -74,6 +75,11 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		}
 	case "answer":
 		return true, f.answerWith(x)
+	case "token":
+		if x.Token == "" {
+			return true, errors.New("rotate the token: token is empty, want the new one")
+		}
+		f.opt.Token = x.Token
 	case "terminate":
 		if !slices.Contains(reasons, x.Reason) {
 			return true, fmt.Errorf("terminate channels: there is no reason %q, want one of %q", x.Reason, reasons)

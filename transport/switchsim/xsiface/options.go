@@ -19,6 +19,8 @@ type Options struct {
 	Relisten func(xsp int) (net.Listener, error)
 	// Domain is what follows a device's number in a user ID. Default "pbx.example".
 	Domain string
+	// UserPrefix precedes the number in user IDs, as in Desk_1000@pbx.example. Default none.
+	UserPrefix string
 	// Provider and Group are the service provider and the group that all users are in. Default "provider" and "group".
 	Provider, Group string
 	// User and Password are whom Basic authentication lets in. Default "ctiadmin@pbx.example" and "secret".

@@ -87,6 +87,7 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	serve := q.route()
 	q.log = &host.Request{Link: x.Number, Service: q.service}
 	if rule := host.Pick(f.ruled, q.log, q.m.Now, f.rng); rule != nil {
+		f.counts.Injected++
 		return ruled(rule, r)
 	}
 	if !f.lets(r) {

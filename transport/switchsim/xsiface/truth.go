@@ -99,6 +99,7 @@ type Counters struct {
 	Dropped        uint64 `json:"dropped"`    // given up
 	Doubled        uint64 `json:"doubled"`
 	Overloaded     uint64 `json:"overloaded"` // requests answered with 503
+	Injected       uint64 `json:"injected"`   // requests that the fault "answer" responded to
 	Failovers      uint64 `json:"failovers"`
 	Resyncs        uint64 `json:"resyncs"` // users told without being asked
 }

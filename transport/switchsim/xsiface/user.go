@@ -174,6 +174,7 @@ func (u *user) lose(c model.CallID) {
 
 // users are all of them. Each has an extension, a number and a user ID; everybody else is a number in the network.
 type users struct {
+	prefix string // of user IDs
 	domain string
 	all    []*user
 	queues []*user
@@ -202,11 +203,12 @@ func newUsers(m *model.Model, domain string) users {
 }
 
 // id is the user that a device is.
-func (x *users) id(device string) string { return device + "@" + x.domain }
+func (x *users) id(device string) string { return x.prefix + device + "@" + x.domain }
 
 // named finds a user by ID, or nil.
 func (x *users) named(id string) *user {
-	if device, domain, _ := strings.Cut(id, "@"); domain == x.domain {
+	id, prefixed := strings.CutPrefix(id, x.prefix)
+	if device, domain, _ := strings.Cut(id, "@"); prefixed && domain == x.domain {
 		return x.at[device]
 	}
 	return nil
