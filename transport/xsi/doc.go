@@ -23,7 +23,7 @@
 // EventChannel.Respond: whoever consumes the event decides when, and whether
 // with 200 or with 500. Client.Subscribe and its neighbours order events,
 // Client.User controls calls. Renewals says when a subscription is half over,
-// Sequences finds gaps.
+// Sequences finds gaps. A Throttle withholds requests after a 429 or 503.
 //
 // # What it never does
 //

@@ -38,12 +38,17 @@ type StatusError struct {
 	Info   *ErrorInfo // nil if the answer held none
 	// RetryAfter is what the server asked for, 0 if it didn't.
 	RetryAfter time.Duration
+
+	withheld bool // not sent: Status is that of an earlier request
 }
 
 func (e *StatusError) Error() string {
 	text := fmt.Sprintf("%s %s: %d %s", e.Method, e.Path, e.Status, http.StatusText(e.Status))
 	if e.Info != nil {
 		text += fmt.Sprintf(": %s (%d)", e.Info.SummaryEnglish, e.Info.ErrorCode)
+	}
+	if e.withheld {
+		text += fmt.Sprintf(" (not sent: backing off for %v)", e.RetryAfter.Round(time.Millisecond))
 	}
 	return text
 }

@@ -36,6 +36,9 @@ type request struct {
 // returns the last response, whatever its status, and the address that it came
 // from. sent reports whether the request may have reached a server.
 func (s *server) send(ctx context.Context, q request) (r *http.Response, peer net.Addr, sent bool, err error) {
+	if err := s.opt.Throttle.admit(ctx, q); err != nil {
+		return nil, nil, false, err
+	}
 	u, err := url.Parse(s.base.String() + q.path)
 	if err != nil {
 		return nil, nil, false, err
@@ -49,6 +52,7 @@ func (s *server) send(ctx context.Context, q request) (r *http.Response, peer ne
 	}
 	trace := &httptrace.ClientTrace{GotConn: func(i httptrace.GotConnInfo) { peer, sent = i.Conn.RemoteAddr(), true }}
 	ctx = httptrace.WithClientTrace(ctx, trace)
+	renewed := false
 	for range maxRedirects + 1 {
 		sent = false // what was redirected wasn't obeyed
 		h, err := s.newRequest(ctx, q.method, u, body)
@@ -60,6 +64,14 @@ func (s *server) send(ctx context.Context, q request) (r *http.Response, peer ne
 			return nil, nil, sent, err
 		}
 		s.cookies.take(u, r)
+		if wait := s.opt.Throttle.note(q.class(), r); wait > 0 && s.opt.Throttled != nil {
+			s.opt.Throttled(q.class(), wait)
+		}
+		if !renewed && r.StatusCode == http.StatusUnauthorized && s.credentialsChanged(ctx, h) {
+			renewed = true // a token was replaced while the request was on its way
+			r.Body.Close()
+			continue
+		}
 		next, err := redirected(u, r)
 		if next == nil && err == nil {
 			return r, peer, sent, nil
@@ -71,6 +83,15 @@ func (s *server) send(ctx context.Context, q request) (r *http.Response, peer ne
 		u = next
 	}
 	return nil, nil, false, fmt.Errorf("%w: more than %d in a row", ErrRedirect, maxRedirects)
+}
+
+// credentialsChanged reports whether a request would now be sent with other credentials.
+func (s *server) credentialsChanged(ctx context.Context, h *http.Request) bool {
+	if s.opt.Credentials == nil {
+		return false
+	}
+	value, err := s.opt.Credentials(ctx)
+	return err == nil && value != h.Header.Get("Authorization")
 }
 
 func (s *server) newRequest(ctx context.Context, method string, u *url.URL, body []byte) (*http.Request, error) {
@@ -125,6 +146,9 @@ func (s *server) do(ctx context.Context, q request) (Document, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opt.Timeout)
 	defer cancel()
 	r, _, sent, err := s.send(ctx, q)
+	if Withheld(err) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, &RequestError{q.method, q.path, sent, err}
 	}

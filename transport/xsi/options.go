@@ -36,6 +36,10 @@ type Options struct {
 	Conns int
 	// MaxDocument limits one document in octets. Default MaxDocument.
 	MaxDocument int
+	// Throttle, if set, withholds requests while the server throttles their class. Throttled, if
+	// set, is called when such a period begins, with the first pause.
+	Throttle  *Throttle
+	Throttled func(class Class, wait time.Duration)
 	// Trace is told of each request ("PUT /path?query"), of what it is answered with ("200 PUT
 	// /path"), and of what comes on a channel's stream (an empty line), with the document;
 	// never of credentials. It is called by several goroutines, and must neither keep nor

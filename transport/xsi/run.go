@@ -116,6 +116,14 @@ func (e *EventChannel) beat(ctx context.Context) error {
 		}
 		e.opt.Trouble(fmt.Errorf("heartbeat: %w", err))
 		wait = e.opt.Heartbeat / 4
+		if status, ok := errors.AsType[*StatusError](err); ok && status.RetryAfter > 0 && !status.withheld {
+			wait = status.RetryAfter
+		}
+		// Rounding the pause up could miss the server's timeout.
+		if left := e.server.opt.Throttle.Remaining(ClassHeartbeat); left > wait || Withheld(err) {
+			wait = left
+		}
+		wait = min(wait, 2*e.opt.Heartbeat-time.Since(answered))
 	}
 	return nil
 }
