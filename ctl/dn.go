@@ -140,6 +140,7 @@ func wholeDevice(s *screen, d *apipb.DeviceInfo, now when) {
 		"kind", d.Kind,
 		"provisioned", yesNo(d.Provisioned),
 		"aliases", strings.Join(d.Aliases, ", "),
+		"user id", d.UserId,
 		"service", strings.TrimSuffix(d.Service+": "+d.OutBecause, ": "),
 		"service from", d.ServiceFrom,
 		"site", d.Owner,

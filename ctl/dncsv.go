@@ -15,7 +15,7 @@ import (
 
 // columns are those of the CSV file, in the order that export writes: fields of the
 // API's DeviceInfo, texts or lists of texts.
-var columns = []string{"switch", "id", "kind", "aliases", "service_from", "site", "default_route", "owner_clients", "further_routes", "dialled_as"}
+var columns = []string{"switch", "id", "kind", "aliases", "service_from", "site", "default_route", "owner_clients", "further_routes", "dialled_as", "user_id"}
 
 // keywords are the values of the columns that take only some. The first is the default.
 var keywords = map[string][]string{

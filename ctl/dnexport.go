@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -80,24 +81,29 @@ func (c *cmd) exportTo(ctx context.Context, w io.Writer) (n int, err error) {
 			return 0, err
 		}
 	}
-	if err := out.Write(columns); err != nil {
-		return 0, err
-	}
+	var all []*apipb.DeviceInfo
 	fetch := c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch")}, &applied{})
 	for last := false; !last; {
 		var page []*apipb.DeviceInfo
 		if page, last, err = fetch(pageSize); err != nil {
 			return n, err
 		}
-		for _, d := range page {
-			if !d.Provisioned {
-				continue // the switch named it; nobody configured it
-			}
-			if err := out.Write(cellsOf(d, forSpreadsheet)); err != nil {
-				return n, err
-			}
-			n++
+		// A DN that is not provisioned was only named by the switch.
+		all = append(all, slices.DeleteFunc(page, func(d *apipb.DeviceInfo) bool { return !d.Provisioned })...)
+	}
+	// The last column, user_id, is written only if it is used: earlier releases do not know it.
+	width := len(columns)
+	if !slices.ContainsFunc(all, func(d *apipb.DeviceInfo) bool { return d.UserId != "" }) {
+		width--
+	}
+	if err := out.Write(columns[:width]); err != nil {
+		return 0, err
+	}
+	for _, d := range all {
+		if err := out.Write(cellsOf(d, forSpreadsheet)[:width]); err != nil {
+			return n, err
 		}
+		n++
 	}
 	out.Flush()
 	return n, out.Error()

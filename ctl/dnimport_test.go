@@ -42,6 +42,18 @@ func TestExportImportsUnchanged(t *testing.T) {
 	}
 }
 
+func TestUserIDSurvivesExport(t *testing.T) {
+	addr := serve(t, newFake())
+	run(t, []string{addr}, "dn", "import", write(t, "switch,id,User ID\npbx1,3000,Desk_3000@pbx.example\n")).want(t, exitOK, "")
+	export := run(t, []string{addr}, "dn", "export")
+	if !strings.Contains(export.out, ",dialled_as,user_id\n") || !strings.Contains(export.out, ",Desk_3000@pbx.example\n") {
+		t.Errorf("export:\n%s", export.out)
+	}
+	if r := run(t, []string{addr}, "dn", "import", write(t, export.out)); !strings.Contains(r.out, "5 unchanged") {
+		t.Error(r.out)
+	}
+}
+
 func TestExportToAFile(t *testing.T) {
 	f := newFake()
 	f.pageSize = 1

@@ -29,7 +29,7 @@ var jsonKeys = map[protoreflect.Name]string{
 	"VariableInfo": "name value",
 	"PartyInfo":    "device state since",
 	"CallName":     "link call",
-	"DeviceInfo": "switch id kind provisioned aliases service_from site default_route owner_clients further_routes dialled_as service out_because owner signed_on agents " +
+	"DeviceInfo": "switch id kind provisioned aliases service_from site default_route owner_clients further_routes dialled_as user_id service out_because owner signed_on agents " +
 		"dnd forwarding calls monitors monitored verified refused silent",
 	"AgentInfo":    "agent group state pending reason",
 	"ForwardInfo":  "type on destination",

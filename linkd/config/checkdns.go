@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -94,6 +95,9 @@ func (d *decoder) checkDNs(s *Switch, switches map[string]bool) {
 			names[name] = dn.Number
 		}
 		claim(dn.Number, d.at[&dn.Number])
+		if dn.UserID != "" {
+			claim(userid.Alias(dn.UserID), d.at[&dn.UserID])
+		}
 		for _, a := range dn.Aliases {
 			claim(a, d.at[&dn.Aliases])
 			if r := ranges.find(a); r != nil {

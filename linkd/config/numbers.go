@@ -99,7 +99,7 @@ func (s *Switch) SetNumbers(all map[string]DN) {
 	}
 	for _, number := range slices.SortedFunc(maps.Keys(all), byNumber) {
 		d := all[number]
-		plain := len(d.Aliases)+len(d.FurtherRoutes)+len(d.DialledAs) == 0 && d.DefaultRoute == ""
+		plain := len(d.Aliases)+len(d.FurtherRoutes)+len(d.DialledAs) == 0 && d.DefaultRoute == "" && d.UserID == ""
 		if n := len(run); n == 0 || n == maxRange || !plain || !alike(run[n-1], d) || !follows(run[n-1].Number, number) {
 			flush()
 		}
@@ -117,7 +117,7 @@ func alike(a, b DN) bool {
 
 // sameSettings compares two DNs apart from their numbers.
 func sameSettings(a, b DN) bool {
-	return alike(a, b) && a.DefaultRoute == b.DefaultRoute && slices.Equal(a.Aliases, b.Aliases) &&
+	return alike(a, b) && a.DefaultRoute == b.DefaultRoute && a.UserID == b.UserID && slices.Equal(a.Aliases, b.Aliases) &&
 		slices.Equal(a.FurtherRoutes, b.FurtherRoutes) && slices.Equal(a.DialledAs, b.DialledAs)
 }
 

@@ -81,6 +81,7 @@ type DN struct {
 	Number       string   `hcl:"number,label" form:"dn"`
 	Kind         string   `hcl:"kind" oneof:"station|acd|route_point|trunk|other" default:"station"`
 	Aliases      []string `hcl:"aliases" form:"dn"`
+	UserID       string   `hcl:"user_id" form:"text"` // at a BroadWorks, if it is not NUMBER@domain
 	ServiceFrom  string   `hcl:"service_from" oneof:"switch|register|client" default:"switch"`
 	OwnerClients []string `hcl:"owner_clients" form:"text"` // whose sign-on counts, for service_from = "client"
 	Site         string   `hcl:"site" form:"name"`

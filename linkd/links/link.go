@@ -38,6 +38,7 @@ type link struct {
 	name   string
 	config atomic.Pointer[config]
 	turn   chan struct{} // one slot: something changed
+	memory sync.Map      // the driver's, across connections
 
 	mu     sync.Mutex
 	wanted bool // it is to be open

@@ -55,6 +55,8 @@ type Options struct {
 	// Follows tells whether this node hears a leader: only then it can say what the driven
 	// link doesn't bring.
 	Follows func() bool
+	// TokenFile gives the path of this node's Bearer token for a switch, or an empty string. May be nil.
+	TokenFile func(sw string) string
 	// Password is that of a switch's user, where its protocol has one. It is never in the
 	// log.
 	Password func(sw string) (string, error)

@@ -92,6 +92,9 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 			own.Addresses = append(own.Addresses, o.Address)
 		}
 	}
+	if own.Memory = &l.memory; l.m.o.TokenFile != nil {
+		own.TokenFile = l.m.o.TokenFile(c.Switch)
+	}
 	conn, err := d.Open(ctx, own)
 	if err != nil && !reached.Load() {
 		return nil, fmt.Errorf("%w: %w", errNotReached, err)

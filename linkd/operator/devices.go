@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
@@ -77,8 +78,9 @@ func outBecause(v *fsm.State, d *fsm.Device) string {
 }
 
 func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
+	aliases, user := userid.Split(d.Aliases)
 	i := &apipb.DeviceInfo{
-		Switch: d.Switch, Id: d.Id, Kind: word(deviceKinds, d.Kind), Aliases: d.Aliases, ServiceFrom: word(serviceFroms, d.ServiceFrom), Site: d.Site,
+		Switch: d.Switch, Id: d.Id, Kind: word(deviceKinds, d.Kind), Aliases: aliases, UserId: user, ServiceFrom: word(serviceFroms, d.ServiceFrom), Site: d.Site,
 		DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned, Service: word(services, d.Service), Owner: v.SiteOf(d), Dnd: d.Dnd, Calls: d.Calls, OutBecause: outBecause(v, d),
 		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
 	}
@@ -114,7 +116,7 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 		return nil, errors.New("a device without a number")
 	}
 	return &fsmpb.DeviceSetup{
-		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: i.Aliases, ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
+		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: userid.Join(i.Aliases, i.UserId), ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
 		FurtherRoutes: i.FurtherRoutes, DialledAs: i.DialledAs,
 	}, nil
 }

@@ -8,13 +8,15 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/userid"
 	"google.golang.org/protobuf/proto"
 )
 
 // dnOf converts a stored device to its block in a file.
 func dnOf(d *fsmpb.DeviceSetup) config.DN {
+	aliases, user := userid.Split(d.Aliases)
 	return config.DN{
-		Number: d.Id, Kind: strings.ToLower(d.Kind.String()), Aliases: d.Aliases, ServiceFrom: strings.ToLower(strings.TrimPrefix(d.ServiceFrom.String(), "FROM_")),
+		Number: d.Id, Kind: strings.ToLower(d.Kind.String()), Aliases: aliases, UserID: user, ServiceFrom: strings.ToLower(strings.TrimPrefix(d.ServiceFrom.String(), "FROM_")),
 		OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -58,7 +59,7 @@ func wanted(s *config.Shared) setup {
 		}
 		for _, d := range sw.InOrder() {
 			w.devices[sw.Name] = append(w.devices[sw.Name], &fsmpb.DeviceSetup{
-				Id: d.Number, Kind: deviceKind(d.Kind), Aliases: d.Aliases, ServiceFrom: serviceFrom(d.ServiceFrom), OwnerClients: d.OwnerClients, Site: d.Site,
+				Id: d.Number, Kind: deviceKind(d.Kind), Aliases: userid.Join(d.Aliases, d.UserID), ServiceFrom: serviceFrom(d.ServiceFrom), OwnerClients: d.OwnerClients, Site: d.Site,
 				DefaultRoute: d.DefaultRoute, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
 			})
 		}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -101,9 +102,13 @@ type Link struct {
 	Limits
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
 	Password func() (string, error) // of the switch's user; it is never logged
-	State    State
-	Odd      func(what string) // counts what was forgiven or skipped, by what it was
-	Logger   hclog.Logger
+	// TokenFile is the path of this node's Bearer token; empty: the password is used.
+	TokenFile string
+	// Memory outlives the connection: each Open of one link on one node gets the same. May be nil.
+	Memory *sync.Map
+	State  State
+	Odd    func(what string) // counts what was forgiven or skipped, by what it was
+	Logger hclog.Logger
 	// Trace keeps what is said on the link, but for what lets its user in.
 	Trace *trace.Source
 }

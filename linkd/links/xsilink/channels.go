@@ -45,7 +45,7 @@ type channels struct {
 	*link
 	subs     *subscriptions
 	deliver  func(*xsi.EventChannel, xsi.Delivery)
-	regained func() // another channel to lead with is open
+	regained func(why error) // a channel to lead with is open in place of one that ended
 
 	mu    sync.Mutex
 	slots map[int]*slot // by priority
@@ -84,7 +84,7 @@ func (c *channels) keep(priority int, channel *xsi.EventChannel) {
 			}
 			ctx = c.put(priority, channel)
 			if priority == leadPriority {
-				c.Go(c.regained)
+				c.Go(func() { c.regained(err) })
 			}
 		}
 	})
@@ -172,7 +172,7 @@ func (c *channels) reopen(priority int, why error) *xsi.EventChannel {
 			return channel
 		}
 		why = err
-		if !c.Pause(reopenPause << try) {
+		if !c.Pause(max(reopenPause<<try, c.backOff(xsi.ClassChannel))) {
 			return nil
 		}
 	}

@@ -2,6 +2,7 @@ package xsilink
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -50,6 +51,9 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 }
 
 func newConn(o Options) *Conn {
+	if o.Throttle == nil {
+		o.Throttle = new(xsi.Throttle)
+	}
 	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}}
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
@@ -82,12 +86,17 @@ func (c *Conn) takeLead() {
 		c.Go(c.subs.renew)
 		c.Go(c.subs.audit)
 		c.Go(c.views.watchDrift)
+		c.Go(c.views.auditCalls)
 	}
 }
 
 // makeGood makes good what may have vanished together with the channel that events came
-// on: subscriptions, and the readiness of the application.
-func (c *Conn) makeGood() {
+// on: events, subscriptions, and the readiness of the application.
+func (c *Conn) makeGood(why error) {
+	// A deleted channel's events go to the next one. After any other end they may have been dropped.
+	if ended, ok := errors.AsType[*xsi.TerminatedError](why); !ok || ended.Reason != xsi.ExplicitDelete {
+		c.InTurn(func() { c.Tell(driver.LostFact("", "the event channel was reopened: "+why.Error())) })
+	}
 	c.subs.auditNow()
 	if c.readied.Load() {
 		c.Ready(func(err error) {
@@ -137,7 +146,7 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 	if c.subs.Await(device, done) {
 		return
 	}
-	c.later(driver.Watching, func(ctx context.Context) {
+	c.afterBackOff(driver.Watching, forSubscribing, func(ctx context.Context) {
 		before := c.Watches(device)
 		fact, answered := c.subs.subscribe(ctx, device)
 		if !before && c.Watches(device) {
@@ -152,7 +161,7 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 
 // Unwatch implements driver.Conn.
 func (c *Conn) Unwatch(device string, done func()) {
-	c.later(driver.Watching, func(ctx context.Context) {
+	c.afterBackOff(driver.Watching, forSubscribing, func(ctx context.Context) {
 		c.subs.end(ctx, device)
 		c.InTurn(func() {
 			c.views.forget(device)

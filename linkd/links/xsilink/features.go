@@ -2,6 +2,7 @@ package xsilink
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -103,9 +104,13 @@ type serviceOf struct {
 func (vs *views) lookAtServices(device string) {
 	for _, p := range vs.subs.packages(device) {
 		if name, ok := services[p]; ok {
-			vs.later(driver.Idle, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, nil)
+			vs.lookLater(device, name)
 		}
 	}
+}
+
+func (vs *views) lookLater(device string, name xsi.ServiceName) {
+	vs.afterBackOff(driver.Idle, forQuerying, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, nil)
 }
 
 func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName) {
@@ -117,7 +122,9 @@ func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName
 	began := time.Now()
 	s, err := vs.client.User(vs.userID(device)).Service(ctx, name)
 	if err = vs.took(began, err); err != nil {
-		if ctx.Err() == nil && !refused(err) { // who lacks the service has it off
+		if errors.Is(err, xsi.ErrOverload) && vs.subs.Watches(device) {
+			vs.lookLater(device, name)
+		} else if ctx.Err() == nil && !refused(err) { // who lacks the service has it off
 			vs.log.Info("can't look at a service: its next change tells", "device", device, "service", name, "error", err)
 		}
 		return

@@ -182,9 +182,10 @@ const ackWorkers = 8
 // An answer that BroadWorks may not have got is sent again: until then the user's next
 // events may wait, and the event itself goes to one channel after the other.
 const (
-	ackPause = 200 * time.Millisecond
-	ackLimit = time.Minute // by then the event has come again, or its channel is over
-	maxAcks  = 65536       // answers on their way; without one the event comes again
+	ackPause     = 200 * time.Millisecond
+	ackPauseMost = 5 * time.Second
+	ackLimit     = time.Minute // by then the event has come again, or its channel is over
+	maxAcks      = 65536       // answers on their way; without one the event comes again
 )
 
 // ack is the answer to an event.
@@ -243,7 +244,7 @@ func (k *acks) work() {
 }
 
 func (k *acks) send(a ack) {
-	for began := time.Now(); ; {
+	for began, pause := time.Now(), ackPause; ; pause = min(2*pause, ackPauseMost) {
 		ctx, cancel := context.WithTimeout(k.Context(), k.o.RequestTimeout)
 		err := a.channel.Respond(ctx, xsi.EventResponse{EventID: a.event, StatusCode: a.status, Reason: ackReasons[a.status]})
 		cancel()
@@ -254,7 +255,11 @@ func (k *acks) send(a ack) {
 			k.log.Debug("an event could not be answered: it will come again", "event", a.event, "error", err)
 			return
 		}
-		if !k.Pause(ackPause) {
+		wait := pause
+		if errors.Is(err, xsi.ErrOverload) {
+			wait = k.backOff(xsi.ClassEventResponse)
+		}
+		if !k.Pause(wait) {
 			return
 		}
 	}

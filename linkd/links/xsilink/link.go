@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,16 +24,24 @@ type link struct {
 	o       Options
 	log     hclog.Logger
 	client  *xsi.Client
+	users   sync.Map      // by device: the user ID under which it is subscribed
 	unknown atomic.Uint64 // what was forgiven or skipped
 }
 
 // clientOptions are those of a client of one of the servers.
 func (l *link) clientOptions(server int) xsi.Options {
-	return xsi.Options{
+	o := xsi.Options{
 		URL: l.o.Servers[server], Credentials: xsi.Basic(l.o.User, l.o.Password), ProtocolVersion: l.o.Version,
 		Dial:    func(ctx context.Context, _, address string) (net.Conn, error) { return l.o.Dial(ctx, address) },
 		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding, MaxDocument: maxDocument, Trace: l.o.keep,
 	}
+	if l.o.Credentials != nil {
+		o.Credentials = l.o.Credentials
+	}
+	if server == l.o.Self {
+		o.Throttle, o.Throttled = l.o.Throttle, l.throttled
+	}
+	return o
 }
 
 // expires is what is asked for, of channels and subscriptions, in seconds.
@@ -55,8 +64,10 @@ func (l *link) took(began time.Time, err error) error {
 	if errors.Is(err, xsi.ErrChannelSetGone) {
 		l.End(err)
 	}
-	l.Count()
-	l.Took(time.Since(began))
+	if !xsi.Withheld(err) {
+		l.Count()
+		l.Took(time.Since(began))
+	}
 	return err
 }
 
@@ -66,23 +77,6 @@ func (l *link) odd(what string) {
 	if l.o.Odd != nil {
 		l.o.Odd(what)
 	}
-}
-
-// userID is the BroadWorks user that a device is.
-func (l *link) userID(device string) string {
-	if strings.Contains(device, "@") || l.o.Domain == "" {
-		return device
-	}
-	return device + "@" + l.o.Domain
-}
-
-// device is the device that a user is: the user ID without the domain of the
-// switch's users.
-func (l *link) device(userID string) string {
-	if name, ok := strings.CutSuffix(userID, "@"+l.o.Domain); ok && l.o.Domain != "" {
-		return strings.Clone(name)
-	}
-	return strings.Clone(userID)
 }
 
 // number is the device that an address is: "tel:+15550100777;ext=1" is
@@ -100,7 +94,7 @@ func number(a xsi.Address) string {
 func (l *link) deviceOf(p xsi.Party) string {
 	switch {
 	case p.UserID != "":
-		return l.device(p.UserID)
+		return l.partyDevice(p.UserID)
 	case p.Address.URI != "":
 		return number(p.Address)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/transport/xsi"
 )
 
 // kind is what sort of device has to be subscribed to.
@@ -42,6 +43,10 @@ type Options struct {
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
 	// Password of User. It is never logged.
 	Password string
+	// Credentials, if set, replace User and Password.
+	Credentials xsi.Credentials
+	// Throttle is the back-off from this link's server; nil: the connection has its own.
+	Throttle *xsi.Throttle
 
 	SetID         string // channel set, the same on all nodes and for ever
 	ApplicationID string // unique for each cluster under one user

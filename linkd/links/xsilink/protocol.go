@@ -1,7 +1,9 @@
 package xsilink
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -23,8 +25,11 @@ type Settings struct {
 	// PasswordFile holds the user's password, and nothing else. It is the node's own:
 	// it is read when a link is opened, and never goes into the log.
 	PasswordFile string `hcl:"password_file" option:"-" own:"true" form:"text"`
-	Domain       string `hcl:"domain,required" form:"text"` // of user IDs: device 1000 is user 1000@domain
-	TLS          bool   `hcl:"tls" default:"false"`         // speak https
+	// TokenFile holds a Bearer token, which replaces the password. It is the node's own, and may
+	// change at any time.
+	TokenFile string `hcl:"token_file" option:"-" own:"true" form:"text"`
+	Domain    string `hcl:"domain,required" form:"text"` // of user IDs: device 1000 is user 1000@domain
+	TLS       bool   `hcl:"tls" default:"false"`         // speak https
 	// Version is X-BroadWorks-Protocol-Version; empty: the server's release.
 	Version string `hcl:"protocol_version" form:"text"`
 	// Controller is the application controller that is set to ready; empty: none.
@@ -39,8 +44,12 @@ type Settings struct {
 	Heartbeat time.Duration `hcl:"heartbeat" range:"1s..5m" default:"15s"`
 	// Hold is how long a node that doesn't lead keeps an event that comes to it.
 	Hold time.Duration `hcl:"hold" range:"250ms..8s" default:"2s"`
-	// Audit is the time between two looks at the server's list of subscriptions; 0: never.
+	// Audit is the time between two looks at the server's list of subscriptions. 0 turns
+	// this off, and the audit of live calls too.
 	Audit time.Duration `hcl:"audit" range:"10s..24h" off:"true" default:"1m"`
+	// CallAuditRate is how many devices with live calls are audited per second; 0: 50. It has no
+	// default tag, because nodes of earlier releases reject a stored setting that they do not know.
+	CallAuditRate int `hcl:"call_audit_rate" range:"1..1000"`
 }
 
 var defaultPackages = []xsi.Package{
@@ -53,23 +62,38 @@ func (s *Settings) Check() (field any, err error) {
 	if len(s.Packages) > 0 && !strings.HasSuffix(string(s.Packages[0]), " Call") {
 		return &s.Packages, fmt.Errorf("the first of packages is %q: it must be \"Basic Call\", \"Standard Call\" or \"Advanced Call\"", s.Packages[0])
 	}
+	if s.TokenFile != "" && s.PasswordFile != "" {
+		return &s.TokenFile, errors.New("token_file and password_file are both set: remove one")
+	}
 	return nil, nil
 }
 
 // PasswordPath implements driver.Guarded.
-func (s *Settings) PasswordPath() string { return s.PasswordFile }
+func (s *Settings) PasswordPath() string { return cmp.Or(s.TokenFile, s.PasswordFile) }
+
+// TokenPath returns the file of the Bearer token; empty if a password is used.
+func (s *Settings) TokenPath() string { return s.TokenFile }
 
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
-	password, err := l.Password()
-	if err != nil {
-		return nil, fmt.Errorf("password for switch %s: %w", l.Switch, err)
-	}
 	o := Options{
-		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, Self: l.Own, Dial: l.Dial, Password: password,
+		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, Self: l.Own, Dial: l.Dial,
 		// All nodes of the cluster have the same channel set, for ever. The interface forbids
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),
 		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace,
+	}
+	var err error
+	if l.TokenFile != "" {
+		o.Credentials = (&tokenFile{path: l.TokenFile, log: l.Logger.With("link", l.Name)}).credentials
+		if _, err = o.Credentials(ctx); err != nil {
+			return nil, fmt.Errorf("token for switch %s: %w", l.Switch, err)
+		}
+	} else if o.Password, err = l.Password(); err != nil {
+		return nil, fmt.Errorf("password for switch %s: %w", l.Switch, err)
+	}
+	if l.Memory != nil { // a back-off also applies to the next connection
+		kept, _ := l.Memory.LoadOrStore(throttleKey(l.Address), new(xsi.Throttle))
+		o.Throttle = kept.(*xsi.Throttle)
 	}
 	o.Domain = strings.TrimPrefix(o.Domain, "@")
 	if len(o.Packages) == 0 {

@@ -28,8 +28,12 @@ const solicited = 30 * time.Second
 
 // refresh refreshes the subscription of a device when it is its turn, for the snapshot that
 // follows.
-func (s *subscriptions) refresh(device string, done func(ok bool)) {
-	s.later(driver.Background, func(ctx context.Context) {
+func (s *subscriptions) refresh(device string, done func(ok bool)) { s.refreshAs(device, false, done) }
+
+// refreshAs is refresh. An audit explains only the snapshot that it waits for: audits recur so
+// often that they would otherwise hide every unsolicited snapshot of a busy user.
+func (s *subscriptions) refreshAs(device string, audit bool, done func(ok bool)) {
+	s.afterBackOff(driver.Background, forRefreshing, func(ctx context.Context) {
 		id, ok := s.Name(device)
 		if !ok {
 			s.InTurn(func() { done(false) })
@@ -39,7 +43,9 @@ func (s *subscriptions) refresh(device string, done func(ok bool)) {
 		s.InTurn(func() {
 			a.began = s.Last()
 			s.asked[device] = append(s.asked[device], a)
-			s.askedAt[device] = time.Now()
+			if !audit {
+				s.askedAt[device] = time.Now()
+			}
 		})
 		err := s.renewNow(ctx, device, id)
 		s.InTurn(func() {
@@ -64,13 +70,14 @@ func (s *subscriptions) unask(device string, a *ask) {
 	if s.asked[device] = slices.Delete(s.asked[device], i, i+1); len(s.asked[device]) == 0 {
 		delete(s.asked, device)
 	}
+	s.askedAt[device] = time.Now() // it may still come
 	a.done(false)
 }
 
 // wasAsked tells whether a snapshot of a device may be one that was asked for.
 func (s *subscriptions) wasAsked(device string, now time.Time) bool {
 	at, ok := s.askedAt[device]
-	return ok && now.Sub(at) < solicited
+	return ok && now.Sub(at) < solicited || len(s.asked[device]) > 0
 }
 
 // complete makes the fact of a snapshot that came. One that nobody asked for spans nothing

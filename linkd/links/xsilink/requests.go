@@ -201,6 +201,9 @@ func (r *request) action(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
 	if r.first, err = r.find(ctx, r.First); err == nil && r.Second != nil {
 		r.second, err = r.find(ctx, r.Second)
 	}
+	if errors.Is(err, xsi.ErrOverload) {
+		return nil, refuse("systemResourceAvailibility", "resourceBusy")
+	}
 	if err != nil {
 		return nil, refuse("operation", "invalidConnectionID")
 	}
@@ -231,6 +234,9 @@ func (r *request) find(ctx context.Context, x *fsmpb.SwitchConn) (h *half, err e
 	}
 	for _, one := range list {
 		call, err := user.Call(ctx, one.CallID, false)
+		if errors.Is(err, xsi.ErrOverload) {
+			return nil, err
+		}
 		if err == nil && (call.ExtTrackingID == x.Call || len(list) == 1) {
 			return &half{id: call.CallID, tracking: call.ExtTrackingID, personality: call.Personality, state: call.State,
 				far: r.deviceOf(call.RemoteParty)}, nil
@@ -310,7 +316,7 @@ func (r *request) aside(ctx context.Context, other act) error {
 	}
 	err := other(r, ctx)
 	if err != nil && xsi.NotObeyed(err) {
-		if back := r.talk(ctx); back != nil {
+		if back := r.talk(xsi.Unthrottled(ctx)); back != nil {
 			r.log.Warn("a call stays on hold: it can't be taken back", "device", r.device, "error", back)
 		}
 	}

@@ -85,24 +85,34 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		return up, true
 	}
 	x, ok := s.adopt(device)
-	if s.single {
-		list, err := s.list(s.userID(device))
+	users := s.candidates(device)
+	for _, user := range users {
+		if ok || !s.single {
+			break
+		}
+		list, err := s.list(user)
+		if refused(err) {
+			continue // there is no such user
+		}
 		if err != nil {
 			return nil, false
 		}
 		x, ok = list[device]
 	}
-	if ok {
+	if ok && s.device(x.TargetID) == device { // its user_id may have changed since
 		s.put(device, &x)
 		return up, true
 	}
-	packages := s.packages(device)
 	s.InTurn(func() { s.askedAt[device] = time.Now() }) // a snapshot follows
-	made, err := s.post(ctx, device, packages)
-	if refused(err) && len(packages) > 1 {
-		// The user may lack one of the services: calls matter most.
-		s.log.Info("subscription refused: trying calls alone", "device", device, "error", err)
-		made, err = s.post(ctx, device, packages[:1])
+	var made *xsi.Subscription
+	var err error
+	for _, user := range users {
+		if made, err = s.subscribeTo(ctx, device, user); err == nil {
+			s.users.Store(device, user)
+		}
+		if !refused(err) {
+			break
+		}
 	}
 	switch {
 	case err == nil:
@@ -116,6 +126,18 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	return nil, false
 }
 
+// subscribeTo subscribes to a device under one user ID.
+func (s *subscriptions) subscribeTo(ctx context.Context, device, user string) (*xsi.Subscription, error) {
+	packages := s.packages(device)
+	made, err := s.post(ctx, user, packages)
+	if refused(err) && len(packages) > 1 {
+		// The user may lack one of the services: calls matter most.
+		s.log.Info("subscription refused: trying calls alone", "device", device, "user", user, "error", err)
+		return s.post(ctx, user, packages[:1])
+	}
+	return made, err
+}
+
 func (s *subscriptions) packages(device string) []xsi.Package {
 	switch s.o.kind(device) {
 	case queue:
@@ -127,7 +149,7 @@ func (s *subscriptions) packages(device string) []xsi.Package {
 }
 
 // post makes a subscription.
-func (s *subscriptions) post(ctx context.Context, device string, packages []xsi.Package) (*xsi.Subscription, error) {
+func (s *subscriptions) post(ctx context.Context, user string, packages []xsi.Package) (*xsi.Subscription, error) {
 	wanted := xsi.Subscription{Expires: s.expires(), ChannelSetID: s.o.SetID, ApplicationID: s.o.ApplicationID}
 	if len(packages) == 1 {
 		wanted.Event = packages[0]
@@ -135,7 +157,7 @@ func (s *subscriptions) post(ctx context.Context, device string, packages []xsi.
 		wanted.Packages = packages
 	}
 	began := time.Now()
-	x, err := s.client.Subscribe(ctx, xsi.UserTarget(s.userID(device)), wanted)
+	x, err := s.client.Subscribe(ctx, xsi.UserTarget(user), wanted)
 	return x, s.took(began, err)
 }
 
@@ -227,6 +249,7 @@ func (s *subscriptions) list(user string) (map[string]xsi.Subscription, error) {
 		}
 		if x.ChannelSetID == s.o.SetID && s.brings(device, x) {
 			list[device] = x
+			s.users.Store(device, x.TargetID)
 			continue
 		}
 		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil {

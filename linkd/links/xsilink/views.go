@@ -3,6 +3,7 @@ package xsilink
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/xsi"
@@ -194,6 +195,8 @@ type view struct {
 
 	whole bool    // a snapshot brought it: what isn't here isn't there
 	left  []*half // the last ones that ended
+
+	busySince time.Time // since when it has had calls without a snapshot, as the audit saw it
 }
 
 // Limits of what is remembered.

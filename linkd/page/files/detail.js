@@ -40,7 +40,7 @@ export async function dn(what) {
       "Site": d.owner || d.site, "Aliases": list(d.aliases), "Agents": agentsOf(d), "Do not disturb": d.dnd && "on",
       "Forwarding": list(d.forwarding?.filter(f => f.on).map(f => `${f.type} to ${f.destination}`)),
       "Registrations": list(d.signedOn?.map(s => `${s.by} at ${s.site}${s.endsMs ? " until " + time(s.endsMs, true) : ""}`)),
-      "Owner clients": list(d.ownerClients), "Default route": d.defaultRoute, "Further routes": list(d.furtherRoutes), "Dialled as": list(d.dialledAs),
+      "Owner clients": list(d.ownerClients), "Default route": d.defaultRoute, "Further routes": list(d.furtherRoutes), "Dialled as": list(d.dialledAs), "User ID": d.userId,
       "Active calls": d.calls?.map(callLink) ?? "none",
       "History": el("a", {href: "#ended/" + encodeURIComponent(d.id)}, "Ended calls of this DN"),
     })),

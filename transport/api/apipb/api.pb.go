@@ -3127,6 +3127,7 @@ type DeviceInfo struct {
 	DialledAs     []string               `protobuf:"bytes,22,rep,name=dialled_as,json=dialledAs,proto3" json:"dialled_as,omitempty"`
 	SignedOn      []*SignOnInfo          `protobuf:"bytes,23,rep,name=signed_on,json=signedOn,proto3" json:"signed_on,omitempty"`       // what keeps it in service, if that isn't the switch's word
 	OutBecause    string                 `protobuf:"bytes,24,opt,name=out_because,json=outBecause,proto3" json:"out_because,omitempty"` // why it is out of service
+	UserId        string                 `protobuf:"bytes,65,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`             // its BroadWorks user, if that is not ID@domain
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3325,6 +3326,13 @@ func (x *DeviceInfo) GetSignedOn() []*SignOnInfo {
 func (x *DeviceInfo) GetOutBecause() string {
 	if x != nil {
 		return x.OutBecause
+	}
+	return ""
+}
+
+func (x *DeviceInfo) GetUserId() string {
+	if x != nil {
+		return x.UserId
 	}
 	return ""
 }
@@ -7540,7 +7548,7 @@ const file_api_proto_rawDesc = "" +
 	"\x0fDevicesResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x125\n" +
 	"\adevices\x18\x02 \x03(\v2\x1b.holdline.api.v1.DeviceInfoR\adevices\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\"\xf8\x05\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\x91\x06\n" +
 	"\n" +
 	"DeviceInfo\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
@@ -7571,7 +7579,8 @@ const file_api_proto_rawDesc = "" +
 	"dialled_as\x18\x16 \x03(\tR\tdialledAs\x128\n" +
 	"\tsigned_on\x18\x17 \x03(\v2\x1b.holdline.api.v1.SignOnInfoR\bsignedOn\x12\x1f\n" +
 	"\vout_because\x18\x18 \x01(\tR\n" +
-	"outBecause\"I\n" +
+	"outBecause\x12\x17\n" +
+	"\auser_id\x18A \x01(\tR\x06userId\"I\n" +
 	"\n" +
 	"SignOnInfo\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x12\n" +

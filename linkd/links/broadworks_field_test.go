@@ -1,0 +1,213 @@
+package links
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/userid"
+	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/host"
+)
+
+// Whatever class of request is throttled during traffic, few are sent, and the state recovers.
+func TestBroadWorksBacksOff(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		services   string
+		retryAfter int
+		seconds    float64
+		most       uint64 // requests of all nodes during the fault
+	}{
+		{"eventresponse", 12, 11, 12},
+		{"eventresponse", 45, 44, 12}, // the channels expire
+		{"eventresponse", 0, 11, 100},
+		{"heartbeat", 12, 11, 6},
+		{"heartbeat", 50, 49, 6},
+		{"refresh", 50, 49, 8},
+		{"", 40, 39, 50}, // everything
+	} {
+		t.Run(c.services, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, broadworks, "n1", "n2")
+				defer r.close()
+				r.begin("n1")
+				r.script()
+				r.sim.SetRate(1)
+				time.Sleep(20 * time.Second)
+				before := r.sim.Xsi().Counters
+				r.fault(switchsim.Fault{Kind: "answer", Services: strings.Fields(c.services), HTTPStatus: 429, RetryAfter: c.retryAfter, Seconds: c.seconds})
+				time.Sleep(time.Duration(c.seconds) * time.Second)
+				during := r.sim.Xsi().Counters
+				n := during.Injected - before.Injected
+				if t.Logf("%d requests in %g s", n, c.seconds); n == 0 || n > c.most {
+					t.Errorf("want 1 to %d", c.most)
+				}
+				if c.services == "eventresponse" && during.Heartbeats == before.Heartbeats {
+					t.Error("heartbeats stopped")
+				}
+				r.sim.SetRate(0)
+				time.Sleep(2 * time.Minute)
+				r.await(time.Minute, "resynced", ready)
+				if r.compareXsi() == 0 {
+					t.Error("no calls were compared")
+				}
+				r.compareSubscriptions()
+			})
+		})
+	}
+}
+
+func TestBroadWorksThrottledCallControl(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, broadworks, "n1")
+		defer r.close()
+		r.begin("n1")
+		r.fault(switchsim.Fault{Kind: "answer", Services: []string{"new"}, HTTPStatus: 429, RetryAfter: 12, Count: 1})
+		for range 3 {
+			if p := r.reply(r.request(makeCall("1900", "1901")), time.Second); !strings.Contains(p.String(), "resourceBusy") {
+				t.Errorf("response %v", p)
+			}
+			time.Sleep(4 * time.Second)
+		}
+		if p := r.reply(r.request(makeCall("1900", "1901")), time.Second); p.GetDone().Result != fsmpb.OutcomeResult_DONE {
+			t.Errorf("after Retry-After: %v", p)
+		}
+		if asked, _ := r.asked("new"); asked != 1 {
+			t.Errorf("%d calls were made, want 1", asked)
+		}
+	})
+}
+
+// A failover without notice or traffic is found by the audit alone, within its rate.
+func TestBroadWorksCallAudit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *switchsim.Options) {
+			broadworks(o)
+			o.Agents, o.Queues, o.RoutePoints = 1100, 1, 1
+		}, "n1")
+		defer r.close()
+		r.configure("resync_rate", "10000")
+		r.begin("n1")
+		r.fill(r.stations(), 800) // 1,000 devices
+		busy, before := map[string]bool{}, r.sim.Xsi().Counters.Refreshed
+		for p := range r.liveParts() {
+			busy[p.device] = true
+		}
+		for range 60 {
+			was := r.sim.Xsi().Counters.Refreshed
+			time.Sleep(time.Second)
+			if n := r.sim.Xsi().Counters.Refreshed - was; n > 51 {
+				t.Fatalf("%d refreshes in one second", n)
+			}
+		}
+		total, all := int(r.sim.Xsi().Counters.Refreshed-before), r.sim.Requests()
+		audited := map[string]bool{}
+		for _, q := range all[max(0, len(all)-total):] {
+			if q.Service == "refresh" {
+				audited[strings.TrimSuffix(q.Devices[0], "@pbx.example")] = true
+			}
+		}
+		for d := range audited {
+			if !busy[d] {
+				t.Errorf("idle device %s was audited", d)
+			}
+		}
+		if len(busy) < 1000 || len(audited) != len(busy) || r.state().Counters().Unsynced != 0 {
+			t.Errorf("%d of %d devices audited in 60 s, %d corrections", len(audited), len(busy), r.state().Counters().Unsynced)
+		}
+		parts, at := r.liveParts(), r.end()
+		r.fault(switchsim.Fault{Kind: "failover", Server: 1, Percent: 30, Notice: host.NoticeNone})
+		time.Sleep(time.Minute)
+		if lost, kept := (serverFailover{}).judge(r, parts, at); lost < 100 || kept < 100 {
+			t.Errorf("%d parties lost, %d kept", lost, kept)
+		}
+		r.compareXsi()
+	})
+}
+
+func TestBroadWorksUserIDs(t *testing.T) {
+	for name, aliases := range map[string]func(dn string) []string{
+		"user_id": func(dn string) []string {
+			return userid.Join([]string{"Other_" + dn + "@pbx.example"}, "Desk_"+dn+"@pbx.example")
+		},
+		"user_id without domain": func(dn string) []string { return userid.Join(nil, "Desk_"+dn) },
+		"sole alias":             func(dn string) []string { return []string{"sip:" + dn + "@pbx.example", "Desk_" + dn + "@pbx.example"} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, func(o *switchsim.Options) {
+					broadworks(o)
+					o.Xsi.UserPrefix = "Desk_"
+				}, "n1", "n2")
+				defer r.close()
+				put := &fsmpb.PutDevices{Switch: "sw"}
+				for d := range r.state().Devices("sw") {
+					put.Devices = append(put.Devices, &fsmpb.DeviceSetup{Id: d.Id, Kind: d.Kind, Aliases: aliases(d.Id)})
+				}
+				r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: put}})
+				r.begin("n1")
+				r.script()
+				subscribed := r.sim.Xsi().Counters.Subscribed
+				r.nodes["n1"].kill()
+				r.nodes["n2"].lead()
+				time.Sleep(2 * time.Minute)
+				if p := r.reply(r.request(makeCall("1000", "1001")), time.Second); p.GetDone().Connection.GetDevice() != "1000" {
+					t.Errorf("MakeCall: %v", p)
+				}
+				if n := r.compareXsi(); n < 5 {
+					t.Errorf("%d parts were compared", n)
+				}
+				if now := r.sim.Xsi().Counters.Subscribed; now != subscribed || int(now) != len(put.Devices) {
+					t.Errorf("%d DNs, %d subscriptions made before the failover, %d after", len(put.Devices), subscribed, now)
+				}
+				if slices.ContainsFunc(r.changes(), func(c *fsmpb.CallChange) bool { return strings.Contains(c.String(), "Desk_") }) {
+					t.Error("an event reports a user ID")
+				}
+			})
+		})
+	}
+}
+
+// The token is rotated, and its file is briefly empty, without an interruption of the link.
+func TestBroadWorksBearerToken(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "token")
+	write := func(text string) {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Error(err)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, func(o *switchsim.Options) {
+			broadworks(o)
+			o.Xsi.Password, o.Xsi.Token = "another", "first"
+		}, "n1")
+		defer r.close()
+		write("first\r\n")
+		r.nodes["n1"].adjust = func(o *Options) { o.TokenFile = func(string) string { return file } }
+		r.nodes["n1"].start()
+		r.begin("n1")
+		epoch := r.epoch()
+		write("")
+		time.Sleep(time.Minute + time.Second)
+		synctest.Wait()
+		write("second")
+		r.fault(switchsim.Fault{Kind: "token", Token: "second"})
+		r.script()
+		time.Sleep(time.Minute)
+		if n := r.compareXsi(); n < 5 || r.epoch() != epoch {
+			t.Errorf("%d parts compared; epoch %d was %d", n, r.epoch(), epoch)
+		}
+		r.fault(switchsim.Fault{Kind: "token", Token: "third"})
+		r.await(time.Minute, "the link is down", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return !sw.LinkUp })
+		write("third")
+		r.await(time.Minute, "the link is back", ready)
+	})
+}
