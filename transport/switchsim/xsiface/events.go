@@ -282,6 +282,11 @@ func (b *book) farLeft(u *user, ev *model.Event, device string) {
 		if len(u.in(ev.Conn.Call)) > 1 {
 			b.tellConference(u, "ConferenceUpdatedEvent")
 		} else {
+			if u.conference.state == held { // the remaining call stays on hold
+				for _, rest := range u.in(ev.Conn.Call) {
+					rest.state, rest.held = held, ev.At
+				}
+			}
 			b.endConference(u)
 		}
 	}
