@@ -26,6 +26,9 @@ func (vs *views) auditCalls() {
 	window := make(chan struct{}, max(1, vs.o.MaxOutstanding/4))
 	next := time.Now()
 	for range vs.Every(time.Second) {
+		if vs.backOff(forRefreshing...) > 0 {
+			continue // audits do not compete with the retries
+		}
 		var due []string
 		vs.InTurn(func() { due = vs.dueForAudit(time.Now()) })
 		for _, device := range due[:min(len(due), rate)] {
