@@ -43,6 +43,8 @@ type association struct {
 	blind bool // a black hole: nothing is read or written
 	late  bool // its path loses packets: what either side sends is kept until that ends
 	kept  []func()
+
+	lagging, behind delayLine // for Variety.MonitorLag and Variety.LinkLag
 }
 
 // welcome makes an association of a new connection.
@@ -142,13 +144,13 @@ func (a *association) write() {
 // silent reports whether nothing comes from the association any more, or for now.
 func (a *association) silent() bool { return a.ended || a.blind || a.link.hung != nil }
 
-// send queues a message. A client that reads too slowly is dropped, never waited for.
-func (a *association) send(id int, w *writer) {
+// queue queues a message. A client that reads too slowly is dropped, never waited for.
+func (a *association) queue(id int, w *writer) {
 	if a.silent() {
 		return
 	}
 	if a.late {
-		a.kept = append(a.kept, func() { a.send(id, w) })
+		a.kept = append(a.kept, func() { a.queue(id, w) })
 		return
 	}
 	body := w.end()
@@ -193,13 +195,18 @@ func (a *association) sendEvent(m *monitor, ev *model.Event, state model.State) 
 		return
 	}
 	a.f.s.Model.Counts.Sent++
-	a.send(eventInvokeID, a.event(m.ref, ev, state))
+	for _, w := range a.copies(m, ev, state) {
+		a.sendCopy(m, w)
+	}
 }
 
 // end closes the association: at once, or after what is queued has been written.
 func (a *association) end(reason string, atOnce bool) {
 	if a.ended {
 		return
+	}
+	if !atOnce {
+		a.behind.flush()
 	}
 	a.ended = true
 	a.f.s.Model.Counts.Dropped++

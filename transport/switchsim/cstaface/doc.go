@@ -15,6 +15,7 @@
 //	schema*.go    what clients may send, by edition
 //	request.go    what becomes of a request; services.go has them all, and those of calls
 //	event.go      how each event is spelt
+//	vary.go       copies that differ and lag
 //	monitor.go    who hears it
 //	association.go, frame.go, session.go    the connection, its frames, and ECMA-354
 package cstaface

@@ -88,6 +88,9 @@ func (f *Face) Hear(events []*model.Event) {
 		events = calleeFirst(events)
 	}
 	for _, ev := range events {
+		if f.opt.Tap != nil {
+			f.tap(ev)
+		}
 		for _, l := range f.links {
 			l.each(0, func(a *association) { a.monitors.hear(ev, a.sendEvent) })
 		}

@@ -49,6 +49,12 @@ type Options struct {
 	Keepalive time.Duration
 	// ReplyTimeout is how long a router has for a RouteSelect. Default 2 s.
 	ReplyTimeout time.Duration
+	// Variety makes copies of an event differ and lag.
+	Variety Variety
+	// Tap, if set, gets each event that a device's monitor is due, before any link sends it. It
+	// is written in TapEdition (default 4) with the first link's call IDs. Tap must not wait.
+	Tap        func(device string, event []byte)
+	TapEdition int
 }
 
 // StatusRequest says what a switch does when it is asked for its status.
@@ -68,6 +74,7 @@ func (o *Options) SetDefaults() error {
 	o.Edition, o.MaxMonitors, o.SegmentItems = cmp.Or(o.Edition, 6), cmp.Or(o.MaxMonitors, 20000), cmp.Or(o.SegmentItems, 50)
 	o.Keepalive, o.ReplyTimeout = cmp.Or(o.Keepalive, 30*time.Second), cmp.Or(o.ReplyTimeout, 2*time.Second)
 	o.StatusRequest, o.Rename = cmp.Or(o.StatusRequest, StatusAnswered), cmp.Or(o.Rename, host.RenameOff)
+	o.TapEdition = cmp.Or(o.TapEdition, 4)
 	known := o.StatusRequest == StatusAnswered || o.StatusRequest == StatusRefused || o.StatusRequest == StatusIgnored
 	return errors.Join(
 		model.BadIf(o.Edition < 3 || o.Edition > 6, "edition is %d, want 3 to 6", o.Edition),

@@ -45,6 +45,9 @@ func (a *association) receive(id int, body []byte) {
 		a.receiveSession(a.record(id, n), body, serve)
 		return
 	}
+	if n.Space == VendorNamespace && a.record(id, n).echo() {
+		return
+	}
 	if reason := a.judge(id, n); reason != "" {
 		a.violates(id, body, reason)
 		switch {
