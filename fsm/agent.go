@@ -91,6 +91,7 @@ func (src *source) agentEvent(e *fsmpb.AgentEvent) {
 
 func (t *txn) tellAgent(sw string, ch *fsmpb.AgentChange) {
 	ch.Site = t.siteAt(sw, ch.Device)
+	t.relay.owe(sw, ch)
 	t.emit(&Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}})
 }
 

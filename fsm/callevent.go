@@ -279,6 +279,7 @@ func (src *source) beginsLate(e *fsmpb.CallEvent, dev string) bool {
 // await leaves it to snapshots of the devices to say what an event did that
 // can't be applied. A snapshot that was asked for before it settles nothing.
 func (src *source) await(devices ...string) {
+	src.deferred = true
 	for _, id := range devices {
 		if d, ok := src.devices.find(src.sw, id); ok {
 			src.devices.edit(d, func(d *Device) {

@@ -37,6 +37,8 @@ func (t *txn) client(c *fsmpb.ClientCommand) Result {
 		return t.routers.cancel(a, b.CancelRouter.Registration)
 	case *fsmpb.ClientCommand_SetCallData:
 		if t.level >= LevelCisco {
+			t.ownEvent = true
+			defer func() { t.ownEvent = false }()
 			return t.calls.setData(a, b.SetCallData)
 		}
 	case *fsmpb.ClientCommand_RouteAnswer:

@@ -46,6 +46,7 @@ type data struct {
 	alarms        table[uint64, *Alarm]
 	signOns       table[string, *SignOn] // by signOnKey
 	islandParts   table[string, *fsmpb.IslandPart]
+	relayed       table[uint64, *fsmpb.RelayedCall]
 	feed          Feed
 
 	// Worked out from the tables, as they change.
@@ -63,6 +64,8 @@ type data struct {
 	refused    tree[string, struct{}] // deviceKeys that the switch refuses to monitor, and clients do
 	signedBy   tree[string, struct{}] // SignOn.By and signOnKey
 	homes      tree[string, struct{}] // site and deviceKey of the DNs that it owns
+	bound      tree[string, uint64]   // link and the switch's call ID → relayed call
+	streams    tree[string, uint64]   // deviceKey and relayed call → relayed call, while the device has a connection
 	sited      int                    // switches and devices that say where they are
 	asked      uint64                 // the newest Session.Asked
 	traits     tree[string, uint64]   // traitKey → call ID; the machine's own, a view doesn't read it
@@ -99,6 +102,7 @@ func newState() *State {
 		alarms:        newTable((*Alarm).GetId, nil),
 		signOns:       newTable(signOnKey, s.signOnChanged),
 		islandParts:   newTable(islandPartKey, nil),
+		relayed:       newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
 	}
 	for _, x := range s.indexes() {
 		x.clear()
@@ -121,7 +125,7 @@ type stored interface {
 func (s *data) tables() [tableCount]stored {
 	return [...]stored{&s.switches, &s.links, &s.nodes, &s.devices, &s.calls, &s.tombstones, &s.sessions, &s.monitors,
 		&s.intents, &s.registrations, &s.routes, &s.deadlines, &s.heard,
-		&s.tokens, &s.actions, &s.clients, &s.plans, &s.steps, &s.alarms, &s.signOns, &s.islandParts}
+		&s.tokens, &s.actions, &s.clients, &s.plans, &s.steps, &s.alarms, &s.signOns, &s.islandParts, &s.relayed}
 }
 
 // index is worked out from the tables.
@@ -132,9 +136,9 @@ type index interface {
 }
 
 // indexes lists what views have of the indexes.
-func (s *data) indexes() [14]index {
+func (s *data) indexes() [16]index {
 	return [...]index{&s.aliases, &s.signedOn, &s.names, &s.identities, &s.watchers, &s.owned, &s.owning, &s.heardBy, &s.due,
-		&s.unwatched, &s.unverified, &s.refused, &s.signedBy, &s.homes}
+		&s.unwatched, &s.unverified, &s.refused, &s.signedBy, &s.homes, &s.bound, &s.streams}
 }
 
 // trial is a copy of what operators have set up and of what that may stand in the way of. It may be

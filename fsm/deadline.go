@@ -115,6 +115,8 @@ func (t *txn) expire(c *fsmpb.Expire) Result {
 		t.siteFollows(c.Key)
 	case fsmpb.DeadlineKind_ISLAND:
 		t.takeIn(c.Key)
+	case fsmpb.DeadlineKind_STREAM:
+		t.relay.streamDue(c.Key)
 	case fsmpb.DeadlineKind_COMPARISON:
 		if d, ok := t.devices.get(c.Key); ok {
 			t.monitors.answerPending(d, true)
@@ -126,6 +128,10 @@ func (t *txn) expire(c *fsmpb.Expire) Result {
 // setDeadline sets or moves a deadline.
 func (t *txn) setDeadline(kind fsmpb.DeadlineKind, key string, dueMS int64) {
 	t.deadlines.put(&fsmpb.Deadline{Kind: kind, Key: key, DueMs: dueMS})
+}
+
+func (s *data) hasDeadline(kind fsmpb.DeadlineKind, key string) bool {
+	return s.deadlines.at(deadlineKey(kind, key)) != nil
 }
 
 func (t *txn) clearDeadline(kind fsmpb.DeadlineKind, key string) {

@@ -139,7 +139,7 @@ func TestEqualLogsGiveEqualStates(t *testing.T) {
 		t.Skip("starts processes")
 	}
 	for n := range uint64(3) {
-		h := &history{choices: seed(n), m: New(), now: 1_700_000_000_000}
+		h := &history{choices: seed(n), m: New(), now: 1_700_000_000_000, relay: n == 2}
 		log, err := h.run(4000)
 		if err != nil {
 			t.Fatalf("seed %d: %v", n, err)

@@ -197,6 +197,9 @@ func (t devices) monitored(l *Link, m *fsmpb.UpstreamMonitor) {
 		return
 	}
 	if m.Up {
+		if !t.relay.monitored(d, m) {
+			return
+		}
 		d.MonitoredEpoch, d.Refused, d.RefusedEpoch = epoch, false, 0
 		if d.Silent > 1 {
 			t.inService(d, true)
@@ -205,6 +208,7 @@ func (t devices) monitored(l *Link, m *fsmpb.UpstreamMonitor) {
 		t.put(d)
 		if t.level >= levelMended {
 			t.src.keepNames(m.Calls)
+			t.relay.keepNames(m)
 		}
 		t.monitors.answerPending(d, false)
 		return
@@ -322,5 +326,6 @@ func copyDevice(d *Device) *Device {
 		Resync: d.Resync, DeferredOrdinal: d.DeferredOrdinal, DeferredEpoch: d.DeferredEpoch,
 		Audit: d.Audit, Alerting: d.Alerting, Queued: d.Queued, Held: d.Held, Connected: d.Connected,
 		Subscription: d.Subscription, Sequence: d.Sequence, Silent: d.Silent, Compared: d.Compared,
+		Gap: d.Gap, HeldEvents: d.HeldEvents, MonitorData: d.MonitorData, MonitorPrivate: d.MonitorPrivate, Owed: d.Owed,
 	}
 }

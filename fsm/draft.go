@@ -63,6 +63,7 @@ func (d *draft) tell(ch *callRecord, before []*Connection) {
 		ch.Data = withVariables(ch.Data, d.c.Data)
 	}
 	ch.Followers = d.c.Followers
+	withhold(d.c, &ch.CallChange)
 	d.noteSites(d.c, &ch.CallChange)
 	if d.level >= LevelOperators && len(d.was) == 0 && !d.told && len(d.c.Names) > 0 {
 		ch.Named, d.told = d.c.Names[0], true // renamed tells of others
@@ -205,14 +206,18 @@ func (d *draft) tellData(device string, data *fsmpb.CallData) {
 
 // rebuilt makes the record of an event that the switch didn't send.
 func (d *draft) rebuilt(typ fsmpb.EventType, device string) *callRecord {
-	cause := causeNormal
-	if prompts(typ) || typ == fsmpb.EventType_DELIVERED || typ == fsmpb.EventType_QUEUED {
-		cause = causeNewCall
-	}
 	return &callRecord{CallChange: fsmpb.CallChange{
-		Type: typ, Device: device, Subject: deviceParty(device), Cause: cause, Reconstructed: true,
+		Type: typ, Device: device, Subject: deviceParty(device), Cause: causeOf(typ), Reconstructed: true,
 		Calling: d.c.Calling, Called: d.c.Called, LastRedirection: d.c.LastRedirection, Linkage: d.c.Linkage,
 	}}
+}
+
+// causeOf is the cause of an event that the switch didn't send.
+func causeOf(typ fsmpb.EventType) string {
+	if prompts(typ) || typ == fsmpb.EventType_DELIVERED || typ == fsmpb.EventType_QUEUED {
+		return causeNewCall
+	}
+	return causeNormal
 }
 
 // settle stores the call, or ends it if nothing is left that the switch would

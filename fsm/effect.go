@@ -83,7 +83,7 @@ func (t intents) due(id uint64) {
 	if !ok {
 		return
 	}
-	if i.Overdue {
+	if i.Overdue || i.Request.GetService() == fsmpb.Service_RELAYED && !t.answerable(i) { // no snapshot shows its effect
 		t.settleByState(i, true)
 		return
 	}

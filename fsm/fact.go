@@ -49,7 +49,11 @@ func (t *txn) fact(f *fsmpb.Fact) Result {
 	l.LastOrdinal = f.Ordinal
 	t.counters.Facts++
 	t.src = source{txn: t, link: l, sw: l.Switch, epoch: l.Epoch, ordinal: f.Ordinal, once: f.Event != ""}
-	if !t.src.heardBefore(f) && !t.src.comesLate(f) {
+	switch {
+	case t.src.heardBefore(f) || t.src.comesLate(f):
+	case t.level >= levelRelay:
+		t.relay.fact(f)
+	default:
 		t.src.apply(f)
 	}
 	return Result{ID: f.Ordinal}
@@ -105,6 +109,11 @@ type source struct {
 	epoch   uint64
 	ordinal uint64
 	once    bool // its event came under an ID of its own, and was applied for all its devices
+
+	verbatim *fsmpb.Verbatim   // the message that the fact was made of
+	via      string            // the device whose monitor carried it
+	twin     *fsmpb.Transition // the model took it for a copy of this transition
+	deferred bool              // the model left it to a snapshot
 }
 
 // maxParties bounds the connections of one call.

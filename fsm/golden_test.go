@@ -18,7 +18,7 @@ import (
 func TestGoldenLog(t *testing.T) {
 	name := filepath.Join("testdata", "golden", fmt.Sprintf("level%d", MaxLevel))
 	if *update {
-		h := &history{choices: seed(42), m: New(), now: 1_750_000_000_000}
+		h := &history{choices: seed(42), m: New(), now: 1_750_000_000_000, relay: true}
 		log, err := h.run(1500)
 		if err != nil {
 			t.Fatal(err)

@@ -40,6 +40,7 @@ const (
 	tableAlarm
 	tableSignOn
 	tableIslandPart
+	tableRelayedCall
 	tableCount
 
 	// What is hashed beside the tables.

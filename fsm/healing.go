@@ -97,6 +97,9 @@ func (t *txn) clearAway(node string) bool {
 	if n > 0 {
 		return true
 	}
+	for s := range t.AloneOn(node) {
+		t.relay.forget(s.Name)
+	}
 	for _, s := range slices.Collect(t.Sessions()) {
 		if n < atOnce && t.switches.at(s.Switch).GetIsland() == node {
 			n += 1 + int(t.owning.at(s.Id))
@@ -143,6 +146,7 @@ func (t *txn) bring(c *Call) {
 		n.Epoch = 0
 	}
 	t.calls.put(c)
+	t.relay.adopt(c)
 	t.calls.syncParts(c.Switch, c.Id, nil, c.Connections, false)
 	t.calls.dueIn(c.Id, t.settings.TombstoneMs) // for clients to come and watch it
 }

@@ -100,6 +100,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:
+		return levelRelay
 	case c.GetChangeAlarms() != nil:
 		return LevelOperators
 	case f.GetEvent() != "", f.GetCall().GetRenamedFrom() != "", f.GetLost().GetDevice() != "":

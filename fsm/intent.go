@@ -29,7 +29,8 @@ type intents struct {
 // request turns what a client asks of the switch into an intent, unless it is
 // certain that the switch can't do it.
 func (t intents) request(a asker, in *fsmpb.Request) Result {
-	if in == nil || !clientService(in.Service) {
+	relayed := t.level >= levelRelay && in.GetRelay() != nil
+	if in == nil || !clientService(in.Service) || in.Service == fsmpb.Service_RELAYED && !relayed {
 		return t.fail(a, "operation", "serviceNotSupported")
 	}
 	sw := a.session.Switch
@@ -37,7 +38,11 @@ func (t intents) request(a asker, in *fsmpb.Request) Result {
 	refuse := func(category, value string) Result { return t.notDone(a, r, category, value) }
 	t.resolve(sw, r)
 	t.nameCalls(sw, r)
-	switch wrong := t.check(sw, r); {
+	check := t.check
+	if relayed {
+		check = t.relay.check
+	}
+	switch wrong := check(sw, r); {
 	case wrong != "":
 		return refuse("operation", wrong)
 	case t.level >= levelMended && a.askedMS != 0 && a.askedMS+t.settings.IntentMs <= t.timeMS:
@@ -48,7 +53,9 @@ func (t intents) request(a asker, in *fsmpb.Request) Result {
 	case !t.links.usable(sw):
 		return refuse("systemResourceAvailibility", "networkOutOfService")
 	}
-	t.askName(r.First)
+	if !relayed {
+		t.askName(r.First)
+	}
 	return Result{ID: t.add(&Intent{
 		Session: a.session.Id, Attachment: a.session.Attachment, Ordinal: a.ordinal, Invoke: a.invoke, Switch: sw, Request: r,
 	}, a.askedMS)}
@@ -59,6 +66,9 @@ func (t intents) request(a asker, in *fsmpb.Request) Result {
 func (t *txn) notDone(a asker, r *fsmpb.Request, category, value string) Result {
 	if t.level < LevelCisco {
 		return t.fail(a, category, value)
+	}
+	if isResponse(r) {
+		return Result{}
 	}
 	t.answer(a, &fsmpb.Reply{Category: category, Value: value, Body: &fsmpb.Reply_Done{Done: &fsmpb.RequestDone{Request: r, Result: fsmpb.OutcomeResult_NOT_DONE}}})
 	return Result{}
@@ -153,7 +163,7 @@ func (t intents) add(i *Intent, askedMS int64) uint64 {
 func (t intents) look(i *Intent) {
 	due := i.DueMs
 	if t.level >= levelMended {
-		due = min(due, t.timeMS+lateMS)
+		due = min(due, t.timeMS+patience(i))
 	}
 	t.setDeadline(fsmpb.DeadlineKind_INTENT, decimal(i.Id), due)
 }
@@ -195,6 +205,7 @@ func (t intents) outcome(l *Link, o *fsmpb.Outcome) {
 	if t.level >= LevelCisco && o.Result == fsmpb.OutcomeResult_DONE && i.Request.GetService() == fsmpb.Service_SET_AGENT_STATE && o.Option != "" {
 		t.pend(i.Switch, i.Request)
 	}
+	t.relay.response(i, o, done)
 	t.settle(i, o.Result, o.Category, o.Value, done)
 }
 
@@ -256,7 +267,7 @@ func (t intents) settle(i *Intent, result fsmpb.OutcomeResult, category, value s
 			t.calls.putVariables(call, i.Request.GetData(), caller(i.Request) != "")
 		}
 	}
-	if _, ok := t.sessions.get(i.Session); !ok || !clientService(i.Request.GetService()) {
+	if _, ok := t.sessions.get(i.Session); !ok || !clientService(i.Request.GetService()) || isResponse(i.Request) {
 		return
 	}
 	if done == nil {

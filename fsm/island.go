@@ -117,6 +117,7 @@ func (t *txn) forgetClients() {
 		}
 	}
 	for _, s := range slices.Collect(t.Switches()) {
+		t.relay.forget(s.Name)
 		if s.Watched && !t.MonitorsAll(s) {
 			t.switches.edit(s, func(s *Switch) { s.Watched = false })
 		}

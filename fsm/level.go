@@ -46,6 +46,10 @@ const (
 
 	// LevelClock: log time catches up with the wall clock after an outage.
 	LevelClock = 11
+
+	// levelRelay: a switch with the option "relay" passes its own messages to CSTA clients. The
+	// model's events do not reveal a calling party that the switch reported as restricted.
+	levelRelay = 11
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A
@@ -68,6 +72,7 @@ func (t provisioning) raiseLevel(c *fsmpb.RaiseLevel) (Result, error) {
 	t.level = c.Level
 	for _, sw := range slices.Collect(t.Switches()) {
 		t.devices.followMonitorAll(nil, sw)
+		t.relay.configure(t.switches.at(sw.Name))
 	}
 	return Result{}, nil
 }

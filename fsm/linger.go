@@ -103,6 +103,12 @@ func (t links) lingerOver(sw string) {
 		d.lingered = true
 		d.end(causeTerminated)
 		t.counters.Lingered++
+		t.relay.abandon(t.relay.at(c.Id))
+	}
+	if !t.hasDeadline(fsmpb.DeadlineKind_LINGER, sw) {
+		for _, c := range ofSwitch(values(t.relay.all()), sw) {
+			t.relay.abandon(c)
+		}
 	}
 }
 

@@ -225,6 +225,9 @@ func (t links) unmonitored(sw string) {
 // eventsLost makes everything of a switch unverified. Clients hear of it only
 // if the snapshots that follow can't prove the state right.
 func (t links) eventsLost(sw string) {
+	if t.relay.on(sw) {
+		t.eachDevice(sw, func(d *Device) bool { return !d.Gap && t.reported(d) }, func(d *Device) { d.Gap = true })
+	}
 	t.eachDevice(sw, func(d *Device) bool { return d.VerifiedEpoch != 0 || d.Tries != 0 }, func(d *Device) {
 		d.VerifiedEpoch, d.Tries = 0, 0
 	})
@@ -256,6 +259,7 @@ func (t links) resync(c *fsmpb.RequestResync) Result {
 	}
 	again := func(d *Device) {
 		compareAgain(d)
+		d.Gap = t.relay.on(c.Switch)
 		if t.level >= levelMended {
 			d.Refused, d.RefusedEpoch = false, 0 // its monitor is tried again
 		}

@@ -157,9 +157,9 @@ func (j *joining) cameFrom(i *fsmpb.ListItem, name string) string {
 }
 
 // knownIn tells whether a name of a call was given in this epoch.
-func (j *joining) knownIn(id uint64, name string) bool {
-	names := slices.Concat(j.calls.at(id).GetNames(), j.tombstones.at(id).GetNames())
-	return nameOn(names, j.link.Name, name).GetEpoch() == j.epoch
+func (src *source) knownIn(id uint64, name string) bool {
+	names := slices.Concat(src.calls.at(id).GetNames(), src.tombstones.at(id).GetNames())
+	return nameOn(names, src.link.Name, name).GetEpoch() == src.epoch
 }
 
 // listed are the devices that the event names.
@@ -411,6 +411,7 @@ func (j *joining) facts() {
 	if isParty(r.Calling, j.controller) && !j.stays[j.controller] {
 		r.Calling = j.newCaller()
 	}
+	r.Withheld = slices.ContainsFunc(j.old(), func(c *Call) bool { return c.Withheld && c.Calling.GetId() == r.Calling.GetId() })
 	keeps := j.level >= levelKept && j.e.Type == fsmpb.EventType_CONFERENCED && isDevice(r.Called) && (j.stays[j.controller] || !isParty(r.Called, j.controller))
 	switch {
 	case keeps: // a conference changes nothing of whom the caller dialled
@@ -473,6 +474,7 @@ func (j *joining) store() {
 		r.Sites = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Sites, c.Sites))))
 	}
 	j.noteSites(r, &ch.CallChange)
+	withhold(r, &ch.CallChange)
 	j.d.note(j.e.Type, j.controller, j.e.Via, true)
 	if leaves(j.e, j.controller) {
 		r.Gone = j.endHeard(r.Gone, j.controller)

@@ -88,6 +88,9 @@ func (t monitors) start(a asker, c *fsmpb.StartMonitor) Result {
 		}
 		m.Call = c.Call
 	}
+	if !t.relay.shares(m, c.Data) {
+		return t.fail(a, "operation", "requestIncompatibleWithObject")
+	}
 	if old, ok := t.unclaimed(m); ok {
 		return t.claim(a, old, c.Filter)
 	}
@@ -104,6 +107,7 @@ func (t monitors) start(a asker, c *fsmpb.StartMonitor) Result {
 		return Result{ID: m.Xref}
 	}
 	d := t.devices.watch(sw, m.Device, fsmpb.DeviceKind_STATION)
+	d = t.relay.monitorWith(d, c.Data)
 	m.Pending = true
 	t.monitors.put(m)
 	if d.Silent == 0 {
@@ -266,6 +270,7 @@ func (t monitors) up(m *Monitor, existing bool) {
 // it: that was told long before.
 func (t monitors) noteService(started *fsmpb.MonitorStarted) {
 	d, ok := t.devices.find(started.Monitor.Switch, started.Monitor.Device)
+	started.Private = d.GetMonitorPrivate()
 	if ok && t.level >= LevelSites && d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH {
 		started.OutOfService, started.Site = d.Service != fsmpb.ServiceState_IN_SERVICE, d.SignedOnAt
 	}

@@ -95,6 +95,7 @@ func (t provisioning) putSwitch(c *fsmpb.PutSwitch) Result {
 	}
 	t.switches.put(s)
 	t.devices.followMonitorAll(was, s)
+	t.relay.configure(t.switches.at(s.Name))
 	return Result{}
 }
 
@@ -151,6 +152,7 @@ func (t provisioning) deleteSwitch(name string) Result {
 		t.calls.delete(c.Id)
 		t.clearDeadline(fsmpb.DeadlineKind_TOMBSTONE, decimal(c.Id))
 	}
+	t.relay.forget(name)
 	for _, b := range ofSwitch(values(t.tombstones.all()), name) {
 		t.calls.forget(b.Call)
 	}

@@ -37,7 +37,11 @@ type history struct {
 	choices
 	m   *Machine
 	now int64
+	// relay has the switch relayed most of the time, and more of its calls reported.
+	relay bool
 }
+
+var relayOption = []*fsmpb.Option{{Name: "relay", Value: "true"}}
 
 // entry makes the next entry.
 func (h *history) entry() *fsmpb.Entry {
@@ -60,7 +64,7 @@ func (h *history) entry() *fsmpb.Entry {
 // others come to its feature level.
 func (h *history) setUp() *fsmpb.Entry {
 	level := uint32(MaxLevel)
-	if h.n(4) == 3 {
+	if h.n(4) == 3 && !h.relay {
 		level = 0
 	}
 	e := &fsmpb.Entry{TimeMs: h.now, Commands: []*fsmpb.Command{
@@ -68,6 +72,9 @@ func (h *history) setUp() *fsmpb.Entry {
 			FeedRecords: 1024, Sessions: 8, MonitorsPerSession: 20, Intents: 20, RouteMs: 3000}}}},
 		{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &Switch{Name: "pbx", Protocol: "csta"}}}},
 	}}
+	if h.relay {
+		e.Commands[1].GetPutSwitch().Switch.Settings = relayOption
+	}
 	for _, l := range linkPool[:2] {
 		e.Commands = append(e.Commands, &fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &Link{Name: l, Switch: "pbx"}}}})
 	}
@@ -107,6 +114,9 @@ func (h *history) command() *fsmpb.Command {
 	m := c.ProtoReflect().NewField(f)
 	h.fill(m.Message(), 0)
 	c.ProtoReflect().Set(f, m)
+	if h.relay {
+		h.favourRelay(c)
+	}
 	if h.n(20) > 0 {
 		h.bend(c)
 	}
@@ -115,6 +125,21 @@ func (h *history) command() *fsmpb.Command {
 		l.Level %= MaxLevel + 1
 	}
 	return c
+}
+
+func (h *history) favourRelay(c *fsmpb.Command) {
+	if c.GetPutSwitch() != nil && h.n(4) > 0 {
+		c.GetPutSwitch().Switch = &Switch{Name: "pbx", Protocol: "csta", Settings: relayOption}
+	}
+	if f := c.GetFact(); f != nil && h.n(3) > 0 {
+		if f.Body = (&fsmpb.Fact_Call{Call: new(fsmpb.CallEvent)}); h.n(4) == 0 {
+			f.Body = &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: new(fsmpb.DeviceSnapshot)}
+			h.fill(f.GetDeviceSnapshot().ProtoReflect(), 1)
+			f.GetDeviceSnapshot().Error, f.GetDeviceSnapshot().UnknownDevice = "", false
+		} else {
+			h.fill(f.GetCall().ProtoReflect(), 1)
+		}
+	}
 }
 
 // bend makes a command refer to what is there.
@@ -331,7 +356,7 @@ func (h *history) scalar(f protoreflect.FieldDescriptor) protoreflect.Value {
 			return of(switchPool)
 		case name == "link":
 			return of(linkPool)
-		case name == "call", name == "switch_route":
+		case name == "call", name == "calls", name == "switch_route":
 			return of(callPool)
 		case slices.Contains([]string{"device", "via", "id", "destination", "devices", "aliases", "redirections"}, name):
 			return of(devicePool)

@@ -157,6 +157,9 @@ func (r *reader) callFact(b []byte) *fsmpb.Command {
 			f.Restarted = n != 0
 		case 36<<3 | number:
 			f.Last = n != 0
+		case 37<<3 | octets:
+			r.expect(f.Verbatim == nil)
+			f.Verbatim = r.verbatim(of)
 		default:
 			r.odd = true
 		}
@@ -201,10 +204,31 @@ func (r *reader) event(b []byte, x *callFact) {
 			e.DataPresent = n != 0
 		case 20<<3 | octets:
 			e.Linkage = r.text(of)
+		case 21<<3 | octets:
+			r.expect(len(of) > 0)
+			e.Private = slices.Clone(of)
 		default:
 			r.odd = true
 		}
 	}
+}
+
+func (r *reader) verbatim(b []byte) *fsmpb.Verbatim {
+	v := new(fsmpb.Verbatim)
+	for len(b) > 0 && !r.odd {
+		var tag uint64
+		var of []byte
+		switch tag, _, of, b = r.field(b); tag {
+		case 1<<3 | octets:
+			r.expect(len(of) > 0)
+			v.Text = slices.Clone(of)
+		case 2<<3 | octets:
+			v.Calls = append(v.Calls, r.text(of))
+		default:
+			r.odd = true
+		}
+	}
+	return v
 }
 
 func (r *reader) connection(b []byte, c *fsmpb.SwitchConn) {

@@ -46,6 +46,9 @@ func (src *source) deviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	default:
 		r.compare(s.Calls)
 	}
+	if !later && src.relay.on(src.sw) {
+		r.repair(s)
+	}
 	if s.AgentsKnown {
 		r.agents(s.Agents)
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -39,6 +40,7 @@ func (t routes) requested(l *Link, q *fsmpb.RouteRequested) {
 	} else {
 		t.counters.DataCut++
 	}
+	r.Verbatim = t.relay.translate(false)
 	t.askNext(r, reasonTimeout)
 }
 
@@ -128,7 +130,7 @@ func (t routes) byDefault(r *Route, why string) {
 		return
 	}
 	r.Registration = 0
-	t.choose(r, 0, &fsmpb.Request{Destination: to})
+	t.choose(r, &Intent{Request: &fsmpb.Request{Destination: to}})
 }
 
 // firstRoutable is the number by which a route point's site dials the first of its defaults that
@@ -167,9 +169,10 @@ func DialledAs(d *Device, site, number string) string {
 
 // choose sends a selection to the switch. The dialogue stays until the switch
 // says that it is over, or is forgotten after the time that it may take for that.
-func (t routes) choose(r *Route, session uint64, q *fsmpb.Request) {
-	q.Service, q.Device, q.SwitchRoute = fsmpb.Service_ROUTE_SELECT, r.Device, r.SwitchRoute
-	t.intents.add(&Intent{Session: session, Switch: r.Switch, Request: q}, 0)
+func (t routes) choose(r *Route, i *Intent) {
+	q := i.Request
+	q.Service, q.Device, q.SwitchRoute, i.Switch = cmp.Or(q.Service, fsmpb.Service_ROUTE_SELECT), r.Device, r.SwitchRoute, r.Switch
+	t.intents.add(i, 0)
 	r.Selected = true
 	r.DueMs = max(r.ReplyDueMs, t.timeMS) + t.settings.RouteMs
 	t.put(r)
@@ -212,7 +215,10 @@ func (t routes) answer(s *Session, q *fsmpb.RouteAnswer) Result {
 		if len(q.Correlator) > 0 {
 			sel.Data = &fsmpb.CallData{Correlator: q.Correlator}
 		}
-		t.choose(r, s.Id, sel)
+		t.choose(r, t.relay.routerIntent(s, sel, q))
+		return Result{ID: t.counters.Intent}
+	}
+	if t.passOn(r, s, q) {
 		return Result{ID: t.counters.Intent}
 	}
 	if q.Kind != fsmpb.RouteAnswer_END { // which has no answer (ECMA-269, Route End)
@@ -220,6 +226,22 @@ func (t routes) answer(s *Session, q *fsmpb.RouteAnswer) Result {
 	}
 	t.askNext(r, q.Reason)
 	return Result{}
+}
+
+// passOn sends a router's RouteReject or RouteEnd to a relayed switch, if no other router and no
+// default route is left.
+func (t routes) passOn(r *Route, s *Session, q *fsmpb.RouteAnswer) bool {
+	point, _ := t.devices.find(r.Switch, r.Device)
+	if t.level < levelRelay || q.Relay == nil || len(t.routersLeft(r)) > 0 || t.firstRoutable(point) != "" {
+		return false
+	}
+	last := &fsmpb.Request{Service: fsmpb.Service_ROUTE_REJECT}
+	if q.Kind == fsmpb.RouteAnswer_END {
+		last.Service = fsmpb.Service_ROUTE_END
+		defer t.drop(r.Id)
+	}
+	t.choose(r, t.relay.routerIntent(s, last, q))
+	return true
 }
 
 // due is what happens at a dialogue's deadline.
@@ -261,7 +283,7 @@ func (t routes) ended(l *Link, e *fsmpb.RouteEnded) {
 		t.reroute(proto.CloneOf(r), t.replyTime(e.ReplyTimeoutMs))
 		return
 	}
-	t.tellOver(r, &fsmpb.RouteOver{Reason: e.Reason, Used: e.Used, IsUsed: e.IsUsed})
+	t.tellOver(r, &fsmpb.RouteOver{Reason: e.Reason, Used: e.Used, IsUsed: e.IsUsed, Verbatim: t.relay.translate(false)})
 	if !e.IsUsed { // RouteUsed comes before the end
 		t.drop(r.Id)
 	}
@@ -279,7 +301,7 @@ func (t routes) reroute(r *Route, wait int64) {
 	case ok && t.sessions.at(g.Session).GetAttachment() == g.Attachment:
 		r.DueMs = t.timeMS + max(wait/int64(len(t.routersLeft(r))+2), 1)
 		t.put(r)
-		t.tellOver(r, &fsmpb.RouteOver{Reroute: true, DueMs: r.DueMs})
+		t.tellOver(r, &fsmpb.RouteOver{Reroute: true, DueMs: r.DueMs, Verbatim: t.relay.translate(false)})
 	default:
 		t.tellOver(r, &fsmpb.RouteOver{Reason: reasonGone})
 		t.askNext(r, reasonTimeout)

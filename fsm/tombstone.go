@@ -58,6 +58,7 @@ func (t calls) due(key string) {
 	case t.failed(c):
 		t.nowhere(c.Switch).change(c).end("normalClearing")
 	}
+	t.relay.due(id)
 }
 
 // nowhere is the source of what no fact says, in the switch's present epoch.
@@ -72,6 +73,7 @@ func (t devices) endUnobserved(sw, device string) {
 	if !ok || t.devices.watched(sw, device) {
 		return
 	}
+	t.relay.unwatched(d)
 	for _, id := range d.Calls {
 		if c, ok := t.calls.get(id); ok && !t.calls.observed(c) {
 			t.nowhere(sw).change(c).end(causeTerminated)

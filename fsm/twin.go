@@ -32,6 +32,7 @@ func (d *draft) note(typ fsmpb.EventType, device, via string, seen bool) {
 	}
 	tr := new(seenOnce)
 	tr.Type, tr.Device, tr.TimeMs, tr.Epoch = typ, device, d.timeMS, d.epoch
+	tr.Relayed = d.level >= levelRelay && d.relay.on(d.sw)
 	if seen {
 		tr.by[0] = via
 		tr.Seen = tr.by[:]
@@ -66,7 +67,7 @@ func sawBy(tr *fsmpb.Transition, device string) *fsmpb.Transition {
 		return tr
 	}
 	seen := append(make([]string, 0, len(tr.Seen)+1), tr.Seen...)
-	return &fsmpb.Transition{Type: tr.Type, Device: tr.Device, Seen: append(seen, device), TimeMs: tr.TimeMs, Epoch: tr.Epoch}
+	return &fsmpb.Transition{Type: tr.Type, Device: tr.Device, Seen: append(seen, device), TimeMs: tr.TimeMs, Epoch: tr.Epoch, Relayed: tr.Relayed}
 }
 
 // isTwin recognises a copy of an event that is applied already, and takes from
@@ -77,6 +78,7 @@ func (src *source) isTwin(c *Call, e *fsmpb.CallEvent, dev string) bool {
 		return false
 	}
 	src.counters.Twins++
+	src.twin = c.Recent[i]
 	d := src.change(c)
 	d.c.Recent = slices.Clone(d.c.Recent)
 	for j := 0; j <= i; j++ {

@@ -25,12 +25,16 @@ type txn struct {
 	operators    operators
 	alarms       alarms
 	signOns      signOns
+	relay        relay
 
 	offset uint32
 	copied *Link  // copied by this entry
 	src    source // of the present fact
 	audit  bool   // a snapshot is applied that the stuck-call watch asked for
 	step   bool   // a step of the plan is applied
+
+	relaying bool // a relayed message is applied: what the model makes of it is not for relayed streams
+	ownEvent bool // a client changes a call without the switch: relayed streams get the model's event
 }
 
 // newTxn prepares the changes of a state.
@@ -41,7 +45,7 @@ func newTxn(s *State) *txn {
 	t.sessions, t.monitors = sessions{t, &s.sessions}, monitors{t, &s.monitors}
 	t.intents, t.effects = intents{t, &s.intents}, effects{t}
 	t.routes, t.routers = routes{t, &s.routes}, routers{t, &s.registrations}
-	t.operators = operators{t}
+	t.operators, t.relay = operators{t}, relay{t, &s.relayed}
 	t.alarms, t.signOns = alarms{t, &s.alarms}, signOns{t, &s.signOns}
 	return t
 }
@@ -61,6 +65,7 @@ func (t *txn) emitAt(r *fsmpb.Record, at *fsmpb.Position) {
 	at.Index, at.Offset = t.index, t.offset
 	r.Position = at
 	r.TimeMs = t.timeMS
+	r.ModelOnly = t.level >= levelRelay && t.relay.replaces(r)
 	t.feed.append(r)
 }
 

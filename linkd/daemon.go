@@ -22,6 +22,7 @@ import (
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
@@ -57,6 +58,7 @@ type Daemon struct {
 	registry *prometheus.Registry
 	store    *store.Store
 	node     *node.Node
+	vault    *vault.Vault
 	shift    atomic.Pointer[shift]
 	driving  chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
 	writing  *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
@@ -232,6 +234,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
+	d.openVault()
 	d.shift.Store(d.newShift(d.node.Group, d.failover))
 	others := newOthers(d.tunnel)
 	defer others.close()

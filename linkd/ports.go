@@ -89,7 +89,7 @@ func (d *Daemon) linkOptions(s *shift) links.Options {
 		Dial: d.host.Connect, TokenFile: d.c.TokenFile,
 		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Ended: d.node.Ended, Follows: g.Role().LeaderKnown,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, SkipResync: d.faults.SkipResync,
-		Password: d.c.Password, Trace: d.trace,
+		Password: d.c.Password, Files: d.c.Files, Vault: d.vault, Trace: d.trace,
 	}
 }
 

@@ -1125,6 +1125,7 @@ type StartMonitor struct {
 	Type          MonitorType            `protobuf:"varint,3,opt,name=type,proto3,enum=holdline.fsm.v1.MonitorType" json:"type,omitempty"`
 	Filter        uint64                 `protobuf:"varint,4,opt,name=filter,proto3" json:"filter,omitempty"`                        // bit set of event types that pass (1 << EventType); 0 = none passes
 	RawFilter     uint64                 `protobuf:"varint,5,opt,name=raw_filter,json=rawFilter,proto3" json:"raw_filter,omitempty"` // the client's own filter, opaque, for comparison and display
+	Data          []byte                 `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`                             // level 11: private data for the monitor at a relayed switch
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1192,6 +1193,13 @@ func (x *StartMonitor) GetRawFilter() uint64 {
 		return x.RawFilter
 	}
 	return 0
+}
+
+func (x *StartMonitor) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
 }
 
 type StopMonitor struct {
@@ -1450,6 +1458,7 @@ type RouteAnswer struct {
 	Reason          string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // rejectCause or errorValue "category/value"
 	RouteUsedWanted bool                   `protobuf:"varint,5,opt,name=route_used_wanted,json=routeUsedWanted,proto3" json:"route_used_wanted,omitempty"`
 	Correlator      []byte                 `protobuf:"bytes,6,opt,name=correlator,proto3" json:"correlator,omitempty"`
+	Relay           *Relay                 `protobuf:"bytes,7,opt,name=relay,proto3" json:"relay,omitempty"` // level 11: the router's message travels beside the log
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1522,6 +1531,13 @@ func (x *RouteAnswer) GetRouteUsedWanted() bool {
 func (x *RouteAnswer) GetCorrelator() []byte {
 	if x != nil {
 		return x.Correlator
+	}
+	return nil
+}
+
+func (x *RouteAnswer) GetRelay() *Relay {
+	if x != nil {
+		return x.Relay
 	}
 	return nil
 }
@@ -4232,14 +4248,15 @@ const file_command_proto_rawDesc = "" +
 	"\rcancel_router\x18\x0f \x01(\v2\x1d.holdline.fsm.v1.CancelRouterH\x00R\fcancelRouter\x12A\n" +
 	"\froute_answer\x18\x10 \x01(\v2\x1c.holdline.fsm.v1.RouteAnswerH\x00R\vrouteAnswer\x12B\n" +
 	"\rset_call_data\x18\x11 \x01(\v2\x1c.holdline.fsm.v1.SetCallDataH\x00R\vsetCallDataB\x06\n" +
-	"\x04body\"\xa3\x01\n" +
+	"\x04body\"\xb7\x01\n" +
 	"\fStartMonitor\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\x04R\x04call\x120\n" +
 	"\x04type\x18\x03 \x01(\x0e2\x1c.holdline.fsm.v1.MonitorTypeR\x04type\x12\x16\n" +
 	"\x06filter\x18\x04 \x01(\x04R\x06filter\x12\x1d\n" +
 	"\n" +
-	"raw_filter\x18\x05 \x01(\x04R\trawFilter\"!\n" +
+	"raw_filter\x18\x05 \x01(\x04R\trawFilter\x12\x12\n" +
+	"\x04data\x18\x06 \x01(\fR\x04data\"!\n" +
 	"\vStopMonitor\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\"Y\n" +
 	"\fChangeFilter\x12\x12\n" +
@@ -4255,7 +4272,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0eRegisterRouter\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\"2\n" +
 	"\fCancelRouter\x12\"\n" +
-	"\fregistration\x18\x01 \x01(\x04R\fregistration\"\x89\x02\n" +
+	"\fregistration\x18\x01 \x01(\x04R\fregistration\"\xb7\x02\n" +
 	"\vRouteAnswer\x125\n" +
 	"\x04kind\x18\x01 \x01(\x0e2!.holdline.fsm.v1.RouteAnswer.KindR\x04kind\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\x04R\x05route\x12 \n" +
@@ -4264,7 +4281,8 @@ const file_command_proto_rawDesc = "" +
 	"\x11route_used_wanted\x18\x05 \x01(\bR\x0frouteUsedWanted\x12\x1e\n" +
 	"\n" +
 	"correlator\x18\x06 \x01(\fR\n" +
-	"correlator\"'\n" +
+	"correlator\x12,\n" +
+	"\x05relay\x18\a \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\"'\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06SELECT\x10\x00\x12\n" +
@@ -4533,21 +4551,22 @@ var file_command_proto_goTypes = []any{
 	(MonitorType)(0),             // 58: holdline.fsm.v1.MonitorType
 	(*Conn)(nil),                 // 59: holdline.fsm.v1.Conn
 	(*CallData)(nil),             // 60: holdline.fsm.v1.CallData
-	(OutcomeResult)(0),           // 61: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 62: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 63: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 64: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 65: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 66: holdline.fsm.v1.Node
-	(*Client)(nil),               // 67: holdline.fsm.v1.Client
-	(*Token)(nil),                // 68: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 69: holdline.fsm.v1.Step
-	(*Action)(nil),               // 70: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 71: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 72: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 73: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 74: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 75: holdline.fsm.v1.Position
+	(*Relay)(nil),                // 61: holdline.fsm.v1.Relay
+	(OutcomeResult)(0),           // 62: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 63: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 64: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 65: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 66: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 67: holdline.fsm.v1.Node
+	(*Client)(nil),               // 68: holdline.fsm.v1.Client
+	(*Token)(nil),                // 69: holdline.fsm.v1.Token
+	(*Step)(nil),                 // 70: holdline.fsm.v1.Step
+	(*Action)(nil),               // 71: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 72: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 73: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 74: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 75: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 76: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
@@ -4607,33 +4626,34 @@ var file_command_proto_depIdxs = []int32{
 	59, // 54: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
 	60, // 55: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
 	0,  // 56: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	61, // 57: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	18, // 58: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	53, // 59: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	62, // 60: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	63, // 61: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	64, // 62: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	65, // 63: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	52, // 64: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	66, // 65: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	63, // 66: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	67, // 67: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	68, // 68: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	69, // 69: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	70, // 70: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	71, // 71: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	71, // 72: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	54, // 73: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	72, // 74: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	73, // 75: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	74, // 76: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	75, // 77: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	74, // 78: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	79, // [79:79] is the sub-list for method output_type
-	79, // [79:79] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	61, // 57: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	62, // 58: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	18, // 59: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	53, // 60: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	63, // 61: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	64, // 62: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	65, // 63: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	66, // 64: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	52, // 65: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	67, // 66: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	64, // 67: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	68, // 68: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	69, // 69: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	70, // 70: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	71, // 71: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	72, // 72: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	72, // 73: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	54, // 74: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	73, // 75: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	74, // 76: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	75, // 77: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	76, // 78: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	75, // 79: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

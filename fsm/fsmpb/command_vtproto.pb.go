@@ -1274,6 +1274,13 @@ func (m *StartMonitor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Data) > 0 {
+		i -= len(m.Data)
+		copy(dAtA[i:], m.Data)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Data)))
+		i--
+		dAtA[i] = 0x32
+	}
 	if m.RawFilter != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RawFilter))
 		i--
@@ -1550,6 +1557,16 @@ func (m *RouteAnswer) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Relay != nil {
+		size, err := m.Relay.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x3a
 	}
 	if len(m.Correlator) > 0 {
 		i -= len(m.Correlator)
@@ -4682,6 +4699,10 @@ func (m *StartMonitor) SizeVT() (n int) {
 	if m.RawFilter != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RawFilter))
 	}
+	l = len(m.Data)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4788,6 +4809,10 @@ func (m *RouteAnswer) SizeVT() (n int) {
 	}
 	l = len(m.Correlator)
 	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Relay != nil {
+		l = m.Relay.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)

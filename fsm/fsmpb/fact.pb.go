@@ -400,7 +400,7 @@ func (x Party_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Party_Kind.Descriptor instead.
 func (Party_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{1, 0}
+	return file_fact_proto_rawDescGZIP(), []int{5, 0}
 }
 
 // Fact is something that a link said. Ordinals count the facts of one link
@@ -427,6 +427,8 @@ type Fact struct {
 	//	*Fact_RouteEnded
 	//	*Fact_RouterUp
 	//	*Fact_Lost
+	//	*Fact_Other
+	//	*Fact_FromSwitch
 	Body isFact_Body `protobuf_oneof:"body"`
 	// Level 2. A switch that delivers an event again until it is answered gives it
 	// an ID, whatever link it comes on. Part counts the facts of one event from 1.
@@ -434,11 +436,12 @@ type Fact struct {
 	Part  uint32 `protobuf:"varint,31,opt,name=part,proto3" json:"part,omitempty"`
 	// The device that it was told for, the subscription that brought it, and its
 	// number there, from 1 to 2147483647 and then again from 1; 0: it has none.
-	Target        string `protobuf:"bytes,32,opt,name=target,proto3" json:"target,omitempty"`
-	Subscription  string `protobuf:"bytes,33,opt,name=subscription,proto3" json:"subscription,omitempty"`
-	Sequence      uint32 `protobuf:"varint,34,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Restarted     bool   `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here
-	Last          bool   `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`           // Level 4: the event has no further part
+	Target        string    `protobuf:"bytes,32,opt,name=target,proto3" json:"target,omitempty"`
+	Subscription  string    `protobuf:"bytes,33,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	Sequence      uint32    `protobuf:"varint,34,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here
+	Last          bool      `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`           // Level 4: the event has no further part
+	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`    // Level 11: the message that the fact was made of, if the switch is relayed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,6 +619,24 @@ func (x *Fact) GetLost() *EventsLost {
 	return nil
 }
 
+func (x *Fact) GetOther() *OtherEvent {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Other); ok {
+			return x.Other
+		}
+	}
+	return nil
+}
+
+func (x *Fact) GetFromSwitch() *SwitchMessage {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_FromSwitch); ok {
+			return x.FromSwitch
+		}
+	}
+	return nil
+}
+
 func (x *Fact) GetEvent() string {
 	if x != nil {
 		return x.Event
@@ -663,6 +684,13 @@ func (x *Fact) GetLast() bool {
 		return x.Last
 	}
 	return false
+}
+
+func (x *Fact) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
 }
 
 type isFact_Body interface {
@@ -717,6 +745,14 @@ type Fact_Lost struct {
 	Lost *EventsLost `protobuf:"bytes,21,opt,name=lost,proto3,oneof"`
 }
 
+type Fact_Other struct {
+	Other *OtherEvent `protobuf:"bytes,23,opt,name=other,proto3,oneof"` // level 11
+}
+
+type Fact_FromSwitch struct {
+	FromSwitch *SwitchMessage `protobuf:"bytes,24,opt,name=from_switch,json=fromSwitch,proto3,oneof"` // level 11
+}
+
 func (*Fact_Call) isFact_Body() {}
 
 func (*Fact_Agent) isFact_Body() {}
@@ -741,6 +777,247 @@ func (*Fact_RouterUp) isFact_Body() {}
 
 func (*Fact_Lost) isFact_Body() {}
 
+func (*Fact_Other) isFact_Body() {}
+
+func (*Fact_FromSwitch) isFact_Body() {}
+
+// Verbatim is a message as its sender wrote it, with placeholders for identifiers and secret
+// values. The state machine translates the call IDs and never reads the text. Level 11.
+type Verbatim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          []byte                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Calls         []string               `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`     // in a fact: the switch's call IDs, in the order of the placeholders
+	Ids           []uint64               `protobuf:"varint,3,rep,packed,name=ids,proto3" json:"ids,omitempty"` // in the feed: the clients' call IDs, in the same order
+	Secret        *SecretRef             `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"`   // where the secret values are; absent: the message has none
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Verbatim) Reset() {
+	*x = Verbatim{}
+	mi := &file_fact_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Verbatim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Verbatim) ProtoMessage() {}
+
+func (x *Verbatim) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Verbatim.ProtoReflect.Descriptor instead.
+func (*Verbatim) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Verbatim) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *Verbatim) GetCalls() []string {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Verbatim) GetIds() []uint64 {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *Verbatim) GetSecret() *SecretRef {
+	if x != nil {
+		return x.Secret
+	}
+	return nil
+}
+
+// SecretRef names secret values in the memory of the node that received them.
+type SecretRef struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SecretRef) Reset() {
+	*x = SecretRef{}
+	mi := &file_fact_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SecretRef) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SecretRef) ProtoMessage() {}
+
+func (x *SecretRef) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SecretRef.ProtoReflect.Descriptor instead.
+func (*SecretRef) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SecretRef) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SecretRef) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+// OtherEvent is an event that the call model does not interpret. Level 11.
+type OtherEvent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Via           string                 `protobuf:"bytes,1,opt,name=via,proto3" json:"via,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OtherEvent) Reset() {
+	*x = OtherEvent{}
+	mi := &file_fact_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OtherEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OtherEvent) ProtoMessage() {}
+
+func (x *OtherEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OtherEvent.ProtoReflect.Descriptor instead.
+func (*OtherEvent) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *OtherEvent) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
+}
+
+func (x *OtherEvent) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+// SwitchMessage is a request, a segment or an event without a monitor. Level 11.
+type SwitchMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sessions      []uint64               `protobuf:"varint,1,rep,packed,name=sessions,proto3" json:"sessions,omitempty"` // that own its registration or cross reference; none: every unrestricted client
+	Invoke        uint32                 `protobuf:"varint,2,opt,name=invoke,proto3" json:"invoke,omitempty"`
+	WantsResponse bool                   `protobuf:"varint,3,opt,name=wants_response,json=wantsResponse,proto3" json:"wants_response,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SwitchMessage) Reset() {
+	*x = SwitchMessage{}
+	mi := &file_fact_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SwitchMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SwitchMessage) ProtoMessage() {}
+
+func (x *SwitchMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SwitchMessage.ProtoReflect.Descriptor instead.
+func (*SwitchMessage) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SwitchMessage) GetSessions() []uint64 {
+	if x != nil {
+		return x.Sessions
+	}
+	return nil
+}
+
+func (x *SwitchMessage) GetInvoke() uint32 {
+	if x != nil {
+		return x.Invoke
+	}
+	return 0
+}
+
+func (x *SwitchMessage) GetWantsResponse() bool {
+	if x != nil {
+		return x.WantsResponse
+	}
+	return false
+}
+
 // Party is a device as somebody names it in an event.
 type Party struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -753,7 +1030,7 @@ type Party struct {
 
 func (x *Party) Reset() {
 	*x = Party{}
-	mi := &file_fact_proto_msgTypes[1]
+	mi := &file_fact_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -765,7 +1042,7 @@ func (x *Party) String() string {
 func (*Party) ProtoMessage() {}
 
 func (x *Party) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[1]
+	mi := &file_fact_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -778,7 +1055,7 @@ func (x *Party) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Party.ProtoReflect.Descriptor instead.
 func (*Party) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{1}
+	return file_fact_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Party) GetKind() Party_Kind {
@@ -813,7 +1090,7 @@ type SwitchConn struct {
 
 func (x *SwitchConn) Reset() {
 	*x = SwitchConn{}
-	mi := &file_fact_proto_msgTypes[2]
+	mi := &file_fact_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +1102,7 @@ func (x *SwitchConn) String() string {
 func (*SwitchConn) ProtoMessage() {}
 
 func (x *SwitchConn) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[2]
+	mi := &file_fact_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +1115,7 @@ func (x *SwitchConn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchConn.ProtoReflect.Descriptor instead.
 func (*SwitchConn) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{2}
+	return file_fact_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SwitchConn) GetCall() string {
@@ -871,7 +1148,7 @@ type CallData struct {
 
 func (x *CallData) Reset() {
 	*x = CallData{}
-	mi := &file_fact_proto_msgTypes[3]
+	mi := &file_fact_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +1160,7 @@ func (x *CallData) String() string {
 func (*CallData) ProtoMessage() {}
 
 func (x *CallData) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[3]
+	mi := &file_fact_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +1173,7 @@ func (x *CallData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallData.ProtoReflect.Descriptor instead.
 func (*CallData) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{3}
+	return file_fact_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CallData) GetCorrelator() []byte {
@@ -959,7 +1236,7 @@ type Variable struct {
 
 func (x *Variable) Reset() {
 	*x = Variable{}
-	mi := &file_fact_proto_msgTypes[4]
+	mi := &file_fact_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -971,7 +1248,7 @@ func (x *Variable) String() string {
 func (*Variable) ProtoMessage() {}
 
 func (x *Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[4]
+	mi := &file_fact_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -984,7 +1261,7 @@ func (x *Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Variable.ProtoReflect.Descriptor instead.
 func (*Variable) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{4}
+	return file_fact_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Variable) GetName() string {
@@ -1017,7 +1294,7 @@ type VariableSet struct {
 
 func (x *VariableSet) Reset() {
 	*x = VariableSet{}
-	mi := &file_fact_proto_msgTypes[5]
+	mi := &file_fact_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1029,7 +1306,7 @@ func (x *VariableSet) String() string {
 func (*VariableSet) ProtoMessage() {}
 
 func (x *VariableSet) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[5]
+	mi := &file_fact_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1042,7 +1319,7 @@ func (x *VariableSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableSet.ProtoReflect.Descriptor instead.
 func (*VariableSet) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{5}
+	return file_fact_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VariableSet) GetVariables() []*Variable {
@@ -1090,7 +1367,7 @@ type CallEvent struct {
 
 func (x *CallEvent) Reset() {
 	*x = CallEvent{}
-	mi := &file_fact_proto_msgTypes[6]
+	mi := &file_fact_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1379,7 @@ func (x *CallEvent) String() string {
 func (*CallEvent) ProtoMessage() {}
 
 func (x *CallEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[6]
+	mi := &file_fact_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1392,7 @@ func (x *CallEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEvent.ProtoReflect.Descriptor instead.
 func (*CallEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{6}
+	return file_fact_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CallEvent) GetType() EventType {
@@ -1325,7 +1602,7 @@ type Characteristics struct {
 
 func (x *Characteristics) Reset() {
 	*x = Characteristics{}
-	mi := &file_fact_proto_msgTypes[7]
+	mi := &file_fact_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1337,7 +1614,7 @@ func (x *Characteristics) String() string {
 func (*Characteristics) ProtoMessage() {}
 
 func (x *Characteristics) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[7]
+	mi := &file_fact_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1350,7 +1627,7 @@ func (x *Characteristics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Characteristics.ProtoReflect.Descriptor instead.
 func (*Characteristics) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{7}
+	return file_fact_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Characteristics) GetPresent() uint32 {
@@ -1381,7 +1658,7 @@ type ListItem struct {
 
 func (x *ListItem) Reset() {
 	*x = ListItem{}
-	mi := &file_fact_proto_msgTypes[8]
+	mi := &file_fact_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1670,7 @@ func (x *ListItem) String() string {
 func (*ListItem) ProtoMessage() {}
 
 func (x *ListItem) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[8]
+	mi := &file_fact_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1683,7 @@ func (x *ListItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListItem.ProtoReflect.Descriptor instead.
 func (*ListItem) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{8}
+	return file_fact_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListItem) GetNewConnection() *SwitchConn {
@@ -1460,7 +1737,7 @@ type AgentEvent struct {
 
 func (x *AgentEvent) Reset() {
 	*x = AgentEvent{}
-	mi := &file_fact_proto_msgTypes[9]
+	mi := &file_fact_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1749,7 @@ func (x *AgentEvent) String() string {
 func (*AgentEvent) ProtoMessage() {}
 
 func (x *AgentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[9]
+	mi := &file_fact_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1762,7 @@ func (x *AgentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentEvent.ProtoReflect.Descriptor instead.
 func (*AgentEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{9}
+	return file_fact_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AgentEvent) GetType() EventType {
@@ -1559,7 +1836,7 @@ type FeatureEvent struct {
 
 func (x *FeatureEvent) Reset() {
 	*x = FeatureEvent{}
-	mi := &file_fact_proto_msgTypes[10]
+	mi := &file_fact_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1848,7 @@ func (x *FeatureEvent) String() string {
 func (*FeatureEvent) ProtoMessage() {}
 
 func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[10]
+	mi := &file_fact_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1861,7 @@ func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureEvent.ProtoReflect.Descriptor instead.
 func (*FeatureEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{10}
+	return file_fact_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FeatureEvent) GetType() EventType {
@@ -1640,7 +1917,7 @@ type Forward struct {
 
 func (x *Forward) Reset() {
 	*x = Forward{}
-	mi := &file_fact_proto_msgTypes[11]
+	mi := &file_fact_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1929,7 @@ func (x *Forward) String() string {
 func (*Forward) ProtoMessage() {}
 
 func (x *Forward) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[11]
+	mi := &file_fact_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1942,7 @@ func (x *Forward) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forward.ProtoReflect.Descriptor instead.
 func (*Forward) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{11}
+	return file_fact_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Forward) GetType() string {
@@ -1700,7 +1977,7 @@ type PrivateEvent struct {
 
 func (x *PrivateEvent) Reset() {
 	*x = PrivateEvent{}
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +1989,7 @@ func (x *PrivateEvent) String() string {
 func (*PrivateEvent) ProtoMessage() {}
 
 func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +2002,7 @@ func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivateEvent.ProtoReflect.Descriptor instead.
 func (*PrivateEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{12}
+	return file_fact_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PrivateEvent) GetVia() string {
@@ -1771,7 +2048,7 @@ type DeviceSnapshot struct {
 
 func (x *DeviceSnapshot) Reset() {
 	*x = DeviceSnapshot{}
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +2060,7 @@ func (x *DeviceSnapshot) String() string {
 func (*DeviceSnapshot) ProtoMessage() {}
 
 func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +2073,7 @@ func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSnapshot.ProtoReflect.Descriptor instead.
 func (*DeviceSnapshot) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{13}
+	return file_fact_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeviceSnapshot) GetDevice() string {
@@ -1902,7 +2179,7 @@ type SnapshotCall struct {
 
 func (x *SnapshotCall) Reset() {
 	*x = SnapshotCall{}
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2191,7 @@ func (x *SnapshotCall) String() string {
 func (*SnapshotCall) ProtoMessage() {}
 
 func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2204,7 @@ func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotCall.ProtoReflect.Descriptor instead.
 func (*SnapshotCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{14}
+	return file_fact_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SnapshotCall) GetCall() string {
@@ -2018,7 +2295,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2307,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2320,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{15}
+	return file_fact_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -2069,23 +2346,28 @@ func (x *SnapshotParty) GetConnection() string {
 
 // UpstreamMonitor: the link's monitor on a device came up, was refused, was ended by the switch, or got no answer.
 type UpstreamMonitor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
-	Up            bool                   `protobuf:"varint,2,opt,name=up,proto3" json:"up,omitempty"`
-	Category      string                 `protobuf:"bytes,3,opt,name=category,proto3" json:"category,omitempty"` // of the refusal
-	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
-	Ended         bool                   `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`           // by the switch: to be started again
-	Existing      bool                   `protobuf:"varint,6,opt,name=existing,proto3" json:"existing,omitempty"`     // monitorExistingCalls
-	Stood         bool                   `protobuf:"varint,7,opt,name=stood,proto3" json:"stood,omitempty"`           // it was up before the epoch began, on a hot standby
-	Unanswered    bool                   `protobuf:"varint,8,opt,name=unanswered,proto3" json:"unanswered,omitempty"` // level 4: the switch has been asked for it and says nothing
-	Calls         []*KnownCall           `protobuf:"bytes,9,rep,name=calls,proto3" json:"calls,omitempty"`            // level 4: with stood, the device's calls whose names on the link are known
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Device     string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Up         bool                   `protobuf:"varint,2,opt,name=up,proto3" json:"up,omitempty"`
+	Category   string                 `protobuf:"bytes,3,opt,name=category,proto3" json:"category,omitempty"` // of the refusal
+	Value      string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`
+	Ended      bool                   `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`           // by the switch: to be started again
+	Existing   bool                   `protobuf:"varint,6,opt,name=existing,proto3" json:"existing,omitempty"`     // monitorExistingCalls
+	Stood      bool                   `protobuf:"varint,7,opt,name=stood,proto3" json:"stood,omitempty"`           // it was up before the epoch began, on a hot standby
+	Unanswered bool                   `protobuf:"varint,8,opt,name=unanswered,proto3" json:"unanswered,omitempty"` // level 4: the switch has been asked for it and says nothing
+	Calls      []*KnownCall           `protobuf:"bytes,9,rep,name=calls,proto3" json:"calls,omitempty"`            // level 4: with stood, the device's calls whose names on the link are known
+	// Level 11, on a relayed switch.
+	Data          []byte       `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`                                     // private data of the MonitorStart
+	Private       []byte       `protobuf:"bytes,11,opt,name=private,proto3" json:"private,omitempty"`                               // private data of the response
+	Incomplete    bool         `protobuf:"varint,12,opt,name=incomplete,proto3" json:"incomplete,omitempty"`                        // with stood: the standby may have missed events of the device
+	RelayedCalls  []*KnownCall `protobuf:"bytes,13,rep,name=relayed_calls,json=relayedCalls,proto3" json:"relayed_calls,omitempty"` // with stood: like calls, for relayed calls that the model does not have
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2379,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2392,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{16}
+	return file_fact_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -2176,6 +2458,34 @@ func (x *UpstreamMonitor) GetCalls() []*KnownCall {
 	return nil
 }
 
+func (x *UpstreamMonitor) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *UpstreamMonitor) GetPrivate() []byte {
+	if x != nil {
+		return x.Private
+	}
+	return nil
+}
+
+func (x *UpstreamMonitor) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+func (x *UpstreamMonitor) GetRelayedCalls() []*KnownCall {
+	if x != nil {
+		return x.RelayedCalls
+	}
+	return nil
+}
+
 type KnownCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
@@ -2186,7 +2496,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2508,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2521,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{17}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -2237,7 +2547,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2559,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2572,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{18}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -2283,7 +2593,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2605,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2618,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{19}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -2335,15 +2645,16 @@ type Outcome struct {
 	Connection    *SwitchConn            `protobuf:"bytes,5,opt,name=connection,proto3" json:"connection,omitempty"` // new connection: MakeCall, Consultation, Transfer, Conference
 	Connections   []*ListItem            `protobuf:"bytes,6,rep,name=connections,proto3" json:"connections,omitempty"`
 	Linkage       string                 `protobuf:"bytes,7,opt,name=linkage,proto3" json:"linkage,omitempty"`
-	Option        string                 `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`   // pendingAgentState
-	Private       []byte                 `protobuf:"bytes,9,opt,name=private,proto3" json:"private,omitempty"` // of the answer to Escape
+	Option        string                 `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`      // pendingAgentState
+	Private       []byte                 `protobuf:"bytes,9,opt,name=private,proto3" json:"private,omitempty"`    // of the answer to Escape
+	Reported      *DeviceSnapshot        `protobuf:"bytes,10,opt,name=reported,proto3" json:"reported,omitempty"` // level 11: the device's state according to the response to a query
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +2666,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2679,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -2434,6 +2745,13 @@ func (x *Outcome) GetPrivate() []byte {
 	return nil
 }
 
+func (x *Outcome) GetReported() *DeviceSnapshot {
+	if x != nil {
+		return x.Reported
+	}
+	return nil
+}
+
 // RouteRequested opens a routing dialogue at the switch.
 type RouteRequested struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2450,7 +2768,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2462,7 +2780,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2475,7 +2793,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -2543,7 +2861,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2873,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2886,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -2626,7 +2944,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2638,7 +2956,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2969,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -2706,7 +3024,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +3036,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +3049,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -2795,7 +3113,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xf4\a\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xa3\t\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -2814,15 +3132,35 @@ const file_fact_proto_rawDesc = "" +
 	"\vroute_ended\x18\x13 \x01(\v2\x1b.holdline.fsm.v1.RouteEndedH\x00R\n" +
 	"routeEnded\x128\n" +
 	"\trouter_up\x18\x14 \x01(\v2\x19.holdline.fsm.v1.RouterUpH\x00R\brouterUp\x121\n" +
-	"\x04lost\x18\x15 \x01(\v2\x1b.holdline.fsm.v1.EventsLostH\x00R\x04lost\x12\x14\n" +
+	"\x04lost\x18\x15 \x01(\v2\x1b.holdline.fsm.v1.EventsLostH\x00R\x04lost\x123\n" +
+	"\x05other\x18\x17 \x01(\v2\x1b.holdline.fsm.v1.OtherEventH\x00R\x05other\x12A\n" +
+	"\vfrom_switch\x18\x18 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageH\x00R\n" +
+	"fromSwitch\x12\x14\n" +
 	"\x05event\x18\x1e \x01(\tR\x05event\x12\x12\n" +
 	"\x04part\x18\x1f \x01(\rR\x04part\x12\x16\n" +
 	"\x06target\x18  \x01(\tR\x06target\x12\"\n" +
 	"\fsubscription\x18! \x01(\tR\fsubscription\x12\x1a\n" +
 	"\bsequence\x18\" \x01(\rR\bsequence\x12\x1c\n" +
 	"\trestarted\x18# \x01(\bR\trestarted\x12\x12\n" +
-	"\x04last\x18$ \x01(\bR\x04lastB\x06\n" +
-	"\x04bodyJ\x04\b\x16\x10\x17\"\xd2\x01\n" +
+	"\x04last\x18$ \x01(\bR\x04last\x125\n" +
+	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatimB\x06\n" +
+	"\x04bodyJ\x04\b\x16\x10\x17\"z\n" +
+	"\bVerbatim\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\fR\x04text\x12\x14\n" +
+	"\x05calls\x18\x02 \x03(\tR\x05calls\x12\x10\n" +
+	"\x03ids\x18\x03 \x03(\x04R\x03ids\x122\n" +
+	"\x06secret\x18\x04 \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\x06secret\"7\n" +
+	"\tSecretRef\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"2\n" +
+	"\n" +
+	"OtherEvent\x12\x10\n" +
+	"\x03via\x18\x01 \x01(\tR\x03via\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"j\n" +
+	"\rSwitchMessage\x12\x1a\n" +
+	"\bsessions\x18\x01 \x03(\x04R\bsessions\x12\x16\n" +
+	"\x06invoke\x18\x02 \x01(\rR\x06invoke\x12%\n" +
+	"\x0ewants_response\x18\x03 \x01(\bR\rwantsResponse\"\xd2\x01\n" +
 	"\x05Party\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.holdline.fsm.v1.Party.KindR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12$\n" +
@@ -2959,7 +3297,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x03 \x01(\tR\n" +
-	"connection\"\x85\x02\n" +
+	"connection\"\x94\x03\n" +
 	"\x0fUpstreamMonitor\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02up\x18\x02 \x01(\bR\x02up\x12\x1a\n" +
@@ -2971,7 +3309,14 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"unanswered\x18\b \x01(\bR\n" +
 	"unanswered\x120\n" +
-	"\x05calls\x18\t \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\x05calls\"3\n" +
+	"\x05calls\x18\t \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\x05calls\x12\x12\n" +
+	"\x04data\x18\n" +
+	" \x01(\fR\x04data\x12\x18\n" +
+	"\aprivate\x18\v \x01(\fR\aprivate\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\f \x01(\bR\n" +
+	"incomplete\x12?\n" +
+	"\rrelayed_calls\x18\r \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\frelayedCalls\"3\n" +
 	"\tKnownCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"$\n" +
@@ -2981,7 +3326,7 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"EventsLost\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device\"\xd1\x02\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\"\x8e\x03\n" +
 	"\aOutcome\x12\x16\n" +
 	"\x06intent\x18\x01 \x01(\x04R\x06intent\x126\n" +
 	"\x06result\x18\x02 \x01(\x0e2\x1e.holdline.fsm.v1.OutcomeResultR\x06result\x12\x1a\n" +
@@ -2993,7 +3338,9 @@ const file_fact_proto_rawDesc = "" +
 	"\vconnections\x18\x06 \x03(\v2\x19.holdline.fsm.v1.ListItemR\vconnections\x12\x18\n" +
 	"\alinkage\x18\a \x01(\tR\alinkage\x12\x16\n" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x18\n" +
-	"\aprivate\x18\t \x01(\fR\aprivate\"\xb9\x02\n" +
+	"\aprivate\x18\t \x01(\fR\aprivate\x12;\n" +
+	"\breported\x18\n" +
+	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xb9\x02\n" +
 	"\x0eRouteRequested\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12/\n" +
@@ -3106,7 +3453,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -3114,99 +3461,109 @@ var file_fact_proto_goTypes = []any{
 	(OutcomeResult)(0),      // 3: holdline.fsm.v1.OutcomeResult
 	(Party_Kind)(0),         // 4: holdline.fsm.v1.Party.Kind
 	(*Fact)(nil),            // 5: holdline.fsm.v1.Fact
-	(*Party)(nil),           // 6: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 7: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 8: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 9: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 10: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 11: holdline.fsm.v1.CallEvent
-	(*Characteristics)(nil), // 12: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 13: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 14: holdline.fsm.v1.AgentEvent
-	(*FeatureEvent)(nil),    // 15: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 16: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 17: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 18: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 19: holdline.fsm.v1.SnapshotCall
-	(*SnapshotParty)(nil),   // 20: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 21: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 22: holdline.fsm.v1.KnownCall
-	(*LinkStatus)(nil),      // 23: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 24: holdline.fsm.v1.EventsLost
-	(*Outcome)(nil),         // 25: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 26: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 27: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 28: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 29: holdline.fsm.v1.Agent
+	(*Verbatim)(nil),        // 6: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 7: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 8: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 9: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 10: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 11: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 12: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 13: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 14: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 15: holdline.fsm.v1.CallEvent
+	(*Characteristics)(nil), // 16: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 17: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 18: holdline.fsm.v1.AgentEvent
+	(*FeatureEvent)(nil),    // 19: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 20: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 21: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 22: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 23: holdline.fsm.v1.SnapshotCall
+	(*SnapshotParty)(nil),   // 24: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 25: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 26: holdline.fsm.v1.KnownCall
+	(*LinkStatus)(nil),      // 27: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 28: holdline.fsm.v1.EventsLost
+	(*Outcome)(nil),         // 29: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 30: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 31: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 32: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 33: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
-	11, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	14, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	15, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	17, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	18, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	21, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	23, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	25, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	26, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	27, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	28, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	24, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	4,  // 12: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	9,  // 13: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	6,  // 14: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	10, // 15: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	9,  // 16: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 17: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	7,  // 18: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	6,  // 19: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 20: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	6,  // 21: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	6,  // 22: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	6,  // 23: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	6,  // 24: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	7,  // 25: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	6,  // 26: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	13, // 27: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	8,  // 28: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	6,  // 29: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	6,  // 30: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	6,  // 31: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	12, // 32: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	7,  // 33: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	7,  // 34: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	6,  // 35: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 36: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 37: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 38: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 39: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	16, // 40: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	19, // 41: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	29, // 42: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	16, // 43: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 44: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	6,  // 45: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	20, // 46: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	6,  // 47: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	6,  // 48: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	8,  // 49: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 50: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	22, // 51: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 52: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	7,  // 53: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 54: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	7,  // 55: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	6,  // 56: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	6,  // 57: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	8,  // 58: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	6,  // 59: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 60: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 61: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	62, // [62:62] is the sub-list for method output_type
-	62, // [62:62] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	15, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	18, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	19, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	21, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	22, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	25, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	27, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	29, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	30, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	31, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	32, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	28, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	8,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	9,  // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	6,  // 14: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,  // 15: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	4,  // 16: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	13, // 17: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	10, // 18: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	14, // 19: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	13, // 20: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 21: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	11, // 22: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 23: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 24: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 25: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	10, // 26: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	10, // 27: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	10, // 28: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	11, // 29: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 30: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	17, // 31: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	12, // 32: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	10, // 33: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	10, // 34: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	10, // 35: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	16, // 36: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	11, // 37: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 38: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 39: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 40: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 41: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	2,  // 42: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	0,  // 43: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	20, // 44: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	23, // 45: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	33, // 46: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 47: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	1,  // 48: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 49: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	24, // 50: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	10, // 51: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	10, // 52: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	12, // 53: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	1,  // 54: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	26, // 55: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 56: holdline.fsm.v1.UpstreamMonitor.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 57: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	11, // 58: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	17, // 59: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	22, // 60: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	11, // 61: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 62: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	10, // 63: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	12, // 64: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	10, // 65: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 66: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 67: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -3227,15 +3584,17 @@ func file_fact_proto_init() {
 		(*Fact_RouteEnded)(nil),
 		(*Fact_RouterUp)(nil),
 		(*Fact_Lost)(nil),
+		(*Fact_Other)(nil),
+		(*Fact_FromSwitch)(nil),
 	}
-	file_fact_proto_msgTypes[6].OneofWrappers = []any{}
+	file_fact_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   25,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -241,6 +241,7 @@ const (
 	DeadlineKind_SIGN_ON            DeadlineKind = 9
 	DeadlineKind_CLIENT_GONE        DeadlineKind = 10
 	DeadlineKind_SITE               DeadlineKind = 11
+	DeadlineKind_STREAM             DeadlineKind = 12
 	DeadlineKind_ISLAND             DeadlineKind = 20
 )
 
@@ -259,6 +260,7 @@ var (
 		9:  "SIGN_ON",
 		10: "CLIENT_GONE",
 		11: "SITE",
+		12: "STREAM",
 		20: "ISLAND",
 	}
 	DeadlineKind_value = map[string]int32{
@@ -274,6 +276,7 @@ var (
 		"SIGN_ON":            9,
 		"CLIENT_GONE":        10,
 		"SITE":               11,
+		"STREAM":             12,
 		"ISLAND":             20,
 	}
 )
@@ -384,6 +387,7 @@ const (
 	Service_ROUTE_REJECT           Service = 31
 	Service_ROUTE_END              Service = 32
 	Service_ESCAPE                 Service = 40
+	Service_RELAYED                Service = 50 // level 11: any other service of a relayed switch
 )
 
 // Enum value maps for Service.
@@ -412,6 +416,7 @@ var (
 		31: "ROUTE_REJECT",
 		32: "ROUTE_END",
 		40: "ESCAPE",
+		50: "RELAYED",
 	}
 	Service_value = map[string]int32{
 		"SERVICE_NONE":           0,
@@ -437,6 +442,7 @@ var (
 		"ROUTE_REJECT":           31,
 		"ROUTE_END":              32,
 		"ESCAPE":                 40,
+		"RELAYED":                50,
 	}
 )
 
@@ -513,7 +519,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49, 0}
+	return file_state_proto_rawDescGZIP(), []int{54, 0}
 }
 
 // Position is a place in the feed.
@@ -1070,6 +1076,7 @@ type Switch struct {
 	DownReason    string `protobuf:"bytes,17,opt,name=down_reason,json=downReason,proto3" json:"down_reason,omitempty"`
 	Lingered      bool   `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                             // calls of it ended by lingering, and it was not compared since
 	Watched       bool   `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                               // level 8: all its provisioned devices are, as a client monitors everything or did lately
+	Relayed       bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                               // level 11: CSTA clients receive the switch's own messages
 	IslandNumber  uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"` // level 7: tells the IDs of its islands from those of others
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1213,6 +1220,13 @@ func (x *Switch) GetLingered() bool {
 func (x *Switch) GetWatched() bool {
 	if x != nil {
 		return x.Watched
+	}
+	return false
+}
+
+func (x *Switch) GetRelayed() bool {
+	if x != nil {
+		return x.Relayed
 	}
 	return false
 }
@@ -1862,8 +1876,14 @@ type Device struct {
 	Sequence        uint32       `protobuf:"varint,51,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	Silent          uint32       `protobuf:"varint,52,opt,name=silent,proto3" json:"silent,omitempty"`     // level 4: monitors that the switch didn't answer for, in a row, up to 2: then clients were told that it is out of service
 	Compared        bool         `protobuf:"varint,53,opt,name=compared,proto3" json:"compared,omitempty"` // level 4: with the switch, since its events are heard
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Level 11, on a relayed switch.
+	Gap            bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                            // its event stream may lack events until the next snapshot
+	HeldEvents     []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`             // wait for a snapshot that identifies their calls, oldest first
+	MonitorData    []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`          // private data that its clients gave in MonitorStart
+	MonitorPrivate []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"` // private data of the switch's response
+	Owed           []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                           // agent events that only another monitor has carried so far
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Device) Reset() {
@@ -2169,6 +2189,41 @@ func (x *Device) GetCompared() bool {
 	return false
 }
 
+func (x *Device) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
+func (x *Device) GetHeldEvents() []*Fact {
+	if x != nil {
+		return x.HeldEvents
+	}
+	return nil
+}
+
+func (x *Device) GetMonitorData() []byte {
+	if x != nil {
+		return x.MonitorData
+	}
+	return nil
+}
+
+func (x *Device) GetMonitorPrivate() []byte {
+	if x != nil {
+		return x.MonitorPrivate
+	}
+	return nil
+}
+
+func (x *Device) GetOwed() []*AgentChange {
+	if x != nil {
+		return x.Owed
+	}
+	return nil
+}
+
 // SignOn keeps a DN in service whose service doesn't come from the switch: its phone's
 // registration, an owner client's monitor, an agent's channel. Level 7.
 type SignOn struct {
@@ -2341,6 +2396,7 @@ type Call struct {
 	Answered        bool                   `protobuf:"varint,21,opt,name=answered,proto3" json:"answered,omitempty"`                                // somebody answered: digits are secret from here on
 	Joined          []string               `protobuf:"bytes,30,rep,name=joined,proto3" json:"joined,omitempty"`                                     // level 2: linkage IDs of calls that went into it, and its own earlier ones, sorted
 	Sites           []string               `protobuf:"bytes,32,rep,name=sites,proto3" json:"sites,omitempty"`                                       // level 7: that were told of it, sorted: they hear how it ends
+	Withheld        bool                   `protobuf:"varint,33,opt,name=withheld,proto3" json:"withheld,omitempty"`                                // level 11: the switch reported the calling party as restricted
 	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                    // level 4: it came out of a transfer or conference, so that switches name one caller or another
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2537,11 +2593,238 @@ func (x *Call) GetSites() []string {
 	return nil
 }
 
+func (x *Call) GetWithheld() bool {
+	if x != nil {
+		return x.Withheld
+	}
+	return false
+}
+
 func (x *Call) GetMerged() bool {
 	if x != nil {
 		return x.Merged
 	}
 	return false
+}
+
+// RelayedCall is a call of a relayed switch as the clients' event streams have carried it. It
+// binds the switch's call ID to the clients' one, whatever the call model concludes. Level 11.
+type RelayedCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // the clients' call ID; normally that of the model's call
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Name          *CallName              `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`    // absent: the switch gave the ID to another call
+	Model         uint64                 `protobuf:"varint,4,opt,name=model,proto3" json:"model,omitempty"` // the model's call with that name; 0: none
+	Linkage       string                 `protobuf:"bytes,5,opt,name=linkage,proto3" json:"linkage,omitempty"`
+	Parts         []*RelayedPart         `protobuf:"bytes,6,rep,name=parts,proto3" json:"parts,omitempty"`
+	KeepMs        int64                  `protobuf:"varint,7,opt,name=keep_ms,json=keepMs,proto3" json:"keep_ms,omitempty"` // it is kept until then even without a connection
+	Merger        *CallChange            `protobuf:"bytes,8,opt,name=merger,proto3" json:"merger,omitempty"`                // the transfer or conference that retired it
+	Sites         []string               `protobuf:"bytes,9,rep,name=sites,proto3" json:"sites,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedCall) Reset() {
+	*x = RelayedCall{}
+	mi := &file_state_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedCall) ProtoMessage() {}
+
+func (x *RelayedCall) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
+func (*RelayedCall) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *RelayedCall) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *RelayedCall) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *RelayedCall) GetName() *CallName {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *RelayedCall) GetModel() uint64 {
+	if x != nil {
+		return x.Model
+	}
+	return 0
+}
+
+func (x *RelayedCall) GetLinkage() string {
+	if x != nil {
+		return x.Linkage
+	}
+	return ""
+}
+
+func (x *RelayedCall) GetParts() []*RelayedPart {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *RelayedCall) GetKeepMs() int64 {
+	if x != nil {
+		return x.KeepMs
+	}
+	return 0
+}
+
+func (x *RelayedCall) GetMerger() *CallChange {
+	if x != nil {
+		return x.Merger
+	}
+	return nil
+}
+
+func (x *RelayedCall) GetSites() []string {
+	if x != nil {
+		return x.Sites
+	}
+	return nil
+}
+
+// RelayedPart is what one device's stream has carried of a call.
+type RelayedPart struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Device  string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Written string                 `protobuf:"bytes,2,opt,name=written,proto3" json:"written,omitempty"`                                   // the device as the switch writes it in its connection, if that differs
+	State   ConnectionState        `protobuf:"varint,3,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // NULL: it has left
+	Others  []*Hearer              `protobuf:"bytes,4,rep,name=others,proto3" json:"others,omitempty"`                                     // the other parties, by the model's names
+	// The last event.
+	Epoch         uint64    `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Ordinal       uint64    `protobuf:"varint,6,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	TimeMs        int64     `protobuf:"varint,7,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Type          EventType `protobuf:"varint,8,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"`
+	Subject       string    `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedPart) Reset() {
+	*x = RelayedPart{}
+	mi := &file_state_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedPart) ProtoMessage() {}
+
+func (x *RelayedPart) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
+func (*RelayedPart) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RelayedPart) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *RelayedPart) GetWritten() string {
+	if x != nil {
+		return x.Written
+	}
+	return ""
+}
+
+func (x *RelayedPart) GetState() ConnectionState {
+	if x != nil {
+		return x.State
+	}
+	return ConnectionState_NULL
+}
+
+func (x *RelayedPart) GetOthers() []*Hearer {
+	if x != nil {
+		return x.Others
+	}
+	return nil
+}
+
+func (x *RelayedPart) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *RelayedPart) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+func (x *RelayedPart) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *RelayedPart) GetType() EventType {
+	if x != nil {
+		return x.Type
+	}
+	return EventType_EVENT_UNKNOWN
+}
+
+func (x *RelayedPart) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
 }
 
 type CallName struct {
@@ -2555,7 +2838,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2850,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2863,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CallName) GetLink() string {
@@ -2625,7 +2908,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2920,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2933,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Connection) GetDevice() string {
@@ -2745,13 +3028,14 @@ type Transition struct {
 	Seen          []string               `protobuf:"bytes,3,rep,name=seen,proto3" json:"seen,omitempty"` // monitored devices whose copies have come
 	TimeMs        int64                  `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Relayed       bool                   `protobuf:"varint,6,opt,name=relayed,proto3" json:"relayed,omitempty"` // level 11: its first copy was relayed, so later copies are too
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2763,7 +3047,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2776,7 +3060,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Transition) GetType() EventType {
@@ -2814,6 +3098,13 @@ func (x *Transition) GetEpoch() uint64 {
 	return 0
 }
 
+func (x *Transition) GetRelayed() bool {
+	if x != nil {
+		return x.Relayed
+	}
+	return false
+}
+
 // Tombstone remembers a call that is over, so that late facts change nothing.
 type Tombstone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2833,7 +3124,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +3136,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +3149,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -2964,7 +3255,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3267,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3280,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Session) GetId() uint64 {
@@ -3182,7 +3473,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3485,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3498,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -3319,7 +3610,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3622,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3635,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -3378,13 +3669,14 @@ type Request struct {
 	Private       []byte                 `protobuf:"bytes,12,opt,name=private,proto3" json:"private,omitempty"` // extensions or Escape's privateData, raw
 	Reason        string                 `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	SwitchRoute   string                 `protobuf:"bytes,14,opt,name=switch_route,json=switchRoute,proto3" json:"switch_route,omitempty"` // routing services
+	Relay         *Relay                 `protobuf:"bytes,15,opt,name=relay,proto3" json:"relay,omitempty"`                                // level 11: the client's message travels beside the log
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3396,7 +3688,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3409,7 +3701,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Request) GetService() Service {
@@ -3510,6 +3802,115 @@ func (x *Request) GetSwitchRoute() string {
 	return ""
 }
 
+func (x *Request) GetRelay() *Relay {
+	if x != nil {
+		return x.Relay
+	}
+	return nil
+}
+
+// Relay describes a client's message that goes to the switch unchanged. Level 11.
+type Relay struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`           // of the message
+	Calls   []uint64               `protobuf:"varint,2,rep,packed,name=calls,proto3" json:"calls,omitempty"` // the clients' call IDs in it, in the order of the placeholders
+	Query   bool                   `protobuf:"varint,3,opt,name=query,proto3" json:"query,omitempty"`        // it changes nothing at the switch
+	Edition uint32                 `protobuf:"varint,4,opt,name=edition,proto3" json:"edition,omitempty"`    // in which the client wrote it
+	Handles []string               `protobuf:"bytes,5,rep,name=handles,proto3" json:"handles,omitempty"`     // registrations and cross references that it uses, as "element=value"
+	Monitor string                 `protobuf:"bytes,6,opt,name=monitor,proto3" json:"monitor,omitempty"`     // the device whose monitor it names
+	// A response to a request of the switch.
+	Epoch         uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the link that carried the request; 0: it is no response
+	Invoke        uint32 `protobuf:"varint,8,opt,name=invoke,proto3" json:"invoke,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Relay) Reset() {
+	*x = Relay{}
+	mi := &file_state_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Relay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Relay) ProtoMessage() {}
+
+func (x *Relay) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Relay.ProtoReflect.Descriptor instead.
+func (*Relay) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Relay) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Relay) GetCalls() []uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Relay) GetQuery() bool {
+	if x != nil {
+		return x.Query
+	}
+	return false
+}
+
+func (x *Relay) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
+}
+
+func (x *Relay) GetHandles() []string {
+	if x != nil {
+		return x.Handles
+	}
+	return nil
+}
+
+func (x *Relay) GetMonitor() string {
+	if x != nil {
+		return x.Monitor
+	}
+	return ""
+}
+
+func (x *Relay) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Relay) GetInvoke() uint32 {
+	if x != nil {
+		return x.Invoke
+	}
+	return 0
+}
+
 type Intent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3535,7 +3936,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3547,7 +3948,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3560,7 +3961,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -3698,7 +4099,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +4111,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +4124,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -3799,13 +4200,14 @@ type Route struct {
 	Selected           bool                   `protobuf:"varint,13,opt,name=selected,proto3" json:"selected,omitempty"`
 	Data               *CallData              `protobuf:"bytes,14,opt,name=data,proto3" json:"data,omitempty"`
 	SwitchRegistration string                 `protobuf:"bytes,15,opt,name=switch_registration,json=switchRegistration,proto3" json:"switch_registration,omitempty"`
+	Verbatim           *Verbatim              `protobuf:"bytes,16,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // level 11: the switch's request
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3817,7 +4219,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3830,7 +4232,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Route) GetId() uint64 {
@@ -3938,6 +4340,13 @@ func (x *Route) GetSwitchRegistration() string {
 	return ""
 }
 
+func (x *Route) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
+}
+
 // Heard remembers an event whose facts were applied, so that it changes nothing
 // when it is delivered again. Level 2.
 type Heard struct {
@@ -3953,7 +4362,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4374,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4387,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -4027,7 +4436,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4448,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4461,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -4096,7 +4505,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4108,7 +4517,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4121,7 +4530,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -4239,13 +4648,14 @@ type Counters struct {
 	AlarmsUntold  uint64                 `protobuf:"varint,61,opt,name=alarms_untold,json=alarmsUntold,proto3" json:"alarms_untold,omitempty"`
 	SignOn        uint64                 `protobuf:"varint,70,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`
 	Island        uint64                 `protobuf:"varint,80,opt,name=island,proto3" json:"island,omitempty"`
+	Repairs       uint64                 `protobuf:"varint,90,opt,name=repairs,proto3" json:"repairs,omitempty"` // events synthesised for relayed streams
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4257,7 +4667,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4270,7 +4680,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -4518,6 +4928,13 @@ func (x *Counters) GetIsland() uint64 {
 	return 0
 }
 
+func (x *Counters) GetRepairs() uint64 {
+	if x != nil {
+		return x.Repairs
+	}
+	return 0
+}
+
 // Header begins a snapshot.
 type Header struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -4545,7 +4962,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4557,7 +4974,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4570,7 +4987,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -4727,6 +5144,7 @@ type Item struct {
 	//	*Item_Alarm
 	//	*Item_SignOn
 	//	*Item_IslandPart
+	//	*Item_RelayedCall
 	Kind          isItem_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4734,7 +5152,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4746,7 +5164,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4759,7 +5177,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -4976,6 +5394,15 @@ func (x *Item) GetIslandPart() *IslandPart {
 	return nil
 }
 
+func (x *Item) GetRelayedCall() *RelayedCall {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_RelayedCall); ok {
+			return x.RelayedCall
+		}
+	}
+	return nil
+}
+
 type isItem_Kind interface {
 	isItem_Kind()
 }
@@ -5072,6 +5499,10 @@ type Item_IslandPart struct {
 	IslandPart *IslandPart `protobuf:"bytes,40,opt,name=island_part,json=islandPart,proto3,oneof"`
 }
 
+type Item_RelayedCall struct {
+	RelayedCall *RelayedCall `protobuf:"bytes,41,opt,name=relayed_call,json=relayedCall,proto3,oneof"`
+}
+
 func (*Item_Switch) isItem_Kind() {}
 
 func (*Item_Link) isItem_Kind() {}
@@ -5118,6 +5549,8 @@ func (*Item_SignOn) isItem_Kind() {}
 
 func (*Item_IslandPart) isItem_Kind() {}
 
+func (*Item_RelayedCall) isItem_Kind() {}
+
 // Trailer ends a snapshot: without it the snapshot is incomplete.
 type Trailer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5129,7 +5562,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5574,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5154,7 +5587,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -5173,10 +5606,11 @@ func (x *Trailer) GetSum() uint64 {
 
 // Record is one change in the feed.
 type Record struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Position *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	TimeMs   int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	Switch   string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Position  *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	TimeMs    int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Switch    string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`
+	ModelOnly bool                   `protobuf:"varint,4,opt,name=model_only,json=modelOnly,proto3" json:"model_only,omitempty"` // level 11: not for relayed streams, which carry the switch's own event
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Record_Call
@@ -5192,6 +5626,8 @@ type Record struct {
 	//	*Record_Unsynced
 	//	*Record_Renamed
 	//	*Record_Link
+	//	*Record_Relayed
+	//	*Record_FromSwitch
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5199,7 +5635,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5211,7 +5647,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5224,7 +5660,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -5246,6 +5682,13 @@ func (x *Record) GetSwitch() string {
 		return x.Switch
 	}
 	return ""
+}
+
+func (x *Record) GetModelOnly() bool {
+	if x != nil {
+		return x.ModelOnly
+	}
+	return false
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -5372,6 +5815,24 @@ func (x *Record) GetLink() *LinkChange {
 	return nil
 }
 
+func (x *Record) GetRelayed() *RelayedEvent {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Relayed); ok {
+			return x.Relayed
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetFromSwitch() *RelayedMessage {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_FromSwitch); ok {
+			return x.FromSwitch
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -5428,6 +5889,14 @@ type Record_Link struct {
 	Link *LinkChange `protobuf:"bytes,22,opt,name=link,proto3,oneof"`
 }
 
+type Record_Relayed struct {
+	Relayed *RelayedEvent `protobuf:"bytes,23,opt,name=relayed,proto3,oneof"`
+}
+
+type Record_FromSwitch struct {
+	FromSwitch *RelayedMessage `protobuf:"bytes,24,opt,name=from_switch,json=fromSwitch,proto3,oneof"`
+}
+
 func (*Record_Call) isRecord_Kind() {}
 
 func (*Record_Agent) isRecord_Kind() {}
@@ -5453,6 +5922,164 @@ func (*Record_Unsynced) isRecord_Kind() {}
 func (*Record_Renamed) isRecord_Kind() {}
 
 func (*Record_Link) isRecord_Kind() {}
+
+func (*Record_Relayed) isRecord_Kind() {}
+
+func (*Record_FromSwitch) isRecord_Kind() {}
+
+// RelayedEvent is one event of one device's stream. Level 11.
+type RelayedEvent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Type          EventType              `protobuf:"varint,2,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"` // EVENT_UNKNOWN: see name
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                 // of an event that the model does not interpret
+	Verbatim      *Verbatim              `protobuf:"bytes,4,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                         // the switch's own copy, or
+	Rebuilt       *CallChange            `protobuf:"bytes,5,opt,name=rebuilt,proto3" json:"rebuilt,omitempty"`                           // an event that Holdline writes; its state is the device's own
+	Sites         []string               `protobuf:"bytes,6,rep,name=sites,proto3" json:"sites,omitempty"`
+	Agent         *AgentChange           `protobuf:"bytes,7,opt,name=agent,proto3" json:"agent,omitempty"` // or an agent event that Holdline writes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedEvent) Reset() {
+	*x = RelayedEvent{}
+	mi := &file_state_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedEvent) ProtoMessage() {}
+
+func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
+func (*RelayedEvent) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *RelayedEvent) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *RelayedEvent) GetType() EventType {
+	if x != nil {
+		return x.Type
+	}
+	return EventType_EVENT_UNKNOWN
+}
+
+func (x *RelayedEvent) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RelayedEvent) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
+}
+
+func (x *RelayedEvent) GetRebuilt() *CallChange {
+	if x != nil {
+		return x.Rebuilt
+	}
+	return nil
+}
+
+func (x *RelayedEvent) GetSites() []string {
+	if x != nil {
+		return x.Sites
+	}
+	return nil
+}
+
+func (x *RelayedEvent) GetAgent() *AgentChange {
+	if x != nil {
+		return x.Agent
+	}
+	return nil
+}
+
+// RelayedMessage is a SwitchMessage in the feed. Level 11.
+type RelayedMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Message       *SwitchMessage         `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	Verbatim      *Verbatim              `protobuf:"bytes,2,opt,name=verbatim,proto3" json:"verbatim,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedMessage) Reset() {
+	*x = RelayedMessage{}
+	mi := &file_state_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedMessage) ProtoMessage() {}
+
+func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
+func (*RelayedMessage) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *RelayedMessage) GetMessage() *SwitchMessage {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *RelayedMessage) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
+}
+
+func (x *RelayedMessage) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
 
 // CallChange is a call event in our names. Who hears it: device-type monitors of the
 // devices in heard, and the call-type monitors in followers.
@@ -5498,7 +6125,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5510,7 +6137,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5523,7 +6150,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -5774,7 +6401,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5786,7 +6413,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5799,7 +6426,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -5830,7 +6457,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5842,7 +6469,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5855,7 +6482,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -5917,7 +6544,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5929,7 +6556,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5942,7 +6569,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -6024,7 +6651,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6036,7 +6663,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6049,7 +6676,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -6122,7 +6749,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6134,7 +6761,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6147,7 +6774,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -6200,7 +6827,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6212,7 +6839,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6225,7 +6852,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -6292,7 +6919,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6304,7 +6931,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6317,7 +6944,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -6443,13 +7070,14 @@ type MonitorStarted struct {
 	GapLost       bool                   `protobuf:"varint,6,opt,name=gap_lost,json=gapLost,proto3" json:"gap_lost,omitempty"`
 	OutOfService  bool                   `protobuf:"varint,7,opt,name=out_of_service,json=outOfService,proto3" json:"out_of_service,omitempty"`
 	Site          string                 `protobuf:"bytes,8,opt,name=site,proto3" json:"site,omitempty"`
+	Private       []byte                 `protobuf:"bytes,9,opt,name=private,proto3" json:"private,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6461,7 +7089,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6474,7 +7102,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -6533,6 +7161,13 @@ func (x *MonitorStarted) GetSite() string {
 	return ""
 }
 
+func (x *MonitorStarted) GetPrivate() []byte {
+	if x != nil {
+		return x.Private
+	}
+	return nil
+}
+
 type FilterChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Xref          uint64                 `protobuf:"varint,1,opt,name=xref,proto3" json:"xref,omitempty"`
@@ -6544,7 +7179,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6556,7 +7191,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6569,7 +7204,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -6601,14 +7236,15 @@ type RequestDone struct {
 	Connection    *Conn                  `protobuf:"bytes,4,opt,name=connection,proto3" json:"connection,omitempty"`
 	Connections   []*NewConnection       `protobuf:"bytes,5,rep,name=connections,proto3" json:"connections,omitempty"`
 	Option        string                 `protobuf:"bytes,6,opt,name=option,proto3" json:"option,omitempty"`
-	Private       []byte                 `protobuf:"bytes,7,opt,name=private,proto3" json:"private,omitempty"` // of the answer to Escape
+	Private       []byte                 `protobuf:"bytes,7,opt,name=private,proto3" json:"private,omitempty"`   // of the answer to Escape
+	Verbatim      *Verbatim              `protobuf:"bytes,8,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // level 11: the switch's response
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6620,7 +7256,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6633,7 +7269,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -6685,6 +7321,13 @@ func (x *RequestDone) GetPrivate() []byte {
 	return nil
 }
 
+func (x *RequestDone) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
+}
+
 type RouterRegistered struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Registration  uint64                 `protobuf:"varint,1,opt,name=registration,proto3" json:"registration,omitempty"`
@@ -6694,7 +7337,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6706,7 +7349,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6719,7 +7362,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -6741,7 +7384,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6753,7 +7396,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6766,7 +7409,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -6811,7 +7454,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6823,7 +7466,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6836,7 +7479,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -6891,7 +7534,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6903,7 +7546,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6916,7 +7559,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -6943,13 +7586,14 @@ type RouteOver struct {
 	IsUsed        bool                   `protobuf:"varint,6,opt,name=is_used,json=isUsed,proto3" json:"is_used,omitempty"`
 	Reroute       bool                   `protobuf:"varint,7,opt,name=reroute,proto3" json:"reroute,omitempty"`
 	DueMs         int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	Verbatim      *Verbatim              `protobuf:"bytes,9,opt,name=verbatim,proto3" json:"verbatim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6961,7 +7605,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6974,7 +7618,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -7033,6 +7677,13 @@ func (x *RouteOver) GetDueMs() int64 {
 	return 0
 }
 
+func (x *RouteOver) GetVerbatim() *Verbatim {
+	if x != nil {
+		return x.Verbatim
+	}
+	return nil
+}
+
 // Unsynced is log record 37205: one for each party that was not synchronised.
 type Unsynced struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7049,7 +7700,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7061,7 +7712,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7074,7 +7725,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -7138,7 +7789,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7150,7 +7801,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7163,7 +7814,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -7246,7 +7897,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xe7\x03\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\x81\x04\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -7266,7 +7917,8 @@ const file_state_proto_rawDesc = "" +
 	"\vdown_reason\x18\x11 \x01(\tR\n" +
 	"downReason\x12\x1a\n" +
 	"\blingered\x18\x12 \x01(\bR\blingered\x12\x18\n" +
-	"\awatched\x18\x14 \x01(\bR\awatched\x12#\n" +
+	"\awatched\x18\x14 \x01(\bR\awatched\x12\x18\n" +
+	"\arelayed\x18\x15 \x01(\bR\arelayed\x12#\n" +
 	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -7326,8 +7978,7 @@ const file_state_proto_rawDesc = "" +
 	"\fapplications\x18\x03 \x03(\tR\fapplications\x12\"\n" +
 	"\fcertificates\x18\x04 \x03(\tR\fcertificates\x12\x10\n" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
-	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xf9\n" +
-	"\n" +
+	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xc1\f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -7373,7 +8024,13 @@ const file_state_proto_rawDesc = "" +
 	"\fsubscription\x182 \x01(\tR\fsubscription\x12\x1a\n" +
 	"\bsequence\x183 \x01(\rR\bsequence\x12\x16\n" +
 	"\x06silent\x184 \x01(\rR\x06silent\x12\x1a\n" +
-	"\bcompared\x185 \x01(\bR\bcompared\"\xa2\x01\n" +
+	"\bcompared\x185 \x01(\bR\bcompared\x12\x10\n" +
+	"\x03gap\x186 \x01(\bR\x03gap\x126\n" +
+	"\vheld_events\x187 \x03(\v2\x15.holdline.fsm.v1.FactR\n" +
+	"heldEvents\x12!\n" +
+	"\fmonitor_data\x188 \x01(\fR\vmonitorData\x12'\n" +
+	"\x0fmonitor_private\x189 \x01(\fR\x0emonitorPrivate\x120\n" +
+	"\x04owed\x18: \x03(\v2\x1c.holdline.fsm.v1.AgentChangeR\x04owed\"\xa2\x01\n" +
 	"\x06SignOn\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -7384,7 +8041,7 @@ const file_state_proto_rawDesc = "" +
 	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\x06\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xef\x06\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -7411,8 +8068,29 @@ const file_state_proto_rawDesc = "" +
 	"\x0econsulted_from\x18\x14 \x01(\x04R\rconsultedFrom\x12\x1a\n" +
 	"\banswered\x18\x15 \x01(\bR\banswered\x12\x16\n" +
 	"\x06joined\x18\x1e \x03(\tR\x06joined\x12\x14\n" +
-	"\x05sites\x18  \x03(\tR\x05sites\x12\x16\n" +
-	"\x06merged\x18\x1f \x01(\bR\x06merged\"H\n" +
+	"\x05sites\x18  \x03(\tR\x05sites\x12\x1a\n" +
+	"\bwithheld\x18! \x01(\bR\bwithheld\x12\x16\n" +
+	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xac\x02\n" +
+	"\vRelayedCall\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12-\n" +
+	"\x04name\x18\x03 \x01(\v2\x19.holdline.fsm.v1.CallNameR\x04name\x12\x14\n" +
+	"\x05model\x18\x04 \x01(\x04R\x05model\x12\x18\n" +
+	"\alinkage\x18\x05 \x01(\tR\alinkage\x122\n" +
+	"\x05parts\x18\x06 \x03(\v2\x1c.holdline.fsm.v1.RelayedPartR\x05parts\x12\x17\n" +
+	"\akeep_ms\x18\a \x01(\x03R\x06keepMs\x123\n" +
+	"\x06merger\x18\b \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\x06merger\x12\x14\n" +
+	"\x05sites\x18\t \x03(\tR\x05sites\"\xbb\x02\n" +
+	"\vRelayedPart\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
+	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +
+	"\x05state\x18\x03 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12/\n" +
+	"\x06others\x18\x04 \x03(\v2\x17.holdline.fsm.v1.HearerR\x06others\x12\x14\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\aordinal\x18\x06 \x01(\x04R\aordinal\x12\x17\n" +
+	"\atime_ms\x18\a \x01(\x03R\x06timeMs\x12.\n" +
+	"\x04type\x18\b \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x18\n" +
+	"\asubject\x18\t \x01(\tR\asubject\"H\n" +
 	"\bCallName\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x14\n" +
@@ -7432,14 +8110,15 @@ const file_state_proto_rawDesc = "" +
 	"\aheld_ms\x18\n" +
 	" \x01(\x03R\x06heldMs\x12!\n" +
 	"\fconnected_ms\x18\v \x01(\x03R\vconnectedMs\x12\x1b\n" +
-	"\tend_heard\x18\f \x01(\bR\bendHeard\"\x97\x01\n" +
+	"\tend_heard\x18\f \x01(\bR\bendHeard\"\xb1\x01\n" +
 	"\n" +
 	"Transition\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x12\n" +
 	"\x04seen\x18\x03 \x03(\tR\x04seen\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12\x14\n" +
-	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\"\xaa\x02\n" +
+	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\arelayed\x18\x06 \x01(\bR\arelayed\"\xaa\x02\n" +
 	"\tTombstone\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -7502,7 +8181,7 @@ const file_state_proto_rawDesc = "" +
 	"\astarted\x18\x0e \x01(\v2\x19.holdline.fsm.v1.PositionR\astarted\"2\n" +
 	"\x04Conn\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device\"\xc8\x03\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\"\xf6\x03\n" +
 	"\aRequest\x122\n" +
 	"\aservice\x18\x01 \x01(\x0e2\x18.holdline.fsm.v1.ServiceR\aservice\x12+\n" +
 	"\x05first\x18\x02 \x01(\v2\x15.holdline.fsm.v1.ConnR\x05first\x12-\n" +
@@ -7518,7 +8197,17 @@ const file_state_proto_rawDesc = "" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12\x18\n" +
 	"\aprivate\x18\f \x01(\fR\aprivate\x12\x16\n" +
 	"\x06reason\x18\r \x01(\tR\x06reason\x12!\n" +
-	"\fswitch_route\x18\x0e \x01(\tR\vswitchRoute\"\xc6\x03\n" +
+	"\fswitch_route\x18\x0e \x01(\tR\vswitchRoute\x12,\n" +
+	"\x05relay\x18\x0f \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\"\xc3\x01\n" +
+	"\x05Relay\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05calls\x18\x02 \x03(\x04R\x05calls\x12\x14\n" +
+	"\x05query\x18\x03 \x01(\bR\x05query\x12\x18\n" +
+	"\aedition\x18\x04 \x01(\rR\aedition\x12\x18\n" +
+	"\ahandles\x18\x05 \x03(\tR\ahandles\x12\x18\n" +
+	"\amonitor\x18\x06 \x01(\tR\amonitor\x12\x14\n" +
+	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xc6\x03\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x1e\n" +
@@ -7550,7 +8239,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06invoke\x18\a \x01(\rR\x06invoke\x12\x1e\n" +
 	"\n" +
 	"attachment\x18\b \x01(\x04R\n" +
-	"attachment\"\xe7\x03\n" +
+	"attachment\"\x9e\x04\n" +
 	"\x05Route\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -7568,7 +8257,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05tried\x18\f \x03(\x04R\x05tried\x12\x1a\n" +
 	"\bselected\x18\r \x01(\bR\bselected\x12-\n" +
 	"\x04data\x18\x0e \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12/\n" +
-	"\x13switch_registration\x18\x0f \x01(\tR\x12switchRegistration\"s\n" +
+	"\x13switch_registration\x18\x0f \x01(\tR\x12switchRegistration\x125\n" +
+	"\bverbatim\x18\x10 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\"s\n" +
 	"\x05Heard\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x14\n" +
@@ -7592,7 +8282,7 @@ const file_state_proto_rawDesc = "" +
 	"\x05count\x18\t \x01(\x04R\x05count\x12\x12\n" +
 	"\x04told\x18\n" +
 	" \x01(\rR\x04told\x12\x12\n" +
-	"\x04node\x18\v \x01(\tR\x04node\"\xd5\a\n" +
+	"\x04node\x18\v \x01(\tR\x04node\"\xef\a\n" +
 	"\bCounters\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04xref\x18\x02 \x01(\x04R\x04xref\x12\x18\n" +
@@ -7633,7 +8323,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05alarm\x18< \x01(\x04R\x05alarm\x12#\n" +
 	"\ralarms_untold\x18= \x01(\x04R\falarmsUntold\x12\x17\n" +
 	"\asign_on\x18F \x01(\x04R\x06signOn\x12\x16\n" +
-	"\x06island\x18P \x01(\x04R\x06island\"\xcb\x04\n" +
+	"\x06island\x18P \x01(\x04R\x06island\x12\x18\n" +
+	"\arepairs\x18Z \x01(\x04R\arepairs\"\xcb\x04\n" +
 	"\x06Header\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x12\x1d\n" +
@@ -7657,7 +8348,7 @@ const file_state_proto_rawDesc = "" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xb6\t\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf9\t\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -7683,15 +8374,18 @@ const file_state_proto_rawDesc = "" +
 	"\x05alarm\x18\x1a \x01(\v2\x16.holdline.fsm.v1.AlarmH\x00R\x05alarm\x122\n" +
 	"\asign_on\x18\x1b \x01(\v2\x17.holdline.fsm.v1.SignOnH\x00R\x06signOn\x12>\n" +
 	"\visland_part\x18( \x01(\v2\x1b.holdline.fsm.v1.IslandPartH\x00R\n" +
-	"islandPartB\x06\n" +
+	"islandPart\x12A\n" +
+	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCallB\x06\n" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xdc\x06\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xfa\a\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
-	"\x06switch\x18\x03 \x01(\tR\x06switch\x121\n" +
+	"\x06switch\x18\x03 \x01(\tR\x06switch\x12\x1d\n" +
+	"\n" +
+	"model_only\x18\x04 \x01(\bR\tmodelOnly\x121\n" +
 	"\x04call\x18\n" +
 	" \x01(\v2\x1b.holdline.fsm.v1.CallChangeH\x00R\x04call\x124\n" +
 	"\x05agent\x18\v \x01(\v2\x1c.holdline.fsm.v1.AgentChangeH\x00R\x05agent\x12:\n" +
@@ -7706,8 +8400,23 @@ const file_state_proto_rawDesc = "" +
 	"route_over\x18\x13 \x01(\v2\x1a.holdline.fsm.v1.RouteOverH\x00R\trouteOver\x127\n" +
 	"\bunsynced\x18\x14 \x01(\v2\x19.holdline.fsm.v1.UnsyncedH\x00R\bunsynced\x129\n" +
 	"\arenamed\x18\x15 \x01(\v2\x1d.holdline.fsm.v1.CallsRenamedH\x00R\arenamed\x121\n" +
-	"\x04link\x18\x16 \x01(\v2\x1b.holdline.fsm.v1.LinkChangeH\x00R\x04linkB\x06\n" +
-	"\x04kind\"\xe0\v\n" +
+	"\x04link\x18\x16 \x01(\v2\x1b.holdline.fsm.v1.LinkChangeH\x00R\x04link\x129\n" +
+	"\arelayed\x18\x17 \x01(\v2\x1d.holdline.fsm.v1.RelayedEventH\x00R\arelayed\x12B\n" +
+	"\vfrom_switch\x18\x18 \x01(\v2\x1f.holdline.fsm.v1.RelayedMessageH\x00R\n" +
+	"fromSwitchB\x06\n" +
+	"\x04kind\"\xa2\x02\n" +
+	"\fRelayedEvent\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
+	"\x04type\x18\x02 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x125\n" +
+	"\bverbatim\x18\x04 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x125\n" +
+	"\arebuilt\x18\x05 \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\arebuilt\x12\x14\n" +
+	"\x05sites\x18\x06 \x03(\tR\x05sites\x122\n" +
+	"\x05agent\x18\a \x01(\v2\x1c.holdline.fsm.v1.AgentChangeR\x05agent\"\x97\x01\n" +
+	"\x0eRelayedMessage\x128\n" +
+	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
+	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xe0\v\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -7807,7 +8516,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04done\x18\v \x01(\v2\x1c.holdline.fsm.v1.RequestDoneH\x00R\x04done\x12;\n" +
 	"\x06router\x18\f \x01(\v2!.holdline.fsm.v1.RouterRegisteredH\x00R\x06router\x128\n" +
 	"\x06filter\x18\r \x01(\v2\x1e.holdline.fsm.v1.FilterChangedH\x00R\x06filterB\x06\n" +
-	"\x04body\"\x9f\x02\n" +
+	"\x04body\"\xb9\x02\n" +
 	"\x0eMonitorStarted\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x18\n" +
 	"\aresumed\x18\x02 \x01(\bR\aresumed\x12:\n" +
@@ -7817,12 +8526,13 @@ const file_state_proto_rawDesc = "" +
 	"\amonitor\x18\x05 \x01(\v2\x18.holdline.fsm.v1.MonitorR\amonitor\x12\x19\n" +
 	"\bgap_lost\x18\x06 \x01(\bR\agapLost\x12$\n" +
 	"\x0eout_of_service\x18\a \x01(\bR\foutOfService\x12\x12\n" +
-	"\x04site\x18\b \x01(\tR\x04site\"Z\n" +
+	"\x04site\x18\b \x01(\tR\x04site\x12\x18\n" +
+	"\aprivate\x18\t \x01(\fR\aprivate\"Z\n" +
 	"\rFilterChanged\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x16\n" +
 	"\x06filter\x18\x02 \x01(\x04R\x06filter\x12\x1d\n" +
 	"\n" +
-	"raw_filter\x18\x03 \x01(\x04R\trawFilter\"\xbc\x02\n" +
+	"raw_filter\x18\x03 \x01(\x04R\trawFilter\"\xf3\x02\n" +
 	"\vRequestDone\x12\x16\n" +
 	"\x06intent\x18\x01 \x01(\x04R\x06intent\x122\n" +
 	"\arequest\x18\x02 \x01(\v2\x18.holdline.fsm.v1.RequestR\arequest\x126\n" +
@@ -7832,7 +8542,8 @@ const file_state_proto_rawDesc = "" +
 	"connection\x12@\n" +
 	"\vconnections\x18\x05 \x03(\v2\x1e.holdline.fsm.v1.NewConnectionR\vconnections\x12\x16\n" +
 	"\x06option\x18\x06 \x01(\tR\x06option\x12\x18\n" +
-	"\aprivate\x18\a \x01(\fR\aprivate\"6\n" +
+	"\aprivate\x18\a \x01(\fR\aprivate\x125\n" +
+	"\bverbatim\x18\b \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\"6\n" +
 	"\x10RouterRegistered\x12\"\n" +
 	"\fregistration\x18\x01 \x01(\x04R\fregistration\"q\n" +
 	"\fMonitorEnded\x12\x12\n" +
@@ -7856,7 +8567,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"RouteAsked\x12,\n" +
 	"\x05route\x18\x01 \x01(\v2\x16.holdline.fsm.v1.RouteR\x05route\x12\x18\n" +
-	"\asession\x18\x02 \x01(\x04R\asession\"\xed\x01\n" +
+	"\asession\x18\x02 \x01(\x04R\asession\"\xa4\x02\n" +
 	"\tRouteOver\x12\x14\n" +
 	"\x05route\x18\x01 \x01(\x04R\x05route\x12\"\n" +
 	"\fregistration\x18\x02 \x01(\x04R\fregistration\x12\x18\n" +
@@ -7865,7 +8576,8 @@ const file_state_proto_rawDesc = "" +
 	"\x04used\x18\x05 \x01(\v2\x16.holdline.fsm.v1.PartyR\x04used\x12\x17\n" +
 	"\ais_used\x18\x06 \x01(\bR\x06isUsed\x12\x18\n" +
 	"\areroute\x18\a \x01(\bR\areroute\x12\x15\n" +
-	"\x06due_ms\x18\b \x01(\x03R\x05dueMs\"\xea\x01\n" +
+	"\x06due_ms\x18\b \x01(\x03R\x05dueMs\x125\n" +
+	"\bverbatim\x18\t \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\"\xea\x01\n" +
 	"\bUnsynced\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x124\n" +
@@ -7900,7 +8612,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xd1\x01\n" +
+	"EVERYTHING\x10\x02*\xdd\x01\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -7919,6 +8631,8 @@ const file_state_proto_rawDesc = "" +
 	"\x12\b\n" +
 	"\x04SITE\x10\v\x12\n" +
 	"\n" +
+	"\x06STREAM\x10\f\x12\n" +
+	"\n" +
 	"\x06ISLAND\x10\x14*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
@@ -7926,7 +8640,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"\x06READER\x10\x01\x12\f\n" +
 	"\bOPERATOR\x10\x02\x12\t\n" +
-	"\x05ADMIN\x10\x03*\xc7\x03\n" +
+	"\x05ADMIN\x10\x03*\xd4\x03\n" +
 	"\aService\x12\x10\n" +
 	"\fSERVICE_NONE\x10\x00\x12\r\n" +
 	"\tMAKE_CALL\x10\x01\x12\x0f\n" +
@@ -7953,7 +8667,8 @@ const file_state_proto_rawDesc = "" +
 	"\fROUTE_REJECT\x10\x1f\x12\r\n" +
 	"\tROUTE_END\x10 \x12\n" +
 	"\n" +
-	"\x06ESCAPE\x10(B(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
+	"\x06ESCAPE\x10(\x12\v\n" +
+	"\aRELAYED\x102B(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
 
 var (
 	file_state_proto_rawDescOnce sync.Once
@@ -7968,7 +8683,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -7995,53 +8710,61 @@ var file_state_proto_goTypes = []any{
 	(*SignOn)(nil),            // 22: holdline.fsm.v1.SignOn
 	(*Typical)(nil),           // 23: holdline.fsm.v1.Typical
 	(*Call)(nil),              // 24: holdline.fsm.v1.Call
-	(*CallName)(nil),          // 25: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 26: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 27: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 28: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 29: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 30: holdline.fsm.v1.Monitor
-	(*Conn)(nil),              // 31: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 32: holdline.fsm.v1.Request
-	(*Intent)(nil),            // 33: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 34: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 35: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 36: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 37: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 38: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 39: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 40: holdline.fsm.v1.Header
-	(*Item)(nil),              // 41: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 42: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 43: holdline.fsm.v1.Record
-	(*CallChange)(nil),        // 44: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 45: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 46: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 47: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 48: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 49: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 50: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 51: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 52: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 53: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 54: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 55: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 56: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 57: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 58: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 59: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 60: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 61: holdline.fsm.v1.CallsRenamed
-	(*Agent)(nil),             // 62: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 63: holdline.fsm.v1.Forward
-	(*Party)(nil),             // 64: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 65: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 66: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 67: holdline.fsm.v1.EventType
-	(*PrivateEvent)(nil),      // 68: holdline.fsm.v1.PrivateEvent
-	(*Characteristics)(nil),   // 69: holdline.fsm.v1.Characteristics
-	(AgentState)(0),           // 70: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 71: holdline.fsm.v1.OutcomeResult
+	(*RelayedCall)(nil),       // 25: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 26: holdline.fsm.v1.RelayedPart
+	(*CallName)(nil),          // 27: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 28: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 29: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 30: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 31: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 32: holdline.fsm.v1.Monitor
+	(*Conn)(nil),              // 33: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 34: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 35: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 36: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 37: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 38: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 39: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 40: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 41: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 42: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 43: holdline.fsm.v1.Header
+	(*Item)(nil),              // 44: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 45: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 46: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 47: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 48: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 49: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 50: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 51: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 52: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 53: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 54: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 55: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 56: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 57: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 58: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 59: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 60: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 61: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 62: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 63: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 64: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 65: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 66: holdline.fsm.v1.CallsRenamed
+	(*Agent)(nil),             // 67: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 68: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 69: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 70: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 71: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 72: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 73: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 74: holdline.fsm.v1.Verbatim
+	(*PrivateEvent)(nil),      // 75: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 76: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 77: holdline.fsm.v1.Characteristics
+	(AgentState)(0),           // 78: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 79: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -8053,123 +8776,144 @@ var file_state_proto_depIdxs = []int32{
 	0,   // 6: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 7: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 8: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	62,  // 9: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	63,  // 10: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	67,  // 9: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	68,  // 10: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	23,  // 11: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	23,  // 12: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	23,  // 13: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	23,  // 14: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	25,  // 15: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	26,  // 16: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	64,  // 17: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	64,  // 18: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	64,  // 19: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	65,  // 20: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	27,  // 21: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	26,  // 22: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	66,  // 23: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	67,  // 24: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	25,  // 25: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	26,  // 26: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	8,   // 27: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 28: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 29: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	3,   // 30: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 31: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 32: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 33: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	31,  // 34: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	31,  // 35: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	65,  // 36: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	32,  // 37: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	64,  // 38: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	64,  // 39: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	65,  // 40: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	4,   // 41: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 42: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	39,  // 43: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 44: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 45: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 46: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 47: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 48: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 49: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	24,  // 50: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	28,  // 51: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	29,  // 52: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	30,  // 53: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	33,  // 54: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	34,  // 55: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	35,  // 56: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	37,  // 57: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	43,  // 58: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	42,  // 59: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	36,  // 60: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 61: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 62: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 63: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 64: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 65: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	38,  // 66: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	22,  // 67: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 68: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	8,   // 69: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	44,  // 70: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	47,  // 71: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	48,  // 72: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	68,  // 73: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	49,  // 74: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	51,  // 75: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	56,  // 76: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	57,  // 77: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	58,  // 78: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	59,  // 79: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	60,  // 80: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	61,  // 81: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	50,  // 82: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	67,  // 83: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	66,  // 84: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	45,  // 85: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	64,  // 86: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	64,  // 87: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	64,  // 88: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	64,  // 89: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	64,  // 90: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	64,  // 91: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	46,  // 92: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	65,  // 93: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	64,  // 94: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	64,  // 95: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	64,  // 96: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	69,  // 97: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	25,  // 98: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	66,  // 99: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	64,  // 100: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	66,  // 101: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	67,  // 102: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	70,  // 103: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	67,  // 104: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	63,  // 105: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	52,  // 106: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	54,  // 107: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	55,  // 108: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	53,  // 109: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 110: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	30,  // 111: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	32,  // 112: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	71,  // 113: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	31,  // 114: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	46,  // 115: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	7,   // 116: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	35,  // 117: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	64,  // 118: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	66,  // 119: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	66,  // 120: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	121, // [121:121] is the sub-list for method output_type
-	121, // [121:121] is the sub-list for method input_type
-	121, // [121:121] is the sub-list for extension type_name
-	121, // [121:121] is the sub-list for extension extendee
-	0,   // [0:121] is the sub-list for field type_name
+	69,  // 15: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	52,  // 16: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	27,  // 17: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	28,  // 18: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	70,  // 19: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	70,  // 20: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	70,  // 21: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	71,  // 22: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	29,  // 23: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	28,  // 24: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	27,  // 25: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	26,  // 26: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	49,  // 27: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	72,  // 28: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	50,  // 29: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	73,  // 30: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	72,  // 31: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 32: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	27,  // 33: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	28,  // 34: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	8,   // 35: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 36: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 37: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	3,   // 38: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 39: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 40: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 41: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	33,  // 42: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	33,  // 43: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	71,  // 44: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	35,  // 45: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	34,  // 46: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	70,  // 47: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	70,  // 48: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	71,  // 49: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	74,  // 50: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	4,   // 51: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 52: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	42,  // 53: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 54: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 55: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 56: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 57: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 58: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 59: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	24,  // 60: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	30,  // 61: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	31,  // 62: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	32,  // 63: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 64: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	37,  // 65: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	38,  // 66: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	40,  // 67: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	46,  // 68: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	45,  // 69: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	39,  // 70: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 71: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 72: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 73: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 74: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 75: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	41,  // 76: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	22,  // 77: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 78: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	25,  // 79: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	8,   // 80: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	49,  // 81: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	52,  // 82: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	53,  // 83: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	75,  // 84: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	54,  // 85: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	56,  // 86: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	61,  // 87: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	62,  // 88: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	63,  // 89: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	64,  // 90: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	65,  // 91: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	66,  // 92: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	55,  // 93: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	47,  // 94: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	48,  // 95: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	73,  // 96: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 97: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	49,  // 98: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	52,  // 99: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	76,  // 100: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	74,  // 101: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	73,  // 102: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	72,  // 103: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	50,  // 104: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	70,  // 105: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	70,  // 106: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	70,  // 107: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	70,  // 108: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	70,  // 109: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	70,  // 110: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	51,  // 111: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	71,  // 112: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	70,  // 113: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	70,  // 114: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	70,  // 115: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	77,  // 116: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	27,  // 117: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	72,  // 118: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	70,  // 119: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	72,  // 120: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 121: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	78,  // 122: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	73,  // 123: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	68,  // 124: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	57,  // 125: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	59,  // 126: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	60,  // 127: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	58,  // 128: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 129: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	32,  // 130: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	34,  // 131: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	79,  // 132: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	33,  // 133: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	51,  // 134: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	74,  // 135: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 136: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	38,  // 137: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	70,  // 138: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	74,  // 139: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	72,  // 140: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 141: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	142, // [142:142] is the sub-list for method output_type
+	142, // [142:142] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -8178,7 +8922,7 @@ func file_state_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_state_proto_msgTypes[33].OneofWrappers = []any{
+	file_state_proto_msgTypes[36].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -8202,8 +8946,9 @@ func file_state_proto_init() {
 		(*Item_Alarm)(nil),
 		(*Item_SignOn)(nil),
 		(*Item_IslandPart)(nil),
+		(*Item_RelayedCall)(nil),
 	}
-	file_state_proto_msgTypes[35].OneofWrappers = []any{
+	file_state_proto_msgTypes[38].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -8217,9 +8962,11 @@ func file_state_proto_init() {
 		(*Record_Unsynced)(nil),
 		(*Record_Renamed)(nil),
 		(*Record_Link)(nil),
+		(*Record_Relayed)(nil),
+		(*Record_FromSwitch)(nil),
 	}
-	file_state_proto_msgTypes[36].OneofWrappers = []any{}
-	file_state_proto_msgTypes[43].OneofWrappers = []any{
+	file_state_proto_msgTypes[41].OneofWrappers = []any{}
+	file_state_proto_msgTypes[48].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -8231,7 +8978,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   54,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/crowd"
 )
@@ -29,6 +30,7 @@ type Conn struct {
 	nonce   string // names this connection in the log
 	born    time.Time
 	dialect Dialect
+	relayer Relayer // the dialect, if it is one
 	Log     hclog.Logger
 	Count   *Count        // of the listener
 	Trace   *trace.Source // the dialect has it keep what the client says
@@ -76,6 +78,9 @@ type Conn struct {
 	Resets       bool          // the connection is reset if this process dies
 	ReplayMargin time.Duration // acknowledged events are replayed for this long: a reset may discard them
 
+	fetched  *fsmpb.SecretRef // the secret that was last requested from another node
+	fetching bool             // the feed waits for it
+
 	lostTold time.Time // when the client was last told of lost messages
 	lostMore string    // why it has to be told again; empty: it hasn't
 }
@@ -108,6 +113,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 	c.Switch.l = l
 	c.Session.c, c.Session.pending, c.Session.monitors = c, make(map[uint64]Request), newMonitors()
 	c.dialect = l.speak(c)
+	c.relayer, _ = c.dialect.(Relayer)
 	return c
 }
 

@@ -17,20 +17,23 @@ const (
 // pump judges what the feed has, in order, as long as the client takes it. At
 // the end of the feed it gives the answers that wait for that.
 func (c *Conn) pump() {
-	for c.ended == nil {
+	for c.ended == nil && !c.fetching {
 		if c.paused() {
 			c.checkLag()
 			return
 		}
 		if c.gap != nil {
 			if !c.gap.run(c) {
-				continue // paused: what waits is above the limit now
+				continue // paused: what waits is above the limit now, or a secret is being fetched
 			}
 			c.gap = nil
 			c.mark(c.at)
 		}
 		v := c.View()
 		err := v.Feed().After(c.at, func(r *fsm.Record) bool {
+			if c.awaitsSecret(r) {
+				return false
+			}
 			c.at = fsm.PositionOf(r.Position)
 			c.seq++
 			c.record(v, r)
@@ -93,8 +96,16 @@ func (c *Conn) record(v *fsm.State, r *fsm.Record) {
 	case *fsmpb.Record_Call:
 		c.hear(r, nil)
 		s.left(k.Call)
-	case *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private:
+	case *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private, *fsmpb.Record_Relayed:
 		c.hear(r, nil)
+	case *fsmpb.Record_FromSwitch:
+		if c.receives(k.FromSwitch) {
+			c.relayer.FromSwitch(k.FromSwitch)
+		}
+	case *fsmpb.Record_Link:
+		if c.relayer != nil {
+			c.relayer.LinkChanged()
+		}
 	case *fsmpb.Record_Status:
 		c.statusChanged(k.Status)
 	case *fsmpb.Record_Reply:
@@ -120,7 +131,7 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 	if r = c.l.here(r); r == nil {
 		return 0
 	}
-	typ, hearers := c.Session.monitors.hearers(r)
+	typ, hearers := c.Session.monitors.hearers(r, c.relayer != nil)
 	hearers = slices.DeleteFunc(hearers, func(h Hearer) bool { return !h.Monitor.passes(typ) || ok != nil && !ok(h.Monitor) })
 	if len(hearers) == 0 {
 		return 0

@@ -120,6 +120,8 @@ func (x *Gaps) add(r *fsm.Record, at fsm.Position) {
 		device(k.Feature.Device)
 	case *fsmpb.Record_Private:
 		device(k.Private.Via)
+	case *fsmpb.Record_Relayed:
+		device(k.Relayed.Device)
 	case *fsmpb.Record_Reply:
 		put(subjectOf{session: k.Reply.Session})
 	case *fsmpb.Record_MonitorEnded:

@@ -33,7 +33,7 @@ type Known struct {
 	Addresses    []string `hcl:"addresses" form:"prefix"`
 	Certificates []string `hcl:"certificates" form:"text"`
 	Applications []string `hcl:"applications" form:"text"` // ECMA-354 application IDs
-	May          []string `hcl:"may" oneof:"monitor|control|route"`
+	May          []string `hcl:"may" oneof:"monitor|control|route|record|listen"`
 	DNs          []string `hcl:"dns" form:"numbers"`
 }
 

@@ -15,6 +15,7 @@ import (
 	lru "github.com/hashicorp/golang-lru"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/crowd"
@@ -42,7 +43,8 @@ type Deps struct {
 	// Forgets tells whether a switch of a protocol may lose calls without a word: it is asked
 	// for each snapshot.
 	Forgets func(protocol string) bool
-	Trace   *trace.Ring // keeps what is said; may be nil
+	Vault   *vault.Vault // has the secret values of relayed messages; may be nil
+	Trace   *trace.Ring  // keeps what is said; may be nil
 	Logger  hclog.Logger
 }
 

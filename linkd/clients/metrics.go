@@ -11,9 +11,9 @@ type Count struct {
 	Encoded, Cut     prometheus.Counter
 	Requests, Errors *prometheus.CounterVec // by service, by category
 
-	connections, attachments, events, replayed, repeated, lost, shed prometheus.Counter
-	closed, bad, refused                                             *prometheus.CounterVec // by reason
-	open                                                             prometheus.Gauge
+	connections, attachments, events, replayed, repeated, lost, shed, stripped prometheus.Counter
+	closed, bad, refused                                                       *prometheus.CounterVec // by reason
+	open                                                                       prometheus.Gauge
 }
 
 // NewCount makes and registers the counters of a protocol's listener.
@@ -47,6 +47,7 @@ func NewCount(r prometheus.Registerer, protocol, listener string) (*Count, error
 		repeated:    counter("repeated_events_total", "Replayed events that this node had delivered before."),
 		lost:        counter("events_lost_total", "Times that a client was told of lost messages."),
 		Encoded:     counter("events_encoded_total", "Events encoded, once for all clients of the node that speak an edition."),
+		stripped:    counter("secrets_missing_total", "Relayed messages sent with empty secret values, because no node had them any more."),
 		shed:        counter("shed_total", "Requests refused because the log was too far behind."),
 		Cut:         counter("events_cut_total", "Events sent without private or user data, as they were too long."),
 		open:        prometheus.NewGauge(prometheus.GaugeOpts(desc("connections", "Connections now open."))),

@@ -19,16 +19,23 @@ type Monitor struct {
 	Call   uint64
 	typ    fsmpb.MonitorType
 	filter uint64
+	raw    uint64
 }
 
+// Filter is the client's own filter, as its dialect gave it, and whether events that the filter
+// cannot name pass.
+func (m *Monitor) Filter() (raw uint64, others bool) { return m.raw, m.filter&1 != 0 }
+
 func newMonitor(m *fsmpb.Monitor) *Monitor {
-	return &Monitor{Xref: m.Xref, ID: strconv.FormatUint(m.Xref, 10), Device: m.Device, Call: m.Call, typ: m.Type, filter: m.Filter}
+	return &Monitor{Xref: m.Xref, ID: strconv.FormatUint(m.Xref, 10), Device: m.Device, Call: m.Call, typ: m.Type, filter: m.Filter, raw: m.RawFilter}
 }
 
 // Everything tells whether the monitor hears every event of its switch, once.
 func (m *Monitor) Everything() bool { return m.typ == fsmpb.MonitorType_EVERYTHING }
 
-func (m *Monitor) passes(t fsmpb.EventType) bool { return m.filter&(1<<t) != 0 }
+func (m *Monitor) passes(t fsmpb.EventType) bool {
+	return t == fsmpb.EventType_EVENT_UNKNOWN || m.filter&(1<<t) != 0 // the dialect filters unknown events
+}
 
 // Hearer is a monitor that hears an event, and its own device's state.
 type Hearer struct {
@@ -80,20 +87,29 @@ func byXref(a, b *Monitor) int { return cmp.Compare(a.Xref, b.Xref) }
 
 // hearers gives the type of a record's event and the monitors that are to hear
 // it, whatever their filter: those on everything, device-type ones by device, call-type
-// ones by call. The slice is valid until the next call.
-func (t *monitors) hearers(r *fsm.Record) (fsmpb.EventType, []Hearer) {
+// ones by call. The slice is valid until the next call. Device-type monitors of a dialect
+// that relays get the switch's own events in place of the model's.
+func (t *monitors) hearers(r *fsm.Record, relays bool) (fsmpb.EventType, []Hearer) {
 	t.hearing = t.hearing[:0]
 	if len(t.byXref) == 0 {
 		return 0, nil
 	}
 	device := func(id string, state fsmpb.ConnectionState) {
 		for _, m := range t.byDevice[id] {
-			if m.typ == fsmpb.MonitorType_DEVICE_TYPE {
+			if m.typ == fsmpb.MonitorType_DEVICE_TYPE && !(relays && r.ModelOnly) {
 				t.hearing = append(t.hearing, Hearer{m, state})
 			}
 		}
 	}
 	const none = fsmpb.ConnectionState_STATE_UNKNOWN
+	if k := r.GetRelayed(); k != nil {
+		if relays && k.Rebuilt != nil {
+			device(k.Device, k.Rebuilt.State)
+		} else if relays {
+			device(k.Device, none)
+		}
+		return k.Type, t.hearing
+	}
 	for _, m := range t.byDevice[""] {
 		t.hearing = append(t.hearing, Hearer{m, none})
 	}

@@ -20,7 +20,7 @@ func TestWhoHears(t *testing.T) {
 	hear := func(what string, r *fsm.Record, want ...uint64) {
 		t.Helper()
 		var got []uint64
-		_, hearers := all.hearers(r)
+		_, hearers := all.hearers(r, false)
 		for _, h := range hearers {
 			got = append(got, h.Monitor.Xref)
 		}

@@ -23,7 +23,9 @@ func (g *gap) run(c *Conn) bool {
 		if c.paused() {
 			return false
 		}
-		if r, ok := g.feed.At(g.at[0]); ok {
+		if r, ok := g.feed.At(g.at[0]); ok && c.awaitsSecret(r) {
+			return false
+		} else if ok {
 			g.judge(r)
 		}
 		if len(c.Out) >= flushAt {
@@ -158,7 +160,7 @@ func endedMonitor(xref uint64) *Monitor {
 func (c *Conn) hearGap(r *fsm.Record, begun map[uint64]fsm.Position) {
 	at := fsm.PositionOf(r.Position)
 	switch k := r.Kind.(type) {
-	case *fsmpb.Record_Call, *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private:
+	case *fsmpb.Record_Call, *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private, *fsmpb.Record_Relayed:
 		c.hearAgain(r, func(m *Monitor) bool { return !at.Before(begun[m.Xref]) })
 	case *fsmpb.Record_Reply:
 		c.Session.repliedBefore(k.Reply)

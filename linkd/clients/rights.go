@@ -20,6 +20,9 @@ const (
 	MayMonitor Right = "monitor" // hear and ask about calls, agents and devices
 	MayControl Right = "control" // have the switch do something
 	MayRoute   Right = "route"   // be asked where calls go
+	// MayRecord and MayListen apply to relayed switches, and must be granted by name.
+	MayRecord Right = "record" // have a call recorded
+	MayListen Right = "listen" // join a call silently, intrude on it, or attach a media service to it
 )
 
 // Object is what a request is about: a device, a device's part in a call, or a call. The
@@ -186,6 +189,9 @@ func (c *Conn) allowed(r Right, objects ...Object) *fsm.Refusal {
 // May says why a client may not do something with all of some objects of a switch; nil: it may.
 func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Refusal {
 	may := c.Setup
+	if (r == MayRecord || r == MayListen) && !slices.Contains(may.GetMay(), string(r)) {
+		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: name the right in its client block", c.Name, r)}
+	}
 	if may == nil {
 		return nil // a stranger that is served
 	}
@@ -226,6 +232,14 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 	}
 	if o.Call == 0 {
 		return nil
+	}
+	if relayed, ok := v.RelayedCall(o.Call); ok && relayed.Switch == sw {
+		if slices.ContainsFunc(relayed.Parts, func(p *fsmpb.RelayedPart) bool {
+			return p.State != fsmpb.ConnectionState_NULL && (p.Device == device || device == "" && own(p.Device))
+		}) {
+			return nil
+		}
+		o.Call = relayed.Model
 	}
 	call, ok := v.Call(o.Call)
 	if !ok || call.Switch != sw {

@@ -32,6 +32,8 @@ func (l *Listener) here(r *fsm.Record) *fsm.Record {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call:
 		ours = slices.Contains(k.Call.Sites, l.d.Site)
+	case *fsmpb.Record_Relayed:
+		ours = slices.Contains(k.Relayed.Sites, l.d.Site)
 	case *fsmpb.Record_Agent:
 		ours = k.Agent.Site == l.d.Site
 	case *fsmpb.Record_Feature:

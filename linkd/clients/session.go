@@ -468,7 +468,7 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 
 func (s *Session) filterChanged(k *fsmpb.FilterChanged) {
 	if m, ok := s.monitors.byXref[k.Xref]; ok {
-		m.filter = k.Filter
+		m.filter, m.raw = k.Filter, k.RawFilter
 	}
 }
 

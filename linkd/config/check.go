@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 )
@@ -184,6 +185,7 @@ func (d *decoder) checkProtocol(s *Switch) {
 
 func (d *decoder) checkSwitch(s *Switch, switches map[string]bool) {
 	d.checkProtocol(s)
+	d.checkCSTA(s, (*cstalink.Settings).Check)
 	d.checkIsland(s)
 	if len(s.Links) == 0 {
 		d.errorf(d.at[s], "switch %q has no link: add link \"a\" { address = \"host:port\" }", s.Name)

@@ -205,7 +205,7 @@ func TestErrors(t *testing.T) {
 		{"nobody to ask", "sip_check {\n  targets = []\n}", `x.hcl:11:13: sip_check may ask nobody: write the addresses of those that may be asked, or leave the block out`},
 		{"client without identity", "client \"a\" {}", `x.hcl:10:1: client "a" can't be told apart: set addresses, certificates or applications`},
 		{"no right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = []\n}", `x.hcl:12:9: client "a" has an empty may, which would mean all: leave it out for that, or take the client out`},
-		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"listen\"]\n}", `x.hcl:12:9: may is "listen", but must be "monitor", "control" or "route"`},
+		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record" or "listen"`},
 		{"numbers backwards", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  dns = [\"1999-1000\"]\n}", `x.hcl:12:9: dns is "1999-1000", but must be a number, a range like 1000-1999, or a prefix like 70*`},
 		{"identity twice", "client \"a\" {\n  applications = [\"x\"]\n}\nclient \"b\" {\n  applications = [\"x\"]\n}", `x.hcl:14:18: client "b" has the application "x" of client "a": it must lead to one client`},
 		{"address taken", "csta_listener \"l\" {\n  address = \":7500\"\n  switch = \"s\"\n}", `x.hcl:11:13: address of csta_listener "l" :7500 is taken by api_listen: each needs its own`},

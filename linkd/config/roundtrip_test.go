@@ -41,6 +41,10 @@ func change(t *testing.T, f setting.Field) {
 		f.SetList([]string{"Basic Call", "Do Not Disturb"})
 		return
 	}
+	if f.Name == "monitor_private_data" {
+		f.Value.SetString("<a/>")
+		return
+	}
 	before := fmt.Sprint(f.Value)
 	low, high, _ := strings.Cut(f.Tag.Get("range"), "..")
 	texts := append(strings.Split(f.Tag.Get("oneof"), "|"), low, high, "true", "90s", "text", "Local/{dn}@q")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/raftnet"
 	"github.com/holdline/holdline/transport/syslog"
@@ -40,6 +41,7 @@ func (d *decoder) surroundings(c *Config) {
 	for i := range c.Switches {
 		s := &c.Switches[i]
 		names = append(names, s.Name)
+		d.checkCSTA(s, (*cstalink.Settings).CheckFiles)
 		if own, ok := s.block().(driver.Guarded); ok {
 			_, err := c.Password(s.Name)
 			d.wrong(d.at[own], err)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/csta"
 )
@@ -43,7 +44,7 @@ func device(label string) trace.Element { return trace.Element{Kind: trace.Devic
 func plain(label string) trace.Element { return trace.Element{Kind: trace.Plain, Label: label} }
 
 // elements are those of ECMA-323 and ECMA-354 that aren't hidden, or not as texts are.
-var elements = trace.Elements{
+var elements = withSecrets(trace.Elements{
 	"callID":             {Kind: trace.Call},
 	"monitorCrossRefID":  {Kind: trace.Monitor},
 	"serviceCrossRefID":  {Kind: trace.Ref},
@@ -79,10 +80,10 @@ var elements = trace.Elements{
 	"associatedCalledDevice": device(""), "associatedCallingDevice": device(""), "networkCalledDevice": device(""),
 	"networkCallingDevice": device(""), "deviceOnCall": device(""), "endpointDevice": device(""),
 
-	"dialingSequence": {Kind: trace.Digits}, "charactersToSend": {Kind: trace.Digits, Label: "digits"}, "digitGeneratedList": {Kind: trace.Digits, Label: "digits"},
+	"dialingSequence": {Kind: trace.Digits}, "charactersToSend": {Label: "digits"}, "digitGeneratedList": {Label: "digits"},
 	"correlatorData": {Kind: trace.Data}, "userData": {Kind: trace.Data, Label: "user data"}, "extensions": {Kind: trace.Data}, "privateData": {Kind: trace.Data, Label: "private"},
 	"accountInfo": {Kind: trace.Data}, "callQualifyingData": {Kind: trace.Data}, "applicationSpecificInfo": {Kind: trace.Secret},
-	"password": {Kind: trace.Secret}, "agentPassword": {Kind: trace.Secret}, "authCode": {Kind: trace.Secret}, "accountCode": {Kind: trace.Secret},
+	"accountCode": {Kind: trace.Secret},
 
 	"localConnectionInfo": plain("state"), "localConnectionState": plain("state"), "localCallState": plain("state"), "cause": plain("cause"), "systemStatus": plain("status"),
 	"requestedAgentState": plain("agent"), "agentState": plain("agent"), "pendingAgentState": plain("then"), "agentID": plain("agent ID"),
@@ -97,4 +98,12 @@ var elements = trace.Elements{
 	"toneDuration": plain(""), "pulseRate": plain(""), "pauseDuration": plain(""), "ringCount": plain(""), "ringDuration": plain(""),
 	"forwardDefault": plain(""), "agentStateCondition": plain(""), "replyTimeout": plain(""), "retryCount": plain(""), "segmentID": plain(""),
 	"messageSequenceNumber": plain(""), "timeStamp": plain(""), "globalCallSwitchingSubDomainName": plain(""), "subDomainCallLinkageID": plain(""), "globallyUniqueCallLinkageID": plain(""), "callLinkageIDTimestamp": plain(""),
+})
+
+// withSecrets marks the elements that the relay keeps out of the Raft log as never shown.
+func withSecrets(all trace.Elements) trace.Elements {
+	for _, name := range relay.SecretElements {
+		all[name] = trace.Element{Kind: trace.Secret, Label: all[name].Label}
+	}
+	return all
 }

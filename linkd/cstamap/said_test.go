@@ -83,7 +83,8 @@ func TestSaidHides(t *testing.T) {
 				}
 			}
 			hidden++
-			password := slices.Contains([]string{"password", "agentPassword", "authCode", "accountCode", "applicationInfo"}, name)
+			password := slices.Contains([]string{"password", "agentPassword", "authCode", "accountCode", "applicationInfo", "charactersToSend", "digitGeneratedList"}, name) ||
+				strings.Contains(xml, "<securityInfo>")
 			if is := strings.Contains(shown, outside) || strings.Contains(shown, written); is == password {
 				t.Errorf("%s with %s asked for: %s", root, xml, shown)
 			}

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"bytes"
 	"context"
 	"sync"
 	"time"
@@ -114,10 +115,10 @@ func (h *hotStandby) stepMonitors(v *fsm.State) {
 		wanted[d.Id] = true
 		j := h.jobs.of(d.Id)
 		waits = waits || !j.up && j.again.IsZero()
-		if j.open || j.up && h.conn.Watches(d.Id) || time.Now().Before(j.again) {
+		if j.open || j.up && h.conn.Watches(d.Id) && bytes.Equal(j.data, d.MonitorData) || time.Now().Before(j.again) {
 			continue
 		}
-		j.open = true
+		j.open, j.data = true, d.MonitorData
 		h.conn.Watch(d.Id, func(bool) {
 			up := h.conn.Watches(d.Id)
 			h.post(func() {

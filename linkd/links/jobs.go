@@ -23,6 +23,7 @@ type job struct {
 	fails  int       // in a row
 	resync uint64    // Device.Resync as the last snapshot answered it
 	again  time.Time // not before
+	data   []byte    // private data with which a standby's monitor was started
 }
 
 // finish notes what came of a job.

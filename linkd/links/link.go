@@ -39,6 +39,7 @@ type link struct {
 	config atomic.Pointer[config]
 	turn   chan struct{} // one slot: something changed
 	memory sync.Map      // the driver's, across connections
+	active atomic.Bool   // its state is Active
 
 	mu     sync.Mutex
 	wanted bool // it is to be open
@@ -167,6 +168,7 @@ func (l *link) set(s State, epoch uint64) {
 		l.info.State, l.info.Since = s, time.Now()
 	}
 	l.info.Epoch = epoch
+	l.active.Store(s == Active)
 	l.trace.Drive(s == Active || s == Draining)
 	l.mu.Unlock()
 	l.m.wake()

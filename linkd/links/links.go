@@ -15,6 +15,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/trace"
@@ -60,6 +61,11 @@ type Options struct {
 	// Password is that of a switch's user, where its protocol has one. It is never in the
 	// log.
 	Password func(sw string) (string, error)
+	// Files gives the paths that this node's own configuration has for a switch, by setting.
+	// May be nil.
+	Files func(sw string) map[string]string
+	// Vault keeps the secret values of relayed messages. May be nil: then clients get none.
+	Vault *vault.Vault
 	// Mark notes a step of a takeover of a switch.
 	Mark func(step failover.Step, sw string)
 

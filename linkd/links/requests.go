@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,16 +25,24 @@ const answerWait = time.Second
 type delivery struct {
 	seen    time.Time
 	attempt *attempt // nil: no connection has it
+	apart   []byte   // what travelled beside the log, which only this leader has
 }
 
 // attempt is the delivery on the connection that the request was given to. It can be
 // taken back until it is written, and is written once.
-type attempt struct{ at atomic.Int32 }
+type attempt struct {
+	at    atomic.Int32
+	query string // its key in requests.queries
+
+	mu     sync.Mutex
+	riders []rider // identical queries that share it
+}
 
 const (
 	queued  int32 = iota
 	written       // or about to be: never again
-	over          // answered, refused, or taken back
+	over          // answered or refused
+	takenBack
 )
 
 func (t *attempt) move(from, to int32) bool { return t.at.CompareAndSwap(from, to) }
@@ -57,6 +66,8 @@ var (
 type requests struct {
 	a    *activeLink
 	pace pace
+	// queries are the attempts of relayed queries that may not be written yet, by what they ask.
+	queries map[string]*attempt
 }
 
 // step sends the intents of this term and epoch that were not sent yet.
@@ -71,7 +82,8 @@ func (r *requests) step(ctx context.Context, v *fsm.State) {
 			continue
 		}
 		verified := d.seen.Add(verifyWait) // or it never will be
-		if r.awaitsName(v, i.Request.First) && time.Now().Before(verified) {
+		s.takeSecret(i, d)
+		if (i.Request.Relay == nil && r.awaitsName(v, i.Request.First) || awaitsNames(v, i)) && time.Now().Before(verified) {
 			a.wakeAt(verified)
 			continue
 		}
@@ -80,13 +92,15 @@ func (r *requests) step(ctx context.Context, v *fsm.State) {
 		_, err := r.order(v, i)
 		var no *refusal
 		switch {
+		case err == nil && i.Request.Relay.GetQuery():
+			r.query(ctx, i, d)
 		case err == nil:
 			if at := r.pace.due(i.Request, a.settings, a.conn.Status()); time.Until(at) > 0 {
 				a.wakeAt(at)
 				continue
 			}
 			r.pace.note(i.Request)
-			r.send(ctx, i.Id, d)
+			r.send(ctx, i.Id, d, a.conn.Execute)
 		case errors.As(err, &no):
 			s.refuse(ctx, i.Id, d, no)
 		case time.Now().Before(verified):
@@ -120,6 +134,9 @@ func (r *requests) order(v *fsm.State, i *fsm.Intent) (*driver.Order, error) {
 		if i.Epoch != r.a.epoch {
 			return nil, errNoLink // the dialogue ended with its association
 		}
+	}
+	if i.Request.Relay != nil {
+		return r.relayed(v, i)
 	}
 	first, err := r.name(v, i.Request.First)
 	if err != nil {
@@ -173,11 +190,10 @@ func (r *requests) awaitsName(v *fsm.State, c *fsmpb.Conn) bool {
 // send gives an intent to the connection. Right before it is written
 // everything is checked again: that we lead, that the epoch is ours, that it is
 // still open and not due.
-func (r *requests) send(ctx context.Context, id uint64, d *delivery) {
+func (r *requests) send(ctx context.Context, id uint64, d *delivery, execute func(uint64, func() (*driver.Order, error), func(error))) {
 	a, t := r.a, new(attempt)
 	d.attempt = t
-	offset := a.offset
-	var apart *secret.Secret // what travelled beside the log: it is there once, and a driver may ask twice
+	offset, apart, seen := a.offset, d.apart, d.seen
 	check := func() (*driver.Order, error) {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -189,30 +205,28 @@ func (r *requests) send(ctx context.Context, id uint64, d *delivery) {
 			return nil, errSuperseded
 		case a.superseded(v):
 			return nil, errNoLink
-		case a.m.o.Clock.Boottime().Milliseconds()+offset >= i.DueMs:
+		case a.m.o.Clock.Boottime().Milliseconds()+offset >= i.DueMs, isSnapshot(i) && time.Since(seen) > snapshotWait:
 			return nil, errTooLate
 		}
 		o, err := r.order(v, i)
 		if err != nil {
 			return nil, err
 		}
-		if !t.move(queued, written) && t.at.Load() != written {
-			return nil, driver.ErrNotNow
-		}
-		if apart == nil && i.Request.Secret {
-			data, ok := a.m.o.Secrets.Take(i.Session, i.Attachment, i.Ordinal)
-			s, err := secret.Parse(data)
-			if !ok || err != nil {
+		if i.Request.Secret {
+			if o.Secret, err = secret.Parse(apart); apart == nil || err != nil {
 				return nil, errNoSecret
 			}
-			apart = &s
 		}
-		if apart != nil {
-			o.Secret = *apart
+		riders, ok := t.write()
+		if !ok {
+			return nil, driver.ErrNotNow
+		}
+		for _, x := range riders {
+			o.Askers = append(o.Askers, x.Asker)
 		}
 		return o, nil
 	}
-	a.conn.Execute(id, check, func(err error) {
+	execute(id, check, func(err error) {
 		a.m.metrics.request(a.link.name, err)
 		a.post(func() { r.sent(ctx, d, t, id, err) })
 	})
@@ -222,6 +236,7 @@ func (r *requests) send(ctx context.Context, id uint64, d *delivery) {
 // gets its outcome now; one that was and got no answer is left to its deadline.
 func (r *requests) sent(ctx context.Context, d *delivery, t *attempt, id uint64, err error) {
 	var no *refusal
+	r.forgetQuery(t, driver.Written(err))
 	switch {
 	case err == nil:
 		t.at.Store(over)
@@ -251,7 +266,7 @@ func (r *requests) takeBack() {
 	r.a.conn.Halt()
 	r.a.runPosted()
 	for _, d := range r.a.leader.requests {
-		if d.attempt != nil && d.attempt.move(queued, over) {
+		if t := d.attempt; t != nil && (t.move(queued, takenBack) || t.at.Load() == takenBack) {
 			d.attempt = nil
 		}
 	}
@@ -316,9 +331,9 @@ func (s *switchLeader) handOnRequests(ctx context.Context) {
 				continue
 			}
 			s.delivery(i.Id).attempt = new(attempt)
-			s.m.wg.Go(func() {
-				s.m.resolve(ctx, "hand an intent on", &fsmpb.IntentResolved{Intent: i.Id, Result: fsmpb.OutcomeResult_OUTCOME_PENDING, Term: s.term})
-			})
+			s.takeSecret(i, s.delivery(i.Id))
+			apart := s.delivery(i.Id).apart
+			s.m.wg.Go(func() { s.handOn(ctx, i, apart) })
 		}
 		sw, _ := v.Switch(s.sw)
 		l, ok := v.Link(sw.GetLink())

@@ -103,7 +103,7 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
-var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all"}
+var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay"}
 
 // options are those of a link's switch, then its own.
 func options(sw *fsm.Switch, l *fsm.Link) []*fsmpb.Option {

@@ -227,6 +227,7 @@ func (s *factSink) nameCalls(left []*fsmpb.Fact) {
 			name(left[0].GetMonitor(), "", c)
 		}
 	}
+	s.nameRelayed(v, l.GetSwitch(), left)
 }
 
 // send numbers a fact and puts it on its way.

@@ -65,8 +65,11 @@ func (s *snapshots) step(v *fsm.State) {
 // ofRequests are the devices of clients' requests: some can't be sent before the snapshot,
 // the outcome of others shows there.
 func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
+	for d := range v.Holding(s.a.sw) {
+		w.devices = append(w.devices, d.Id)
+	}
 	for i := range v.Intents() {
-		if i.Switch != s.a.sw {
+		if i.Switch != s.a.sw || i.Request.Relay.GetQuery() && !awaitsNames(v, i) {
 			continue
 		}
 		for _, x := range subjects(i.Request) {

@@ -75,8 +75,8 @@ func (t *tracer) look() {
 		if t.q.Device != "" && slices.ContainsFunc(t.devices, func(d string) bool { return names(r, d) }) {
 			t.events[at] = true
 		}
-		if c := r.GetCall(); c != nil && t.q.Call != "" {
-			for _, id := range []uint64{c.Call, c.SecondaryCall, c.ResultCall} {
+		if c := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt()); t.q.Call != "" {
+			for _, id := range append([]uint64{c.GetCall(), c.GetSecondaryCall(), c.GetResultCall()}, r.GetRelayed().GetVerbatim().GetIds()...) {
 				of[id] = append(of[id], at)
 			}
 		}
@@ -111,7 +111,7 @@ func (t *tracer) lookForDevice() {
 // names tells whether an event names a device.
 func names(r *fsm.Record, device string) bool {
 	c := r.GetCall()
-	return r.GetAgent().GetDevice() == device || r.GetFeature().GetDevice() == device || r.GetPrivate().GetVia() == device || c.GetDevice() == device ||
+	return r.GetRelayed().GetDevice() == device || r.GetAgent().GetDevice() == device || r.GetFeature().GetDevice() == device || r.GetPrivate().GetVia() == device || c.GetDevice() == device ||
 		slices.ContainsFunc(c.GetHeard(), func(h *fsmpb.Hearer) bool { return h.Device == device }) ||
 		slices.ContainsFunc([]*fsmpb.Party{c.GetSubject(), c.GetCalling(), c.GetCalled(), c.GetLastRedirection(), c.GetNewDestination(), c.GetOther()},
 			func(p *fsmpb.Party) bool { return p.GetId() == device })

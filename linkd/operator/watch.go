@@ -100,6 +100,9 @@ func parsePosition(text string) (fsm.Position, error) {
 // wanted looks at the record alone: to make an event of it takes much longer.
 func wanted(q *apipb.WatchRequest, r *fsm.Record) bool {
 	kind, device := about(r)
+	if r.GetRelayed() != nil || r.GetFromSwitch() != nil {
+		return false // the model's records describe the same events; the trace shows the messages
+	}
 	if q.Switch != "" && r.Switch != q.Switch || len(q.Kinds) > 0 && !slices.Contains(q.Kinds, kind) {
 		return false
 	}

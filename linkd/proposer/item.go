@@ -53,8 +53,8 @@ func (p *Proposer) newItem(c *fsmpb.Command, secret []byte) (*item, error) {
 	return it, nil
 }
 
-// size is the most that the command takes of an entry.
-func (it *item) size() int { return len(it.data) + 8 }
+// size is the most that the command takes of an entry, or of a proposal with its secret.
+func (it *item) size() int { return len(it.data) + len(it.secret) + 8 }
 
 func sizeOf(batch []*item) (n int) {
 	for _, it := range batch {

@@ -42,7 +42,7 @@ const (
 
 	// maxSecrets bounds what is kept for requests whose turn has not come; the
 	// oldest goes first.
-	maxSecrets = 4096
+	maxSecrets = 8192
 )
 
 type secretKey struct{ session, attachment, ordinal uint64 }
@@ -105,6 +105,18 @@ func (p *Proposer) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, e
 	return results[0], nil
 }
 
+// HandOn is Propose for a command that passes a client's request to the next leader: the
+// request's secret, taken from Secrets, travels with it.
+func (p *Proposer) HandOn(ctx context.Context, c *fsmpb.Command, of *fsmpb.Secret) error {
+	it, err := p.newItem(c, nil)
+	if err != nil {
+		return fmt.Errorf("propose: %w", err)
+	}
+	it.secret, it.key = of.Value, secretKey{of.Session, of.Attachment, of.Ordinal}
+	_, err = p.await(ctx, []*item{it}, false)
+	return err
+}
+
 // ProposeAll is Propose for many commands at once: they go into as few entries as
 // hold them, in their order. A refusal is in the result of its command.
 func (p *Proposer) ProposeAll(ctx context.Context, cs []*fsmpb.Command) ([]fsm.Result, error) {
@@ -120,8 +132,14 @@ func (p *Proposer) propose(ctx context.Context, cs []*fsmpb.Command, local bool)
 		if err != nil {
 			return nil, fmt.Errorf("propose: %w", err)
 		}
-		it.local, it.ctx, it.answer = local, ctx, make(chan answer, 1)
 		items[i] = it
+	}
+	return p.await(ctx, items, local)
+}
+
+func (p *Proposer) await(ctx context.Context, items []*item, local bool) ([]fsm.Result, error) {
+	for _, it := range items {
+		it.local, it.ctx, it.answer = local, ctx, make(chan answer, 1)
 	}
 	p.mu.Lock()
 	if p.closed {

@@ -12,10 +12,13 @@ type Secret struct {
 	Password []byte // SetAgentState password, octets
 	AuthCode []byte // authCode, octets
 	Digits   []byte // GenerateDigits charactersToSend
+	Body     []byte // the whole request, for a relayed switch
 }
 
 // IsZero reports whether there is nothing to carry.
-func (s *Secret) IsZero() bool { return s.Password == nil && s.AuthCode == nil && s.Digits == nil }
+func (s *Secret) IsZero() bool {
+	return s.Password == nil && s.AuthCode == nil && s.Digits == nil && s.Body == nil
+}
 
 // String keeps a secret out of logs.
 func (s Secret) String() string { return "(secret)" }
@@ -27,14 +30,15 @@ const (
 	fieldPassword protowire.Number = 1
 	fieldAuthCode protowire.Number = 2
 	fieldDigits   protowire.Number = 3
+	fieldBody     protowire.Number = 4
 )
 
-// Append appends the packed form to dst: protobuf fields 1 to 3, of type bytes.
+// Append appends the packed form to dst: protobuf fields 1 to 4, of type bytes.
 func (s *Secret) Append(dst []byte) []byte {
 	for _, f := range []struct {
 		n protowire.Number
 		v []byte
-	}{{fieldPassword, s.Password}, {fieldAuthCode, s.AuthCode}, {fieldDigits, s.Digits}} {
+	}{{fieldPassword, s.Password}, {fieldAuthCode, s.AuthCode}, {fieldDigits, s.Digits}, {fieldBody, s.Body}} {
 		if f.v != nil {
 			dst = protowire.AppendTag(dst, f.n, protowire.BytesType)
 			dst = protowire.AppendBytes(dst, f.v)
@@ -66,6 +70,8 @@ func Parse(data []byte) (Secret, error) {
 				s.AuthCode = v
 			case fieldDigits:
 				s.Digits = v
+			case fieldBody:
+				s.Body = v
 			}
 		}
 		data = data[size:]

@@ -27,8 +27,8 @@ func (d *Decoder) Decode(body []byte) (Message, Info, error) {
 		return nil, Info{}, &SyntaxError{Offset: MaxBody, Reason: "the message is too long"}
 	}
 	d.coder, d.info = coder{scan: &d.scan, info: &d.info}, Info{}
-	text, latin1 := markup.UTF8(body)
-	if latin1 {
+	text, converted := Text(body)
+	if converted {
 		d.info.Leniencies |= LenientEncoding
 	}
 	d.scan.Begin(text, MaxElements)

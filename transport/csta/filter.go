@@ -1,5 +1,9 @@
 package csta
 
+import (
+	"strings"
+)
+
 // FilterBits is a set of events that a monitor filter names.
 type FilterBits uint64
 
@@ -157,3 +161,27 @@ func (f *MonitorFilter) readGroup(c *coder, group, shift int) {
 }
 
 func filter(c *coder, name string, f *MonitorFilter) { c.group(name, !f.IsZero(), f, opt) }
+
+// FilterBitOf returns the filter bit of an event, given the name of its root element; 0 if the
+// filter has none for it.
+func FilterBitOf(event string) FilterBits {
+	name := strings.TrimSuffix(event, "Event")
+	switch name {
+	case "Transfered":
+		return FilterTransferred
+	case "DeviceCapsChanged":
+		return FilterDeviceCapabilityChanged
+	case "NetworkCapsChanged":
+		return FilterNetworkCapabilitiesChanged
+	}
+	bit := FilterBits(1)
+	for _, g := range filterGroups {
+		for _, b := range g.bits {
+			if strings.EqualFold(b, name) {
+				return bit
+			}
+			bit <<= 1
+		}
+	}
+	return 0
+}

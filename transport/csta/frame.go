@@ -116,6 +116,9 @@ func ReadFrame(r *bufio.Reader, buf []byte, max int) (Frame, error) {
 // looksLikeXML tells XML from a peer that lost count of its octets or speaks
 // another protocol: the first octet that isn't white space opens a tag.
 func looksLikeXML(body []byte) bool {
+	if wide(body) != nil {
+		return true
+	}
 	body = bytes.TrimLeft(bytes.TrimPrefix(body, []byte(markup.ByteOrderMark)), " \t\r\n")
 	return len(body) > 0 && body[0] == '<'
 }

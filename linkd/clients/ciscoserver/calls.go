@@ -264,7 +264,7 @@ func (c *conn) callType(v *fsm.State, call *fsm.Call) uint16 {
 // contextFields give who calls whom, and what rides on the call.
 func contextFields(call *fsm.Call) ([]ged188.Field, ged188.Named) {
 	data, named := dataFields(call.Data)
-	return slices.Concat(text(ged188.TagANI, call.Calling.GetId()), text(ged188.TagDNIS, call.Called.GetId()), text(ged188.TagDialedNumber, call.Called.GetId()), data), named
+	return slices.Concat(text(ged188.TagANI, fsm.CallingOf(call).GetId()), text(ged188.TagDNIS, call.Called.GetId()), text(ged188.TagDialedNumber, call.Called.GetId()), data), named
 }
 
 // catchUp tells what is alive and was not told by the events that the client missed. After it there is

@@ -90,7 +90,7 @@ func (s *scene) alive(v *fsm.State, call *fsm.Call) {
 	for _, x := range call.Connections {
 		parties = append(parties, &fsmpb.Hearer{Device: x.Device, State: x.State})
 	}
-	s.rebuild(&fsmpb.CallChange{Call: call.Id, Calling: call.Calling, Called: call.Called, LastRedirection: call.LastRedirection},
+	s.rebuild(&fsmpb.CallChange{Call: call.Id, Calling: fsm.CallingOf(call), Called: call.Called, LastRedirection: call.LastRedirection},
 		parties, "", func(string) bool { return call.Answered })
 }
 

@@ -2,6 +2,7 @@ package cstaserver
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -35,6 +36,7 @@ type conn struct {
 
 	register    []register
 	application application
+	relay       relaying
 }
 
 func newConn(k *clients.Conn, o *Options, events *Events) *conn {
@@ -52,6 +54,7 @@ type inbound struct {
 	invoke uint16
 	msg    csta.Message
 	info   csta.Info
+	body   []byte
 }
 
 // reader reads the client's frames.
@@ -75,7 +78,7 @@ func (r *reader) Read(from *bufio.Reader) (any, error) {
 		r.k.Bad("not well-formed", err)
 		return nil, fmt.Errorf("%w: %w", clients.ErrBad, err)
 	}
-	return inbound{f.InvokeID, m, info}, nil
+	return inbound{f.InvokeID, m, info, bytes.Clone(f.Body)}, nil
 }
 
 // failure sorts why no frame came.

@@ -1,6 +1,7 @@
 package cstaserver
 
 import (
+	"cmp"
 	"sync"
 
 	"github.com/holdline/holdline/fsm"
@@ -99,6 +100,9 @@ func (e *encoded) size() int {
 
 // Tell implements clients.Dialect.
 func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
+	if k := r.GetRelayed(); k.GetVerbatim() != nil {
+		return c.relayEvent(k, to)
+	}
 	xml := c.encode(r)
 	if xml == nil {
 		return 0
@@ -139,8 +143,10 @@ func (c *conn) encode(r *fsm.Record) *csta.EventXML {
 // long for a frame, or can't be written.
 func encode(enc *csta.Encoder, r *fsm.Record, ed csta.Edition) *encoded {
 	e := &encoded{record: r, edition: ed}
-	if k, ok := r.Kind.(*fsmpb.Record_Call); ok {
-		e.call(enc, k.Call)
+	if k := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt()); k != nil {
+		e.call(enc, k)
+	} else if k := r.GetRelayed().GetAgent(); k != nil {
+		e.xml, e.err = e.message(enc, cstamap.Event(&fsm.Record{Kind: &fsmpb.Record_Agent{Agent: k}}))
 	} else {
 		e.xml, e.err = e.message(enc, cstamap.Event(r))
 	}

@@ -1,9 +1,11 @@
 package cstaserver
 
 import (
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,7 +24,8 @@ const (
 // application is the client's application session (ECMA-354).
 type application struct {
 	c        *conn
-	starting bool // a StartApplicationSession waits for its answer
+	version  string // the switch's private protocol version, if the client asked for it
+	starting bool   // a StartApplicationSession waits for its answer
 }
 
 // serve handles the application session services. It reports whether the message was one.
@@ -106,6 +109,13 @@ func (a *application) start(invoke uint16, m *csta.StartApplicationSession) {
 		return
 	}
 	c.speak(edition)
+	if sw, _ := c.View().Switch(c.o.Switch); sw.GetRelayed() {
+		for _, o := range sw.Settings {
+			if o.Name == "csta_protocol_version" && slices.Contains(m.RequestedProtocolVersions.ProtocolVersion, o.Value) {
+				a.version = o.Value
+			}
+		}
+	}
 	c.fixed, a.starting, s.Explicit = true, true, true
 	s.Life = duration(m.RequestedSessionDuration)
 	if info != nil {
@@ -127,7 +137,7 @@ func (a *application) started(invoke uint16) {
 	c, s := a.c, &a.c.Session
 	s.Expires = time.Now().Add(s.Life)
 	c.sendAlone(invoke, &csta.StartApplicationSessionPosResponse{
-		SessionID: decimal(s.ID), ActualProtocolVersion: c.edition.Namespace(), ActualSessionDuration: seconds(s.Life),
+		SessionID: decimal(s.ID), ActualProtocolVersion: cmp.Or(a.version, c.edition.Namespace()), ActualSessionDuration: seconds(s.Life),
 	})
 	c.introduce()
 	c.Flush()

@@ -48,12 +48,15 @@ func (c *conn) sendAlone(invoke uint16, m csta.Message) {
 }
 
 // request sends a request of ours.
-func (c *conn) request(m csta.Message) {
+func (c *conn) request(m csta.Message) { _ = c.put(c.nextInvoke(), m) }
+
+func (c *conn) nextInvoke() uint16 {
 	if c.invoke < firstInvoke || c.invoke >= lastInvoke {
 		c.invoke = firstInvoke - 1
 	}
 	c.invoke++
-	_ = c.put(c.invoke, m)
+	delete(c.relay.waiting, c.invoke)
+	return c.invoke
 }
 
 // fail answers a request negatively.

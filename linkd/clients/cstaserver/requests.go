@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -20,6 +21,7 @@ func (c *conn) Message(message any) {
 	}
 	if isResponse(in.msg) {
 		c.answered(in.invoke)
+		c.relayResponse(in)
 		return
 	}
 	first := !c.asked
@@ -27,6 +29,9 @@ func (c *conn) Message(message any) {
 	name := in.msg.Name()
 	if _, unknown := in.msg.(*csta.UnknownMessage); unknown {
 		name = "unknown"
+		if relay.IsStandard(in.msg.Name()) && c.Relayed() {
+			name = in.msg.Name()
+		}
 	}
 	c.Count.Requests.WithLabelValues(name).Inc()
 	if c.system(in.invoke, in.msg, first) || c.application.serve(in.invoke, in.msg) {
@@ -35,7 +40,11 @@ func (c *conn) Message(message any) {
 	if c.Switch.Told == "" && !c.Holds() {
 		c.Switch.Told, _ = c.Switch.Normal() // changes are told from here on
 	}
-	if code := c.handle(in.invoke, in.msg); code != nil {
+	handle := c.handle
+	if !isBookkeeping(in.msg) && c.Relayed() {
+		handle = c.relayRequest
+	}
+	if code := handle(in); code != nil {
 		c.fail(in.invoke, code)
 	}
 }
@@ -55,7 +64,8 @@ func refuse(category csta.ErrorCategory, value csta.ErrorValue) *csta.ErrorCode 
 }
 
 // handle answers a request, now or later, or says why not.
-func (c *conn) handle(invoke uint16, m csta.Message) *csta.ErrorCode {
+func (c *conn) handle(in inbound) *csta.ErrorCode {
+	invoke, m := in.invoke, in.msg
 	if _, unknown := m.(*csta.UnknownMessage); unknown {
 		return refuse(csta.ErrorOperation, csta.OpServiceNotSupported)
 	}
@@ -95,7 +105,7 @@ func (c *conn) handle(invoke uint16, m csta.Message) *csta.ErrorCode {
 	case *csta.GetForwarding:
 		return c.aboutDevice(invoke, m.Device, func(_ *fsm.State, d *fsm.Device) { c.send(invoke, forwarding(d)) })
 	case *csta.RouteRegister, *csta.RouteRegisterCancel, *csta.RouteSelect, *csta.RouteReject, *csta.RouteEnd:
-		return c.routing(invoke, m)
+		return c.routing(in)
 	}
 	return c.callControl(invoke, m)
 }
@@ -123,10 +133,19 @@ func right(m csta.Message) clients.Right {
 	return clients.MayControl
 }
 
+// maxMonitorData bounds the private data of a MonitorStart, in bytes: it is kept with the device.
+const maxMonitorData = 2048
+
 func (c *conn) monitorStart(invoke uint16, m *csta.MonitorStart) *csta.ErrorCode {
 	start := &fsmpb.StartMonitor{
 		Filter:    passing(&m.RequestedMonitorFilter, c.o.Filter),
 		RawFilter: uint64(m.RequestedMonitorFilter.Set),
+	}
+	if c.Relayed() {
+		start.Data = cstamap.Pack(m.Extensions)
+	}
+	if len(start.Data) > maxMonitorData {
+		return refuse(csta.ErrorPrivateData, "cSTAPrivateDataInfoError")
 	}
 	object := &m.MonitorObject
 	switch {
@@ -199,11 +218,22 @@ func (c *conn) getMonitors(invoke uint16) *csta.ErrorCode {
 }
 
 // Refuse implements clients.Dialect.
-func (c *conn) Refuse(r clients.Request, why error) { c.fail(uint16(r.Invoke), errorCode(why)) }
+func (c *conn) Refuse(r clients.Request, why error) {
+	if !c.lastReported(r) && r.Asked != (unanswerable{}) {
+		c.fail(uint16(r.Invoke), errorCode(why))
+	}
+}
 
 // Answer implements clients.Dialect.
 func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	invoke := uint16(r.Invoke)
+	if v := k.GetDone().GetVerbatim(); v != nil {
+		c.relayAnswer(invoke, k, v)
+		return
+	}
+	if c.lastReported(r) {
+		return
+	}
 	if k.Category != "" {
 		c.fail(invoke, refuse(csta.ErrorCategory(k.Category), csta.ErrorValue(k.Value)))
 		return
@@ -213,6 +243,7 @@ func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	case *fsmpb.Reply_Monitor:
 		c.send(invoke, &csta.MonitorStartResponse{
 			MonitorCrossRefID: decimal(b.Monitor.Xref), ActualMonitorFilter: filter, MonitorExistingCalls: new(b.Monitor.Existing),
+			Extensions: cstamap.Extensions(b.Monitor.Private),
 		})
 	case *fsmpb.Reply_Filter:
 		c.send(invoke, &csta.ChangeMonitorFilterResponse{ActualFilterList: filter})

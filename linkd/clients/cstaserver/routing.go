@@ -12,7 +12,8 @@ import (
 )
 
 // routing puts a router's message into the log.
-func (c *conn) routing(invoke uint16, m csta.Message) *csta.ErrorCode {
+func (c *conn) routing(in inbound) *csta.ErrorCode {
+	invoke, m := in.invoke, in.msg
 	command := clients.Command{Request: clients.Request{Invoke: uint32(invoke), Name: m.Name()}, Ask: new(fsmpb.ClientCommand)}
 	answer := func(id string, a *fsmpb.RouteAnswer) *csta.ErrorCode {
 		route, err := strconv.ParseUint(strings.TrimSpace(id), 10, 64)
@@ -51,7 +52,14 @@ func (c *conn) routing(invoke uint16, m csta.Message) *csta.ErrorCode {
 		}
 		code = answer(m.CrossRefIdentifier, a)
 	}
-	if code == nil {
+	switch a := command.Ask.GetRouteAnswer(); {
+	case code != nil:
+	case a != nil && c.Relayed():
+		var body []byte
+		if a.Relay, body, code = c.cut(in); code == nil {
+			c.Session.Relay(command, body)
+		}
+	default:
 		c.Session.Submit(command)
 	}
 	return code
@@ -75,6 +83,10 @@ func (c *conn) routes(id uint64) bool {
 // routeAsked asks the client for a call's destination.
 func (c *conn) routeAsked(rec *fsm.Record, k *fsmpb.RouteAsked) {
 	r := k.Route
+	if r.Verbatim != nil {
+		c.relayRouting(r.Verbatim, r.Id, r.Registration, r.DueMs-rec.TimeMs)
+		return
+	}
 	current := r.Current
 	if current == nil {
 		current = &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: r.Device}
@@ -103,6 +115,8 @@ func (c *conn) routeOver(rec *fsm.Record, k *fsmpb.RouteOver) {
 		registration = decimal(k.Registration)
 	}
 	switch {
+	case k.Verbatim != nil:
+		c.relayRouting(k.Verbatim, k.Route, k.Registration, k.DueMs-rec.TimeMs)
 	case k.Route == 0:
 		if registration != "" {
 			c.request(&csta.RouteRegisterAbort{RouteRegisterReqID: registration})

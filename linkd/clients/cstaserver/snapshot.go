@@ -49,7 +49,9 @@ func deviceSnapshot(v *fsm.State, d *fsm.Device, hears func(*fsm.State, *fsm.Cal
 				far = p.Device
 			}
 		}
-		if len(others) == 1 {
+		if call.Withheld && far == call.Calling.GetId() && len(others) == 1 {
+			info.EndpointDevice.Kind = csta.DeviceRestricted
+		} else if len(others) == 1 {
 			info.EndpointDevice = csta.Subject(far)
 		}
 		if known {
@@ -87,7 +89,7 @@ func (c *conn) snapshotCall(invoke uint16, m *csta.SnapshotCall) *csta.ErrorCode
 			return
 		}
 		head := &csta.SnapshotCallResponse{
-			CallingDevice: cstamap.Subject(call.Calling, ""), CalledDevice: cstamap.Subject(call.Called, ""),
+			CallingDevice: cstamap.Subject(fsm.CallingOf(call), ""), CalledDevice: cstamap.Subject(call.Called, ""),
 			CorrelatorData: call.Data.GetCorrelator(), CallLinkageData: cstamap.Linkage(call.Linkage),
 		}
 		response, segments, err := csta.AnswerSnapshotCall(head, callSnapshot(call), c.mint(), c.edition)

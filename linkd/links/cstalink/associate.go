@@ -2,7 +2,6 @@ package cstalink
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -38,8 +37,11 @@ func (c *Conn) startSession(ctx context.Context) error {
 			offer.ProtocolVersion = append(offer.ProtocolVersion, e.Namespace())
 		}
 	}
+	if c.o.ProtocolVersion != "" {
+		offer.ProtocolVersion = []string{c.o.ProtocolVersion}
+	}
 	m, err := c.call(ctx, &csta.StartApplicationSession{
-		ApplicationInfo:           &csta.ApplicationInfo{ApplicationID: c.o.ApplicationID},
+		ApplicationInfo:           &csta.ApplicationInfo{ApplicationID: c.o.ApplicationID, ApplicationSpecificInfo: csta.RawXML(c.o.Login)},
 		RequestedProtocolVersions: offer,
 		RequestedSessionDuration:  new(int(c.o.Session / time.Second)),
 	})
@@ -58,9 +60,11 @@ func (c *Conn) startSession(ctx context.Context) error {
 		return nil
 	case *csta.StartApplicationSessionNegResponse:
 		if m.ErrorCode == nil {
-			return errors.New("the switch refused the application session")
+			return c.refused("")
 		}
-		return fmt.Errorf("the switch refused the application session: %s%s", m.ErrorCode.DefinedError, m.ErrorCode.ApplError)
+		return c.refused(string(m.ErrorCode.DefinedError) + m.ErrorCode.ApplError)
+	case *csta.CSTAErrorCode:
+		return c.refused(string(m.Category) + "/" + string(m.Value))
 	default:
 		return fmt.Errorf("StartApplicationSession: %w: %s", ErrOddAnswer, m.Name())
 	}

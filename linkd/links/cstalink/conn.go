@@ -25,6 +25,7 @@ type Conn struct {
 	*snapshots
 	*pulse
 	late    lateReader
+	handles handles
 	session string // sessionID of an explicit association
 	again   bool   // SystemRegister is due again
 	closed  sync.Once
@@ -92,11 +93,38 @@ func (c *Conn) Info() driver.Info {
 
 // Execute implements driver.Conn.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	c.execute(driver.Traffic, intent, order, done)
+}
+
+// Query implements driver.Querier.
+func (c *Conn) Query(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	c.execute(driver.Watching, intent, order, done)
+}
+
+func (c *Conn) execute(class driver.Class, intent uint64, order func() (*driver.Order, error), done func(error)) {
 	var o *driver.Order
-	r := &request{class: driver.Traffic}
+	var began uint64 // the last fact before a relayed request was written
+	r := &request{class: class}
+	outcome := func(m csta.Message) bool {
+		if o.Request.Relay != nil {
+			return c.relayResponse(o, began, m)
+		}
+		result := cstamap.Outcome(intent, m)
+		if result != nil {
+			c.Tell(driver.OutcomeFact(result))
+		}
+		return result != nil
+	}
 	r.build = func() (m csta.Message, err error) {
 		if o, err = order(); err != nil {
 			return nil, err
+		}
+		if o.Request.Relay != nil {
+			c.InTurn(func() {
+				began = c.Last()
+				m, err = c.relayRequest(o, r)
+			})
+			return m, err
 		}
 		if m, err = cstamap.Message(o); err != nil {
 			return nil, err
@@ -106,27 +134,22 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 		return m, nil
 	}
 	r.answered = func(m csta.Message, err error) {
-		if err == nil && !r.oneWay || errors.Is(err, driver.ErrTimeout) {
+		// A switch may ignore a service that it does not know: that is no sign of lost events.
+		if (err == nil && !r.oneWay || errors.Is(err, driver.ErrTimeout)) && o.Request.Service != fsmpb.Service_RELAYED {
 			c.missesRequest(r, err != nil)
 		}
 		switch {
 		case err != nil:
 		case r.oneWay:
 			c.Tell(driver.OutcomeFact(&fsmpb.Outcome{Intent: intent, Result: fsmpb.OutcomeResult_DONE}))
-		default:
-			if result := cstamap.Outcome(intent, m); result != nil {
-				c.Tell(driver.OutcomeFact(result))
-			} else {
-				err = driver.ErrTimeout // an answer to something else is none
-			}
+		case !outcome(m):
+			err = driver.ErrTimeout // an answer to something else is none
 		}
 		done(err)
 	}
 	r.late = func(m csta.Message) {
 		c.missed = false
-		if result := cstamap.Outcome(intent, m); result != nil {
-			c.Tell(driver.OutcomeFact(result))
-		}
+		outcome(m)
 	}
 	c.ask(r)
 }

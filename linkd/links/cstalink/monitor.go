@@ -1,6 +1,7 @@
 package cstalink
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -26,39 +27,48 @@ type monitors struct {
 	starting int // MonitorStarts without an answer
 	waiting  []early
 	slow     map[string]driver.Timer // when the sink hears that an answer takes long, by device
+	started  map[string]private      // the monitors that have private data, by device
 }
+
+// private is the private data of a MonitorStart and of its response.
+type private struct{ request, response []byte }
 
 type early struct {
 	ref   string
 	event csta.Message
+	body  []byte
 	sum   uint32
 }
 
 func newMonitors(w *wire) *monitors {
-	return &monitors{wire: w, Monitors: driver.NewMonitors(), slow: make(map[string]driver.Timer)}
+	return &monitors{wire: w, Monitors: driver.NewMonitors(), slow: make(map[string]driver.Timer), started: make(map[string]private)}
 }
 
 // event hands on an event in the name of the device that its monitor watches. One that came
 // before the answer to its MonitorStart is kept.
 func (m *monitors) event(ref string, event csta.Message, sum uint32) {
 	if device, ok := m.Device(ref); ok {
-		m.tell(event, device, sum)
+		m.tell(event, m.frame, device, sum)
 	} else if m.starting > 0 && len(m.waiting) < maxEarly {
-		m.waiting = append(m.waiting, early{strings.Clone(ref), event, sum})
+		m.waiting = append(m.waiting, early{strings.Clone(ref), event, bytes.Clone(m.frame), sum})
 	} else {
 		m.strange(event.Name())
 	}
 }
 
-func (m *monitors) tell(event csta.Message, device string, sum uint32) {
-	if f := cstamap.Fact(event, device); f != nil {
-		f.TextSum = sum
+func (m *monitors) tell(event csta.Message, body []byte, device string, sum uint32) {
+	if f := m.eventFact(&m.cutter, event, body, device); f != nil {
+		if f.Verbatim.GetSecret() == nil { // a checksum would give a short secret away
+			f.TextSum = sum
+		}
 		m.Tell(f)
 	}
 }
 
 // Watch implements driver.Conn.
 func (m *monitors) Watch(device string, done func(answered bool)) {
+	data := m.monitorData(device)
+	m.dropOutdated(device, data)
 	if m.watched(device) {
 		done(true)
 		return
@@ -85,8 +95,9 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 			})
 			return &csta.MonitorStart{
 				MonitorObject:          csta.MonitorObject{DeviceObject: csta.DeviceID{Value: device}},
-				RequestedMonitorFilter: m.o.Filter.bits(),
+				RequestedMonitorFilter: m.o.Filter.bits(m.relays()),
 				MonitorType:            csta.MonitorDevice,
+				Extensions:             m.extensions(data),
 			}, nil
 		},
 		answered: func(a csta.Message, err error) {
@@ -96,12 +107,12 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 			}
 			m.slow[device].Stop()
 			delete(m.slow, device)
-			m.Answered(device, errors.Is(err, errAlready) || err == nil && m.answer(device, a))
+			m.Answered(device, errors.Is(err, errAlready) || err == nil && m.answer(device, data, a))
 			if written && m.starting == 0 {
 				m.waiting = nil
 			}
 		},
-		late: func(a csta.Message) { m.late(device, a) },
+		late: func(a csta.Message) { m.late(device, data, a) },
 	})
 }
 
@@ -121,7 +132,8 @@ func (m *monitors) awaitAnswer(device string) {
 func (m *monitors) watched(device string) (is bool) {
 	m.InTurn(func() {
 		if is = m.Watches(device); is {
-			m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Up: true}))
+			p := m.started[device]
+			m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Up: true, Data: p.request, Private: p.response}))
 		}
 	})
 	return is
@@ -130,16 +142,23 @@ func (m *monitors) watched(device string) (is bool) {
 var errAlready = errors.New("already so")
 
 // answer takes the answer to MonitorStart, and then the events that were faster than it.
-func (m *monitors) answer(device string, a csta.Message) bool {
+func (m *monitors) answer(device string, data []byte, a csta.Message) bool {
 	switch a := a.(type) {
 	case *csta.MonitorStartResponse:
 		m.Put(a.MonitorCrossRefID, device)
+		p := private{request: data}
+		if m.relays() {
+			p.response = cstamap.Pack(a.Extensions)
+		}
+		if m.started[device] = p; p.request == nil && p.response == nil {
+			delete(m.started, device)
+		}
 		m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{
-			Device: device, Up: true, Existing: a.MonitorExistingCalls != nil && *a.MonitorExistingCalls,
+			Device: device, Up: true, Existing: a.MonitorExistingCalls != nil && *a.MonitorExistingCalls, Data: p.request, Private: p.response,
 		}))
 		m.waiting = slices.DeleteFunc(m.waiting, func(e early) bool {
 			if e.ref == a.MonitorCrossRefID {
-				m.tell(e.event, device, e.sum)
+				m.tell(e.event, e.body, device, e.sum)
 			}
 			return e.ref == a.MonitorCrossRefID
 		})
@@ -155,20 +174,47 @@ func (m *monitors) answer(device string, a csta.Message) bool {
 
 // late takes the answer to a MonitorStart that nobody waits for any more: a monitor that the
 // switch started must not be forgotten.
-func (m *monitors) late(device string, a csta.Message) {
+func (m *monitors) late(device string, data []byte, a csta.Message) {
 	r, ok := a.(*csta.MonitorStartResponse)
 	if !ok {
 		return
 	}
 	if !m.Watches(device) {
-		m.answer(device, a)
+		m.answer(device, data, a)
 		return
 	}
-	m.ask(&request{
-		class:    driver.Watching,
-		build:    just(&csta.MonitorStop{MonitorCrossRefID: strings.Clone(r.MonitorCrossRefID)}),
-		answered: func(csta.Message, error) {},
+	m.stop(strings.Clone(r.MonitorCrossRefID))
+}
+
+// stop ends a monitor whose events are no longer read.
+func (m *monitors) stop(ref string) {
+	m.ask(&request{class: driver.Watching, build: just(&csta.MonitorStop{MonitorCrossRefID: ref}), answered: func(csta.Message, error) {}})
+}
+
+// monitorData is the private data that a device's clients want in its MonitorStart.
+func (m *monitors) monitorData(device string) []byte {
+	if m.o.Relay == nil {
+		return nil
+	}
+	return m.o.Relay.MonitorData(device)
+}
+
+// dropOutdated stops a device's monitor if it was started with other private data.
+func (m *monitors) dropOutdated(device string, data []byte) {
+	m.InTurn(func() {
+		if ref, ok := m.Name(device); ok && m.relays() && !bytes.Equal(m.started[device].request, data) {
+			m.Drop(ref)
+			m.stop(ref)
+		}
 	})
+}
+
+// extensions are those of a MonitorStart: the clients', or else the configured ones.
+func (m *monitors) extensions(data []byte) *csta.Extensions {
+	if data == nil && m.o.MonitorPrivate != "" {
+		return &csta.Extensions{PrivateData: &csta.PrivateData{Private: csta.RawXML(m.o.MonitorPrivate)}}
+	}
+	return cstamap.Extensions(data)
 }
 
 // Unwatch implements driver.Conn.
@@ -188,6 +234,7 @@ func (m *monitors) Unwatch(device string, done func()) {
 				if ref, ok := m.Name(device); ok {
 					m.Drop(ref)
 				}
+				delete(m.started, device)
 				m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device}))
 			}
 			done()
@@ -216,7 +263,12 @@ const known = csta.FilterBridged | csta.FilterCallCleared | csta.FilterConferenc
 	csta.FilterAgentReady | csta.FilterAgentWorkingAfterCall | csta.FilterDoNotDisturb | csta.FilterForwarding |
 	csta.FilterBackInService | csta.FilterOutOfService | csta.FilterPartiallyInService
 
-func (f Filter) bits() csta.MonitorFilter {
+// bits asks for the known events or, where events must be asked for by name and are relayed, for all.
+func (f Filter) bits(relayed bool) csta.MonitorFilter {
+	const all = csta.FilterPartiallyInService<<1 - 1
+	if relayed && f == FilterWanted {
+		return csta.MonitorFilter{Present: all, Set: all}
+	}
 	switch f {
 	case FilterFilteredOut:
 		return csta.MonitorFilter{Present: known}

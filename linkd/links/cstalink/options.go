@@ -36,6 +36,11 @@ type Options struct {
 	Trace  *trace.Source // keeps what is said; nil: nobody does
 	// BadFrame, if set, counts what could not be read, by reason.
 	BadFrame func(reason string)
+
+	// Relay, if set, lets the link relay messages.
+	Relay driver.Relay
+	// Login is the content of applicationSpecificInfo in StartApplicationSession, as XML.
+	Login string
 }
 
 // Errors beside those that every driver has.

@@ -30,16 +30,35 @@ type Settings struct {
 	KeepaliveMisses int           `hcl:"keepalive_misses" range:"1..10" default:"2"` // unanswered ones before the connection is closed
 	// Register: ask with SystemRegister to be told of status changes.
 	Register bool `option:"system_register" default:"true"`
+
+	// Relay passes the switch's messages to CSTA clients unchanged, and theirs to the switch.
+	// The state machine reads it.
+	Relay bool `hcl:"relay"`
+	// ProtocolVersion is offered in StartApplicationSession in place of the edition's namespace.
+	ProtocolVersion string `hcl:"protocol_version" option:"csta_protocol_version" form:"text"`
+	// MonitorPrivate is XML for extensions/privateData/private in MonitorStart.
+	MonitorPrivate string `hcl:"monitor_private_data"`
+	// TLS: the links speak TLS. ServerName is expected in the certificate; empty: the link's host.
+	TLS        bool   `hcl:"tls" option:"csta_tls"`
+	ServerName string `hcl:"tls_server_name" form:"text"`
+
+	// Each node's own files. They are read when a link is opened and never enter the Raft log.
+	LoginFile string `hcl:"login_file" option:"-" own:"true" form:"text"` // XML for applicationSpecificInfo
+	CAFile    string `hcl:"tls_ca" option:"-" own:"true" form:"text"`     // empty: the system's authorities
+	CertFile  string `hcl:"tls_cert" option:"-" own:"true" form:"text"`   // optional client certificate
+	KeyFile   string `hcl:"tls_key" option:"-" own:"true" form:"text"`
 }
 
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
+	s := setting.Of[Settings](l.Options)
+	s.LoginFile, s.CAFile, s.CertFile, s.KeyFile = l.Files["login_file"], l.Files["tls_ca"], l.Files["tls_cert"], l.Files["tls_key"]
 	nc, err := l.Dial(ctx, l.Address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := Open(ctx, nc, Options{
-		Link: l.Name, Settings: setting.Of[Settings](l.Options), Limits: l.Limits, ApplicationID: l.Application,
-		Device: l.State.Known, BadFrame: l.Odd, Logger: l.Logger, Trace: l.Trace,
+	conn, err := Connect(ctx, nc, l.Address, Options{
+		Link: l.Name, Settings: s, Limits: l.Limits, ApplicationID: l.Application,
+		Device: l.State.Known, BadFrame: l.Odd, Logger: l.Logger, Trace: l.Trace, Relay: l.Relay,
 	})
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
 )
@@ -43,7 +44,10 @@ func (c *Conn) read() {
 			return
 		}
 		c.Hear(func() {
-			c.dispatch(f.InvokeID, m, info, sum)
+			c.frame = f.Body
+			if !c.relayOther(f.InvokeID, m, sum) {
+				c.dispatch(f.InvokeID, m, info, sum)
+			}
 			if c.missed {
 				c.comesBack()
 			}
@@ -73,6 +77,7 @@ func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 type lateReader struct {
 	c       *Conn
 	decoder csta.Decoder
+	cutter  relay.Cutter
 }
 
 // Read implements driver.Reader.
@@ -82,7 +87,7 @@ func (r *lateReader) Read(device string, text []byte) *fsmpb.Fact {
 		r.c.unreadable(info, err)
 		return nil
 	}
-	return cstamap.Fact(m, device)
+	return r.c.eventFact(&r.cutter, m, text, device)
 }
 
 func (c *Conn) unreadable(info csta.Info, err error) {
@@ -141,11 +146,11 @@ func (c *Conn) dispatch(invoke uint16, m csta.Message, info csta.Info, sum uint3
 		if m.ReplyTimeout != nil {
 			again.ReplyTimeoutMs = cstamap.Small(*m.ReplyTimeout)
 		}
-		c.Tell(routeFact(again))
+		c.Tell(c.verbatim(routeFact(again)))
 	case *csta.RouteUsed:
-		c.Tell(routeFact(&fsmpb.RouteEnded{
+		c.Tell(c.verbatim(routeFact(&fsmpb.RouteEnded{
 			SwitchRoute: strings.Clone(m.CrossRefIdentifier), Used: cstamap.Party(m.RouteUsed), IsUsed: true,
-		}))
+		})))
 	case *csta.RouteEnd:
 		c.routers.end(m)
 	case *csta.RouteRegisterAbort:
@@ -159,18 +164,23 @@ func (c *Conn) dispatch(invoke uint16, m csta.Message, info csta.Info, sum uint3
 // what is a request that nobody knows.
 func (c *Conn) answer(invoke uint16, m csta.Message) {
 	if !isRequest(m.Name()) {
-		if r := c.take(invoke); r == nil {
-			c.strange(m.Name())
-		} else if !r.expired {
-			r.answered(m, nil)
-		} else if r.late != nil {
-			r.late(m)
-		}
+		c.response(invoke, m)
 		return
 	}
 	c.strange(m.Name())
 	if invoke != csta.EventInvokeID {
 		c.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
+	}
+}
+
+// response gives a response to the request that waits for it.
+func (c *Conn) response(invoke uint16, m csta.Message) {
+	if r := c.take(invoke); r == nil {
+		c.strange(m.Name())
+	} else if !r.expired {
+		r.answered(m, nil)
+	} else if r.late != nil {
+		r.late(m)
 	}
 }
 

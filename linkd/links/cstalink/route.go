@@ -136,7 +136,7 @@ func (r *routers) request(m *csta.RouteRequest) {
 	if m.RouteRegisterReqID != "" && len(r.dialogues) < maxDialogues {
 		r.dialogues[asked.SwitchRoute] = strings.Clone(m.RouteRegisterReqID)
 	}
-	r.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: asked}})
+	r.Tell(r.verbatim(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: asked}}))
 }
 
 // end closes a dialogue.
@@ -146,7 +146,7 @@ func (r *routers) end(m *csta.RouteEnd) {
 		e.Reason = string(m.ErrorValue.Category) + "/" + string(m.ErrorValue.Value)
 	}
 	delete(r.dialogues, m.CrossRefIdentifier)
-	r.Tell(routeFact(e))
+	r.Tell(r.verbatim(routeFact(e)))
 }
 
 // dialogue puts the switch's registration into a message of a routing dialogue.

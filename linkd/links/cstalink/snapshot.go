@@ -256,15 +256,19 @@ func (s *snapshot) list(infos []csta.SnapshotDeviceResponseInfo) {
 	s.fact.CallsKnown = true
 	for i := range infos {
 		in := &infos[i]
-		call := &fsmpb.SnapshotCall{
-			Call: strings.Clone(in.ConnectionIdentifier.CallID), State: ownState(&in.LocalCallState),
-			Far: cstamap.Party(in.EndpointDevice), Linkage: cstamap.ReadLinkage(in.CallLinkageData),
-		}
+		call := callOf(in)
 		s.fact.Calls = append(s.fact.Calls, call)
 		if call.State != fsmpb.ConnectionState_STATE_UNKNOWN && !s.again && time.Since(s.detailed[call.Call]) < detailLife {
 			continue
 		}
 		s.detail(call, in.ConnectionIdentifier)
+	}
+}
+
+func callOf(in *csta.SnapshotDeviceResponseInfo) *fsmpb.SnapshotCall {
+	return &fsmpb.SnapshotCall{
+		Call: strings.Clone(in.ConnectionIdentifier.CallID), State: ownState(&in.LocalCallState),
+		Far: cstamap.Party(in.EndpointDevice), Linkage: cstamap.ReadLinkage(in.CallLinkageData),
 	}
 }
 

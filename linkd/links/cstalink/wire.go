@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
 )
@@ -29,6 +30,10 @@ type wire struct {
 	log     hclog.Logger
 	nc      net.Conn
 	unknown atomic.Uint64 // messages that nobody asked for
+
+	// For whoever has the turn.
+	frame  []byte // body of the message that is being dispatched
+	cutter relay.Cutter
 
 	mu      sync.Mutex
 	edition csta.Edition // 0: none is known yet
@@ -64,6 +69,8 @@ type request struct {
 	oneWay bool
 	// limit is how long the answer is waited for, if that is less than RequestTimeout.
 	limit time.Duration
+	// vendors: it is no standard service, so its response may have any name.
+	vendors bool
 
 	service string
 	at      time.Time
@@ -150,7 +157,7 @@ func (w *wire) expect(r *request) (id uint16) {
 // write encodes and writes one frame. A message that can't be encoded is the
 // only error; if the network fails, the connection is over.
 func (w *wire) write(invoke uint16, m csta.Message) error {
-	frame, err := csta.AppendMessage(nil, invoke, "", m, cmp.Or(w.spoken(), sendEdition))
+	frame, err := frameOf(invoke, m, cmp.Or(w.spoken(), sendEdition))
 	if err != nil {
 		w.log.Warn("can't send a message", "message", m.Name(), "error", err)
 		return err

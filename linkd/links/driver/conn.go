@@ -81,6 +81,12 @@ type Readier interface {
 	Ready(done func(error))
 }
 
+// Querier is a Conn that relays clients' queries.
+type Querier interface {
+	// Query is Execute for a request that changes nothing. It waits for requests that do.
+	Query(intent uint64, order func() (*Order, error), done func(error))
+}
+
 // Sink takes what the switch says.
 type Sink interface {
 	// Fact takes one fact; it may wait. The calls come one at a time, in the
@@ -147,7 +153,14 @@ type Order struct {
 	First, Second *fsmpb.SwitchConn
 	// Secret is what travelled beside the log.
 	Secret secret.Secret
+	// Calls are this link's IDs for the calls of a relayed request, in the order of Request.Relay.
+	Calls []string
+	// Askers wait for the response to a relayed request: several, if identical queries were merged.
+	Askers []Asker
 }
+
+// Asker is an intent and the session that it belongs to.
+type Asker struct{ Intent, Session uint64 }
 
 // Errors that end a connection or a request. Others wrap what the network said.
 var (

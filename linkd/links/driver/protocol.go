@@ -111,6 +111,23 @@ type Link struct {
 	Logger hclog.Logger
 	// Trace keeps what is said on the link, but for what lets its user in.
 	Trace *trace.Source
+	// Files are the paths that this node's own configuration gives for the switch, by setting.
+	Files map[string]string
+	// Relay is for a driver that relays messages. Nil: it relays none.
+	Relay Relay
+}
+
+// Relay is what a driver needs to relay a switch's messages to clients.
+type Relay interface {
+	// On reports whether the switch is relayed now, and Driven whether this link is the active one.
+	On() bool
+	Driven() bool
+	// MonitorData is the private data that a device's clients gave in MonitorStart.
+	MonitorData(device string) []byte
+	// Dialling reports whether a call is known and has not been answered.
+	Dialling(call string) bool
+	// Keep stores secret values in memory.
+	Keep(secrets []byte) *fsmpb.SecretRef
 }
 
 // Limits hold for every driver.

@@ -21,6 +21,8 @@ func FlowOf(f *fsmpb.Fact) (via, name string) {
 		return b.Feature.Via, "\x00feature"
 	case *fsmpb.Fact_Private:
 		return b.Private.Via, "\x00private"
+	case *fsmpb.Fact_Other:
+		return b.Other.Via, "\x00other"
 	}
 	return "", ""
 }
@@ -204,12 +206,24 @@ func (m *Mirror) disagree(via, own string) {
 // same tells whether two events are copies of one, but for their calls' names.
 func same(old, new *fsmpb.Fact) bool {
 	o, n := old.GetCall(), new.GetCall()
+	if o == nil && n == nil && old.Verbatim != nil && new.Verbatim != nil {
+		return sameRelayed(old, new)
+	}
 	if o == nil || n == nil {
 		return o == n && proto.Equal(old.GetAgent(), new.GetAgent()) && proto.Equal(old.GetFeature(), new.GetFeature()) && proto.Equal(old.GetPrivate(), new.GetPrivate())
 	}
 	return o.Type == n.Type && o.Cause == n.Cause && o.HasLocal == n.HasLocal && o.Local == n.Local &&
 		o.Subject.GetDevice() == n.Subject.GetDevice() && sameParty(o.Calling, n.Calling) && sameParty(o.Called, n.Called) &&
 		(o.Linkage == "" || n.Linkage == "" || o.Linkage == n.Linkage)
+}
+
+// sameRelayed is same for relayed events that are not about calls. Private data is not compared:
+// it may hold timestamps and identifiers that differ between links.
+func sameRelayed(old, new *fsmpb.Fact) bool {
+	o, n := old.GetAgent(), new.GetAgent()
+	return o.GetType() == n.GetType() && o.GetDevice() == n.GetDevice() && o.GetAgentId() == n.GetAgentId() && o.GetGroup() == n.GetGroup() &&
+		o.GetCause() == n.GetCause() && o.GetPending() == n.GetPending() &&
+		old.GetOther().GetName() == new.GetOther().GetName() && proto.Equal(old.GetFeature(), new.GetFeature())
 }
 
 // sameParty is proto.Equal without reflection, which would be half of what the

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"bytes"
 	"cmp"
 	"maps"
 	"slices"
@@ -306,7 +307,7 @@ func (m *Mirror) Keep(f *fsmpb.Fact) {
 		m.readAll(now)
 		if !b.Monitor.Up {
 			delete(m.ownMonitors, b.Monitor.Device)
-		} else if m.ownMonitors[b.Monitor.Device].fact == nil {
+		} else if was := m.ownMonitors[b.Monitor.Device].fact; was == nil || !bytes.Equal(was.GetMonitor().Data, b.Monitor.Data) {
 			m.ownMonitors[b.Monitor.Device] = keptFact{fact: f, at: now}
 		}
 	case *fsmpb.Fact_Status: // the present one is told at the claim
@@ -361,7 +362,8 @@ func (m *Mirror) Full() bool { return m.waiting+len(m.single) >= m.limit }
 func (m *Mirror) Left(all bool) []*fsmpb.Fact {
 	var out []*fsmpb.Fact
 	for _, u := range m.ownMonitors {
-		u.fact.GetMonitor().Stood = true
+		monitor := u.fact.GetMonitor()
+		monitor.Stood, monitor.Incomplete = true, !all && time.Since(u.at) < Quiet
 		out = append(out, u.fact)
 	}
 	slices.SortFunc(out, func(a, b *fsmpb.Fact) int {
@@ -370,10 +372,12 @@ func (m *Mirror) Left(all bool) []*fsmpb.Fact {
 	m.readAll(time.Now())
 	kept := slices.Clone(m.single)
 	m.passOverAll() // which may say of another flow that it isn't aligned
-	for _, calls := range m.flows {
+	for device, calls := range m.flows {
 		for _, s := range calls {
 			if s.aligned || all {
 				kept = append(kept, s.waiting...)
+			} else if u := m.ownMonitors[device].fact; u != nil {
+				u.GetMonitor().Incomplete = true
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func (m *Mirror) recognise(f *fsmpb.Fact, via, name string, now time.Time) (done
 	}
 	u := m.take(via)
 	if s == nil || !s.aligned || len(s.waiting)+len(s.credits) > 0 || f.Link != m.link {
-		m.arrive(&fsmpb.Fact{TextSum: f.TextSum, Body: f.Body}, u.At, u.seq, true) // ours may be sent one day: the log's stays as it is
+		m.arrive(&fsmpb.Fact{TextSum: f.TextSum, Body: f.Body, Verbatim: f.Verbatim}, u.At, u.seq, true) // ours may be sent one day: the log's stays as it is
 		return false
 	}
 	m.lastOwn, s.last = u.At, now
@@ -83,7 +83,9 @@ func (m *Mirror) drop(device string, n int) {
 // read has it arrive as what it says.
 func (m *Mirror) read(u unread) {
 	if f := u.Reader.Read(u.Device, u.Text); f != nil {
-		f.TextSum = u.Sum
+		if f.Verbatim.GetSecret() == nil { // a checksum would give a short secret away
+			f.TextSum = u.Sum
+		}
 		m.arrive(f, u.At, u.seq, true)
 	}
 }

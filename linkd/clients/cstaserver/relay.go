@@ -1,0 +1,301 @@
+package cstaserver
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/transport/csta"
+)
+
+var _ clients.Relayer = (*conn)(nil)
+
+// relaying is what a connection keeps for a relayed switch.
+type relaying struct {
+	cutter relay.Cutter
+	// waiting are the switch's requests that the client may respond to, by our invoke ID.
+	waiting map[uint16]*fsmpb.RelayedMessage
+	// registrations are the client's at the switch, as "element=value".
+	registrations []string
+}
+
+// Values of clients.Request.Asked.
+type (
+	snapshotOf   string   // SnapshotDevice of this device
+	unanswerable struct{} // a response to the switch
+)
+
+// isBookkeeping reports whether Holdline serves a request itself although the switch is relayed:
+// clients share the link's monitors and routing registrations.
+func isBookkeeping(m csta.Message) bool {
+	switch m.(type) {
+	case *csta.MonitorStart, *csta.MonitorStop, *csta.ChangeMonitorFilter, *csta.GetMonitors, *csta.GetRegistrations,
+		*csta.RouteRegister, *csta.RouteRegisterCancel, *csta.RouteSelect, *csta.RouteReject, *csta.RouteEnd:
+		return true
+	}
+	return false
+}
+
+// relayRequest sends a request to the switch as the client wrote it.
+func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
+	what := relay.Inspect(in.body, in.info.Namespace)
+	q, body, code := c.cut(in)
+	if code != nil {
+		return code
+	}
+	q.Query = what.Kind == relay.Query
+	r, right, objects := intentOf(in.msg, what, q)
+	asked := clients.Request{Invoke: uint32(in.invoke), Name: in.msg.Name()}
+	admitted := c.Session.Admit(right, q.Query)
+	if _, ok := in.msg.(*csta.SnapshotDevice); ok && what.Standard {
+		if !c.Local(r.Device) {
+			return c.handle(in) // only the model knows which of its calls concern this site
+		}
+		asked.Asked = snapshotOf(r.Device)
+	}
+	if admitted != nil && (asked.Asked == nil || c.Admit() != nil) {
+		return errorCode(admitted)
+	}
+	if err := c.Allow(right, objects...); err != nil {
+		return errorCode(err)
+	}
+	if (admitted != nil || c.Session.Backlogged() && c.idle(r.Device)) && c.lastReported(asked) {
+		return nil
+	}
+	if admitted != nil {
+		return errorCode(admitted)
+	}
+	c.Session.Relay(clients.Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: r}}}, body)
+	return nil
+}
+
+// cut separates a message's body from the identifiers that the leader has to translate.
+func (c *conn) cut(in inbound) (*fsmpb.Relay, []byte, *csta.ErrorCode) {
+	m, err := c.relay.cutter.Cut(in.body, relay.KeepSecrets)
+	if err != nil || len(m.Name) > maxName || len(m.Handles) > maxHandles || slices.ContainsFunc(m.Handles, func(h string) bool { return len(h) > maxName }) {
+		return nil, nil, refuse(csta.ErrorOperation, "invalidParameterValue")
+	}
+	q := &fsmpb.Relay{Name: strings.Clone(m.Name), Edition: uint32(c.edition), Handles: m.Handles}
+	for _, text := range m.Calls {
+		id, ok := cstamap.CallID(text)
+		if !ok {
+			return nil, nil, refuse(csta.ErrorOperation, csta.OpInvalidConnectionID)
+		}
+		q.Calls = append(q.Calls, id)
+	}
+	if m.Monitor != "" {
+		own := c.Session.Monitors()
+		i := slices.IndexFunc(own, func(o *clients.Monitor) bool { return o.ID == m.Monitor })
+		if i < 0 || own[i].Device == "" {
+			return nil, nil, refuse(csta.ErrorOperation, csta.OpInvalidMonitorCrossRefID)
+		}
+		q.Monitor = own[i].Device
+	}
+	return q, m.Text, nil
+}
+
+// Bounds of what a relayed request puts into the Raft log.
+const (
+	maxName    = 256
+	maxHandles = 16
+)
+
+// intentOf gives the fields of a request that settle its outcome, the right that it needs, and
+// the objects that it needs that right for; none: the whole switch.
+func intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Request, clients.Right, []clients.Object) {
+	var objects []clients.Object
+	r, _, code := cstamap.Request(m)
+	if code == nil && what.Standard {
+		r.Private, r.Data, objects = nil, nil, clients.Objects(r)
+	} else {
+		r = &fsmpb.Request{Service: fsmpb.Service_RELAYED}
+	}
+	r.Relay = q
+	_, wholeCall := m.(*csta.SnapshotCall)
+	for _, s := range what.Subjects {
+		call, _ := cstamap.CallID(s.Call)
+		o := clients.Object{Call: call, Device: cstamap.Number(csta.DeviceID{Value: s.Device})}
+		if r.Service == fsmpb.Service_RELAYED && r.First == nil && r.Device == "" {
+			if call != 0 {
+				r.First = &fsmpb.Conn{Call: call, Device: o.Device}
+			} else {
+				r.Device = o.Device
+			}
+		}
+		if wholeCall && call != 0 {
+			o.Device = "" // any connection names the call
+		}
+		objects = append(objects, o)
+	}
+	if len(what.Subjects) == 0 {
+		objects = append(objects, clients.Object{})
+	}
+	for _, call := range q.Calls { // wherever it stands
+		objects = append(objects, clients.Object{Call: call})
+	}
+	if agent, ok := m.(*csta.GetAgentState); ok {
+		r.Group = cstamap.Number(agent.AcdGroup)
+	}
+	switch {
+	case what.Kind == relay.Record:
+		return r, clients.MayRecord, objects
+	case what.Kind == relay.Listen:
+		return r, clients.MayListen, objects
+	case what.Kind == relay.Query && len(what.Subjects) > 0:
+		return r, clients.MayMonitor, objects
+	}
+	return r, clients.MayControl, objects
+}
+
+// idle reports whether a device's stream has no call, so that its snapshot can reveal no stuck one.
+func (c *conn) idle(device string) bool {
+	v := c.View()
+	for range v.Stream(c.o.Switch, v.DeviceID(c.o.Switch, device)) {
+		return false
+	}
+	return true
+}
+
+// lastReported responds to a SnapshotDevice that the switch did not get, or did not respond to,
+// with what the device's stream has carried. It reports false for other requests, and for a
+// device that has never been compared with the switch.
+func (c *conn) lastReported(r clients.Request) bool {
+	device, ok := r.Asked.(snapshotOf)
+	if d, _ := c.View().Device(c.o.Switch, string(device)); !ok || !d.GetCompared() {
+		return false
+	}
+	c.Present(func(v *fsm.State) {
+		infos := []csta.SnapshotDeviceResponseInfo{}
+		for call, p := range v.Stream(c.o.Switch, v.DeviceID(c.o.Switch, string(device))) {
+			info := csta.SnapshotDeviceResponseInfo{
+				ConnectionIdentifier: cstamap.Connection(call.Id, cmp.Or(p.Written, p.Device)), CallLinkageData: cstamap.Linkage(call.Linkage),
+			}
+			states := []csta.LocalConnectionState{cstamap.LocalState(p.State)}
+			for _, o := range p.Others {
+				states = append(states, cstamap.LocalState(o.State))
+			}
+			if !slices.Contains(states, "") {
+				info.LocalCallState.CompoundCallState = states
+			}
+			infos = append(infos, info)
+		}
+		response, segments, err := csta.AnswerSnapshotDevice(infos, "holdline-"+c.mint(), c.edition)
+		sendSnapshot(c, uint16(r.Invoke), response, segments, err, "device", string(device))
+	})
+	return true
+}
+
+// putVerbatim appends a message of the switch.
+func (c *conn) putVerbatim(invoke uint16, v *fsmpb.Verbatim, values relay.Values) bool {
+	values.Edition, values.IDs, values.Secrets = c.edition, v.Ids, c.Secrets(v)
+	out, err := relay.AppendFrame(c.Out, invoke, csta.Declaration, v.Text, &values)
+	if err != nil {
+		c.Log.Error("relayed message not sent", "error", err)
+	}
+	c.Out = out
+	return err == nil
+}
+
+// relayEvent sends one monitor's copy of an event to the client's monitors on that device.
+func (c *conn) relayEvent(e *fsmpb.RelayedEvent, to []clients.Hearer) (n int) {
+	for _, h := range to {
+		switch {
+		case e.Type == fsmpb.EventType_EVENT_UNKNOWN && !passesOther(h.Monitor, e.Name, c.o.Filter):
+		case c.putVerbatim(csta.EventInvokeID, e.Verbatim, relay.Values{Monitor: h.Monitor.ID}):
+			n++
+		default:
+			c.TellStatus(fsm.StatusMessagesLost)
+		}
+	}
+	return n
+}
+
+// passesOther applies a monitor's filter to an event that the model does not know.
+func passesOther(m *clients.Monitor, event string, p Polarity) bool {
+	set, unnamed := m.Filter()
+	bit := uint64(csta.FilterBitOf(event))
+	return bit == 0 || p == Wanted && unnamed || (set&bit != 0) == (p == Wanted)
+}
+
+// relayAnswer sends the switch's response.
+func (c *conn) relayAnswer(invoke uint16, k *fsmpb.Reply, v *fsmpb.Verbatim) {
+	if k.Category != "" {
+		c.Count.Errors.WithLabelValues(k.Category).Inc()
+	}
+	start, q := len(c.Out), k.GetDone().GetRequest().GetRelay()
+	values := relay.Values{}
+	if q.GetMonitor() != "" {
+		for _, m := range c.Session.Monitors() {
+			if m.Device == q.Monitor {
+				values.Monitor = m.ID
+			}
+		}
+	}
+	if !c.putVerbatim(invoke, v, values) {
+		c.fail(invoke, refuse(csta.ErrorOperation, csta.OpGeneric))
+		return
+	}
+	switch r := &c.relay; {
+	case k.Category != "":
+	case strings.HasSuffix(q.GetName(), "RegisterCancel"):
+		r.registrations = slices.DeleteFunc(r.registrations, func(h string) bool { return slices.Contains(q.Handles, h) })
+	case strings.HasSuffix(q.GetName(), "Register") && len(r.registrations) < maxRegisters:
+		m, _ := r.cutter.Cut(c.Out[start+csta.HeaderLen:], relay.KeepSecrets)
+		r.registrations = append(r.registrations, m.Handles...)
+	}
+}
+
+// aborts are the messages that end a registration, by the element that identifies it.
+var aborts = map[string]string{"escapeRegisterID": "EscapeRegisterAbort", "ioRegisterReqID": "IORegisterAbort"}
+
+// LinkChanged implements clients.Relayer.
+func (c *conn) LinkChanged() {
+	for _, handle := range c.relay.registrations {
+		element, value, _ := strings.Cut(handle, "=")
+		if name, ok := aborts[element]; ok {
+			c.putVerbatim(c.nextInvoke(), &fsmpb.Verbatim{Text: relay.Notice(name, element)}, relay.Values{Registration: value})
+		}
+	}
+	c.relay.registrations, c.relay.waiting = nil, nil
+}
+
+// FromSwitch implements clients.Relayer.
+func (c *conn) FromSwitch(k *fsmpb.RelayedMessage) {
+	invoke := uint16(k.Message.GetInvoke())
+	if invoke != csta.EventInvokeID {
+		invoke = c.nextInvoke()
+	}
+	if c.putVerbatim(invoke, k.Verbatim, relay.Values{}) && k.Message.GetWantsResponse() {
+		if c.relay.waiting == nil {
+			c.relay.waiting = make(map[uint16]*fsmpb.RelayedMessage)
+		}
+		c.relay.waiting[invoke] = k
+	}
+}
+
+// relayResponse sends the client's response to a request of the switch.
+func (c *conn) relayResponse(in inbound) {
+	k, name := c.relay.waiting[in.invoke], in.msg.Name()
+	if k == nil || !strings.HasSuffix(name, "Response") && name != "CSTAErrorCode" {
+		return
+	}
+	delete(c.relay.waiting, in.invoke)
+	if q, body, code := c.cut(in); code == nil {
+		q.Epoch, q.Invoke = k.Epoch, k.Message.GetInvoke()
+		c.Session.Relay(clients.Command{
+			Request: clients.Request{Name: name, Asked: unanswerable{}}, Mute: true,
+			Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{Service: fsmpb.Service_RELAYED, Relay: q}}},
+		}, body)
+	}
+}
+
+// relayRouting sends a message of a routing dialogue. The router has ms for its response.
+func (c *conn) relayRouting(v *fsmpb.Verbatim, route, registration uint64, ms int64) {
+	c.putVerbatim(c.nextInvoke(), v, relay.Values{Route: decimal(route), Registration: decimal(registration), Timeout: strconv.FormatInt(max(ms, 0), 10)})
+}

@@ -1,0 +1,57 @@
+package config
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/holdline/holdline/linkd/links/cstalink"
+	"github.com/holdline/holdline/linkd/setting"
+)
+
+// CSTA returns a switch's CSTA settings; nil if it speaks another protocol.
+func (s *Switch) CSTA() *cstalink.Settings {
+	own := reflect.Indirect(reflect.ValueOf(s.Own))
+	if s.Protocol != "csta" || !own.IsValid() {
+		return nil
+	}
+	for i := range own.NumField() {
+		if settings, ok := own.Field(i).Addr().Interface().(*cstalink.Settings); ok {
+			return settings
+		}
+	}
+	return nil
+}
+
+// Files returns the paths that this node's file gives for a CSTA switch, by setting.
+func (c *Config) Files(sw string) map[string]string {
+	files := make(map[string]string)
+	for i := range c.Switches {
+		if own := c.Switches[i].CSTA(); own != nil && c.Switches[i].Name == sw {
+			for _, f := range setting.Fields(reflect.ValueOf(own).Elem()) {
+				if f.Tag.Get("own") != "" {
+					files[f.Name] = f.Value.String()
+				}
+			}
+		}
+	}
+	return files
+}
+
+// Recommendations are settings that a valid file would be better with.
+func (c *Config) Recommendations() (lines []string) {
+	for i := range c.Switches {
+		if own := c.Switches[i].CSTA(); own != nil && !own.Relay {
+			lines = append(lines, fmt.Sprintf("switch %q: set relay = true, so that CSTA clients receive the switch's messages unchanged (docs/guides/relay.md)", c.Switches[i].Name))
+		}
+	}
+	return lines
+}
+
+// checkCSTA reports what one of the checks of a switch's CSTA settings finds.
+func (d *decoder) checkCSTA(s *Switch, check func(*cstalink.Settings) (field any, err error)) {
+	if own := s.CSTA(); own != nil {
+		if field, err := check(own); err != nil {
+			d.errorf(d.at[field], "%v", err)
+		}
+	}
+}

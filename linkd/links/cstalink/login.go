@@ -1,0 +1,175 @@
+package cstalink
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/markup"
+	"github.com/holdline/holdline/transport/tlsfiles"
+)
+
+// Connect is Open with the TLS handshake and the login that the settings ask for. address is the
+// one that nc leads to.
+func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn, error) {
+	var err error
+	if o.LoginFile != "" {
+		o.Login, err = readLogin(o.LoginFile)
+	}
+	secured := nc
+	if err == nil && o.TLS {
+		secured, err = o.handshake(ctx, nc, address)
+	}
+	if err != nil {
+		_ = nc.Close()
+		return nil, err
+	}
+	return Open(ctx, secured, o)
+}
+
+func (s *Settings) handshake(ctx context.Context, nc net.Conn, address string) (net.Conn, error) {
+	config, err := s.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	host, _, _ := net.SplitHostPort(address)
+	config.ServerName = cmp.Or(s.ServerName, host)
+	secured := tls.Client(nc, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		if errors.As(err, new(*tls.CertificateVerificationError)) {
+			err = fmt.Errorf("%w; check tls_ca and tls_server_name", err)
+		}
+		return nil, fmt.Errorf("TLS handshake with the switch: %w", err)
+	}
+	return abrupt{secured}, nil
+}
+
+// abrupt closes without TLS's close_notify, which could block: a link ends with a reset.
+type abrupt struct{ *tls.Conn }
+
+func (c abrupt) Close() error { return c.NetConn().Close() }
+
+func (s *Settings) tlsConfig() (config *tls.Config, err error) {
+	config = &tls.Config{MinVersion: tls.VersionTLS12}
+	if s.CAFile != "" {
+		if config.RootCAs, err = tlsfiles.Authorities(s.CAFile); err != nil {
+			return nil, err
+		}
+	}
+	if s.CertFile != "" {
+		pair, err := tlsfiles.Pair(s.CertFile, s.KeyFile)
+		if err != nil {
+			return nil, err
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// readLogin reads a login file. Errors never quote it.
+func readLogin(file string) (string, error) {
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("read login_file: %w", err)
+	}
+	text, _ := csta.Text(content)
+	text = strings.TrimSpace(strings.TrimPrefix(text, markup.ByteOrderMark))
+	if strings.HasPrefix(text, "<?xml") {
+		_, text, _ = strings.Cut(text, "?>")
+	}
+	if err := wellFormed(text); err != nil {
+		return "", fmt.Errorf("login_file %s: %w; it must hold the XML elements for applicationSpecificInfo, with & and < escaped in values", file, err)
+	}
+	return strings.TrimSpace(text), nil
+}
+
+// wellFormed checks XML that consists of one or more elements.
+func wellFormed(fragment string) error {
+	var s markup.Scanner
+	s.Begin("<x>"+fragment+"</x>", csta.MaxElements)
+	s.Prolog()
+	s.MixedText(func(bool) { s.Enter() })
+	switch s.Epilog(); {
+	case s.Err != nil:
+		return errors.New(s.Err.Reason)
+	case s.Elements < 2:
+		return errors.New("there is no XML element")
+	}
+	return nil
+}
+
+// Check reports a setting that does not suit the others, and a pointer to it.
+func (s *Settings) Check() (field any, err error) {
+	explicit := func(name string) error {
+		return fmt.Errorf(`%s is sent in StartApplicationSession: set association = "explicit"`, name)
+	}
+	switch {
+	case s.LoginFile != "" && s.Association != "explicit":
+		return &s.LoginFile, explicit("login_file")
+	case s.ProtocolVersion != "" && s.Association != "explicit":
+		return &s.ProtocolVersion, explicit("protocol_version")
+	case s.CertFile != "" && s.KeyFile == "":
+		return &s.CertFile, errors.New("tls_cert needs tls_key")
+	case s.CertFile == "" && s.KeyFile != "":
+		return &s.KeyFile, errors.New("tls_key needs tls_cert")
+	}
+	for _, field := range []*string{&s.CAFile, &s.CertFile, &s.ServerName} {
+		if *field != "" && !s.TLS {
+			return field, errors.New("this setting has no effect without TLS: set tls = true")
+		}
+	}
+	if s.MonitorPrivate != "" {
+		if err := wellFormed(s.MonitorPrivate); err != nil {
+			return &s.MonitorPrivate, fmt.Errorf("monitor_private_data must be XML: %w", err)
+		}
+	}
+	return nil, nil
+}
+
+// CheckFiles reports a file of this node that cannot be used, and a pointer to its setting.
+func (s *Settings) CheckFiles() (field any, err error) {
+	if s.LoginFile != "" {
+		if _, err := readLogin(s.LoginFile); err != nil {
+			return &s.LoginFile, err
+		}
+	}
+	_, err = s.tlsConfig()
+	return &s.TLS, err
+}
+
+// RefusedError is the switch's refusal of an application session.
+type RefusedError struct {
+	Reason string // as the switch gave it; may be empty
+	denied bool   // a retry with the same settings cannot succeed, and may lock the account
+}
+
+func (e *RefusedError) Error() string {
+	text := "the switch refused the application session"
+	if e.Reason != "" {
+		text += ": " + e.Reason
+	}
+	switch {
+	case e.Reason == string(csta.SessionProtocolVersionNotSupported):
+		text += "; check edition and protocol_version"
+	case e.denied:
+		text += "; check application and login_file"
+	}
+	return text
+}
+
+// Is makes a refused login a driver.ErrDenied, after which the link backs off for minutes.
+func (e *RefusedError) Is(target error) bool { return e.denied && target == driver.ErrDenied }
+
+// refused is the error for a refusal. Only a lack of resources passes by itself.
+func (c *Conn) refused(reason string) error {
+	busy := reason == string(csta.SessionServerResourcesBusy) || reason == string(csta.SessionMaxNumberSessions) ||
+		reason == string(csta.SessionProtocolVersionNotSupported) || strings.HasPrefix(reason, string(csta.ErrorSystemResource))
+	return &RefusedError{Reason: reason, denied: c.o.Login != "" && !busy}
+}

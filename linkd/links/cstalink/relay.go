@@ -1,0 +1,243 @@
+package cstalink
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/csta"
+)
+
+// relays reports whether facts carry the messages that they are made of.
+func (w *wire) relays() bool { return w.o.Relay != nil && w.o.Relay.On() }
+
+// verbatimOf makes a message fit for the Raft log: its secret values stay in memory.
+func (w *wire) verbatimOf(m *relay.Message) *fsmpb.Verbatim {
+	v := &fsmpb.Verbatim{Text: m.Text, Calls: m.Calls}
+	if m.Secrets != nil {
+		v.Secret = w.o.Relay.Keep(m.Secrets)
+	}
+	return v
+}
+
+// cut cuts the message that is being dispatched.
+func (w *wire) cut() (relay.Message, bool) {
+	m, err := w.cutter.Cut(w.frame, relay.CutSecrets)
+	if err != nil {
+		w.End(err) // as for any message that cannot be read
+	}
+	return m, err == nil
+}
+
+// verbatim attaches the message that is being dispatched to its fact, if the switch is relayed.
+func (w *wire) verbatim(f *fsmpb.Fact) *fsmpb.Fact {
+	if w.relays() {
+		if m, ok := w.cut(); ok {
+			f.Verbatim = w.verbatimOf(&m)
+		}
+	}
+	return f
+}
+
+// eventFact makes the fact of an event that a device's monitor carried; nil if there is none.
+func (w *wire) eventFact(cutter *relay.Cutter, event csta.Message, body []byte, device string) *fsmpb.Fact {
+	f := cstamap.Fact(event, device)
+	if !w.relays() {
+		return f
+	}
+	if f == nil {
+		f = &fsmpb.Fact{Body: &fsmpb.Fact_Other{Other: &fsmpb.OtherEvent{Via: device, Name: strings.Clone(event.Name())}}}
+	}
+	secrecy := relay.CutSecrets
+	if e := f.GetCall(); e.GetType() == fsmpb.EventType_DIGITS_DIALED && !w.o.Relay.Dialling(e.Subject.GetCall()) {
+		secrecy, e.Digits = relay.CutDialled, ""
+	}
+	m, err := cutter.Cut(body, secrecy)
+	if err != nil {
+		w.End(err)
+		return nil
+	}
+	f.Verbatim = w.verbatimOf(&m)
+	return f
+}
+
+// whole is a client's message on its way to the switch.
+type whole struct {
+	csta.UnknownMessage
+	template []byte
+	values   relay.Values
+	invoke   uint16 // of the switch's request, if this is the response
+	responds bool
+	edition  csta.Edition // in which the client wrote it
+}
+
+// frameOf encodes a message.
+func frameOf(invoke uint16, m csta.Message, ed csta.Edition) ([]byte, error) {
+	w, ok := m.(*whole)
+	if !ok {
+		return csta.AppendMessage(nil, invoke, "", m, ed)
+	}
+	if w.values.Edition = ed; w.responds {
+		invoke = w.invoke
+	}
+	frame, err := relay.AppendFrame(nil, invoke, "", w.template, &w.values)
+	if err == nil && w.Root == "DeflectCall" && (w.edition < csta.Ed6) != (ed < csta.Ed6) {
+		// The one request whose form differs between editions: newDestination became a list.
+		if m, _, err = csta.Decode(frame[csta.HeaderLen:]); err == nil {
+			return csta.AppendMessage(nil, invoke, "", m, ed)
+		}
+	}
+	return frame, err
+}
+
+var (
+	errNotOwner  = errors.New("the registration or cross reference belongs to another session")
+	errResponded = errors.New("the switch's request has had its response")
+)
+
+// relayRequest prepares a client's message. It runs in the turn.
+func (c *Conn) relayRequest(o *driver.Order, r *request) (csta.Message, error) {
+	q := o.Request
+	m := &whole{
+		UnknownMessage: csta.UnknownMessage{Root: q.Relay.Name}, template: o.Secret.Body, edition: csta.Edition(q.Relay.Edition),
+		values: relay.Values{Calls: o.Calls, Route: q.SwitchRoute, Registration: c.dialogues[q.SwitchRoute]},
+		invoke: uint16(q.Relay.Invoke), responds: q.Relay.Epoch != 0,
+	}
+	m.values.Monitor, _ = c.monitors.Name(q.Relay.Monitor)
+	switch {
+	case !c.handles.usable(q.Relay.Handles, o.Askers[0].Session):
+		return nil, errNotOwner
+	case m.responds && !c.handles.respond(m.invoke):
+		return nil, errResponded
+	case m.responds:
+		c.handles.own(q.Relay.Handles, []uint64{o.Askers[0].Session})
+	case q.Service == fsmpb.Service_ROUTE_END:
+		delete(c.dialogues, q.SwitchRoute)
+	}
+	r.oneWay, r.vendors = m.responds || oneWay(q.Service), !relay.IsStandard(m.Root)
+	return m, nil
+}
+
+// relayResponse makes the outcome of each request that the response being dispatched is for. It
+// reports false if that is the response to another service.
+func (c *Conn) relayResponse(o *driver.Order, began uint64, response csta.Message) bool {
+	asked, name := o.Request.Relay.Name, response.Name()
+	if relay.IsStandard(asked) && name != asked+"Response" && !strings.HasSuffix(name, "ErrorCode") && relay.IsStandard(strings.TrimSuffix(name, "Response")) {
+		return false
+	}
+	m, ok := c.cut()
+	if !ok {
+		return false
+	}
+	var sessions []uint64
+	verbatim := c.verbatimOf(&m)
+	for i, a := range o.Askers {
+		result := cmp.Or(cstamap.Outcome(a.Intent, response), &fsmpb.Outcome{Intent: a.Intent, Result: fsmpb.OutcomeResult_DONE})
+		if result.Private = nil; i == 0 {
+			result.Reported = reported(o.Request, began, response)
+		}
+		f := driver.OutcomeFact(result)
+		f.Verbatim, sessions = verbatim, append(sessions, a.Session)
+		c.Tell(f)
+	}
+	c.handles.own(m.Handles, sessions)
+	return true
+}
+
+// reported reads what a query's response says about a whole device; nil if it says nothing.
+func reported(q *fsmpb.Request, began uint64, response csta.Message) *fsmpb.DeviceSnapshot {
+	s := &fsmpb.DeviceSnapshot{Device: q.Device, Began: began}
+	if r, ok := response.(*csta.SnapshotDeviceResponse); ok && r.CrossRefIDorSnapshotData.ServiceCrossRefID == "" {
+		s.CallsKnown = true
+		for i := range r.CrossRefIDorSnapshotData.SnapshotData {
+			s.Calls = append(s.Calls, callOf(&r.CrossRefIDorSnapshotData.SnapshotData[i]))
+		}
+	}
+	if q.Group == "" {
+		agentsOf(s, response)
+	}
+	dndOf(s, response)
+	forwardingOf(s, response)
+	if q.Device == "" || !s.CallsKnown && !s.AgentsKnown && !s.DndKnown && !s.ForwardingKnown {
+		return nil
+	}
+	return s
+}
+
+// relayOther relays a message that the link itself has no use for: an event that the model does
+// not know, a segment, or a request of the switch. It reports whether it did.
+func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool {
+	if !c.relays() && c.handles.empty() || c.isOurs(message) {
+		return false
+	}
+	m, ok := c.cut()
+	if !ok {
+		return true
+	}
+	event := invoke == csta.EventInvokeID || strings.HasSuffix(m.Name, "Event")
+	owners := c.handles.owners(m.Handles)
+	switch {
+	case event && m.Monitor != "":
+		c.lively.Store(true)
+		c.event(m.Monitor, message, sum)
+		return true
+	case owners == nil && !event && c.awaitsVendors(invoke):
+		c.response(invoke, message)
+		return true
+	case owners == nil && (len(m.Handles) > 0 || !c.o.Relay.Driven()):
+		return false // nobody registered for it, or the active link carries it too
+	}
+	c.handles.own(m.Handles, owners)
+	segment := hasHandle(m.Handles, "serviceCrossRefID")
+	if segment && m.Last || strings.HasSuffix(m.Name, "Abort") {
+		c.handles.release(m.Handles)
+	}
+	told := &fsmpb.SwitchMessage{Sessions: owners, Invoke: uint32(invoke), WantsResponse: !event && !segment && !strings.HasSuffix(m.Name, "Abort")}
+	if event {
+		told.Invoke = csta.EventInvokeID
+	}
+	if told.WantsResponse && !c.awaitResponse(invoke) {
+		return false
+	}
+	c.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: told}, Verbatim: c.verbatimOf(&m)})
+	return true
+}
+
+// isOurs reports whether dispatch deals with a message.
+func (c *Conn) isOurs(m csta.Message) bool {
+	switch m := m.(type) {
+	case csta.Event, *csta.SystemStatus, *csta.RequestSystemStatus, *csta.SystemRegisterAbort, *csta.ApplicationSessionTerminated, *csta.MonitorStop,
+		*csta.RouteRequest, *csta.ReRoute, *csta.RouteUsed, *csta.RouteEnd, *csta.RouteRegisterAbort:
+		return true
+	case *csta.SnapshotDeviceData:
+		return c.segments[m.ServiceCrossRefID] != nil
+	case *csta.SnapshotCallData:
+		return c.segments[m.ServiceCrossRefID] != nil
+	}
+	return strings.HasSuffix(m.Name(), "Response") || strings.HasSuffix(m.Name(), "ErrorCode")
+}
+
+func (w *wire) awaitsVendors(invoke uint16) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r := w.pending[invoke]
+	return r != nil && r.vendors && !r.expired
+}
+
+// awaitResponse refuses a request of the switch if no client responds in time. It reports false
+// if too many wait.
+func (c *Conn) awaitResponse(invoke uint16) bool {
+	return c.handles.await(invoke, func() driver.Timer {
+		return c.After(c.o.RequestTimeout, func() {
+			c.InTurn(func() {
+				if c.handles.respond(invoke) {
+					c.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
+				}
+			})
+		})
+	})
+}
