@@ -45,6 +45,9 @@ func (o DevOptions) Check() error {
 // AgentsDN is one for whoever tries an agent's channel.
 const AgentsDN = "8000"
 
+// underWayTime is how long an event may take from the switch to a client on a busy machine.
+const underWayTime = 3 * time.Second
+
 // startLimit is how long a cluster may take to come up.
 const startLimit = 60 * time.Second
 
@@ -62,6 +65,9 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	}
 	o.Dir, o.Serve, o.TServers, o.Applications = dir, "any", 2, []uint32{24}
 	o.PerParty = true
+	if o.Relay = o.Drill && o.Protocol == CSTA; o.Protocol == CSTA && !o.Drill { // the comparison keeps every event
+		o.Settings += "relay = true\n"
+	}
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
@@ -105,6 +111,9 @@ func tail(out io.Writer, dir string) {
 func (s *Scene) drill(ctx context.Context, say func(string, ...any)) error {
 	if err := sleep(ctx, 4*time.Second); err != nil {
 		return nil
+	}
+	if s.oracle != nil {
+		s.oracle.Check(time.Now().Add(-underWayTime))
 	}
 	leader, err := s.Cluster.Leader(ctx)
 	if err != nil {
@@ -162,6 +171,11 @@ func (s *Scene) report(ctx context.Context, say func(string, ...any)) error {
 		r := a.Report()
 		say("%s: %d events, %d faults", a.Name(), r.Events, r.FaultN)
 		v.Desync = append(r.Faults, v.Desync...)
+	}
+	if s.oracle != nil {
+		r := s.oracle.Check(time.Now().Add(-underWayTime))
+		say("relay: %d events equal the switch's, element by element; %d differences", r.Compared, len(r.Problems))
+		v.Desync = append(v.Desync, r.Problems...)
 	}
 	say("%s", v)
 	if len(v.Desync) > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/oracle"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -48,6 +49,7 @@ type SceneOptions struct {
 	Tune          func(*switchsim.Options)    // the last word on how the switch is
 	Through       func(address string) string // where the nodes reach a link: a proxy's address, say
 	Journal       bool
+	Relay         bool // turns a CSTA switch's relay on, and compares the T-Servers' events with the switch's
 	TServerLogger hclog.Logger
 }
 
@@ -63,6 +65,7 @@ type Scene struct {
 
 	Applications []*ciscoapp.Application
 
+	oracle  *oracle.Oracle // nil without SceneOptions.Relay
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	clients context.CancelFunc
@@ -109,8 +112,15 @@ func NewScene(o SceneOptions) (*Scene, error) {
 	if o.Sites {
 		o.Settings += siteSettings()
 	}
+	if o.Relay {
+		s.oracle = &oracle.Oracle{Replay: 5 * time.Second}
+		o.Settings, sw.CSTA.Tap, sw.CSTA.TapEdition = "relay = true\n"+o.Settings, s.oracle.Sent, 6
+	}
 	if o.Tune != nil {
 		o.Tune(&sw)
+	}
+	if o.Relay {
+		s.oracle.ReusedIDs = sw.Habits.ReuseIDs
 	}
 	s.Switch, err = switchsim.New(sw)
 	if err != nil {
@@ -149,7 +159,11 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		if o.Named {
 			address = clientAddress(i)
 		}
-		s.TServers = append(s.TServers, tserver.New(tserver.Options{Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}))
+		var tap func(string, int, []byte)
+		if o.Relay {
+			tap = s.oracle.Client(name, s.Devices)
+		}
+		s.TServers = append(s.TServers, tserver.New(tserver.Options{Tap: tap, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}))
 	}
 	for i, version := range o.Applications {
 		nodes := s.Cluster.Nodes // an application knows two of them

@@ -15,6 +15,7 @@ type element struct {
 	XMLName  xml.Name
 	Text     string     `xml:",chardata"`
 	Children []*element `xml:",any"`
+	body     []byte     // of the whole message, in its root
 }
 
 func (e *element) name() string { return e.XMLName.Local }
@@ -36,7 +37,7 @@ func (e *element) at(names ...string) *element {
 }
 
 func parse(body []byte) (*element, error) {
-	root, d := new(element), xml.NewDecoder(bytes.NewReader(body))
+	root, d := &element{body: body}, xml.NewDecoder(bytes.NewReader(body))
 	err := d.Decode(root)
 	if err == nil && len(bytes.TrimSpace(body[d.InputOffset():])) > 0 {
 		err = errors.New("something follows the root element")

@@ -27,6 +27,8 @@ type Options struct {
 	Pair *Pair
 	// Journal keeps every call event that was told, repetitions included.
 	Journal bool
+	// Tap, if set, gets every event as it was received, and the number of the connection.
+	Tap func(device string, connection int, event []byte)
 	// Patience is how long a link may say nothing before it is asked, and then before it is
 	// left; 0: for ever.
 	Patience time.Duration
@@ -278,6 +280,9 @@ func (t *TServer) event(e *element) {
 		if m == nil {
 			t.fault("%s with cross reference ID %q, which is not ours", e.name(), xref)
 			return
+		}
+		if t.o.Tap != nil {
+			t.o.Tap(m.device, t.links, e.body)
 		}
 		if h.call == "" {
 			t.report.Events++

@@ -39,6 +39,7 @@ const (
 	ClockStep Kind = "clock-step" // the wall clock is off by a minute to a year
 	Drain     Kind = "drain"
 	Transfer  Kind = "transfer"  // of leadership, to the node or to any
+	LinkDrop  Kind = "link-drop" // the switch closes one of its links; for Options.Relay, which has two
 	Reconnect Kind = "reconnect" // the client's connection is reset
 )
 
@@ -82,6 +83,7 @@ var kinds = map[Kind]kind{
 	ClockStep: {inject: clockStep, gap: planned, minority: true},
 	Drain:     {inject: drain, gap: planned, harmless: true},
 	Transfer:  {inject: transfer, gap: planned, harmless: true},
+	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, lossy: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 }
 

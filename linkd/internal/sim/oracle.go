@@ -153,7 +153,11 @@ func (w *world) check(want *expectation) {
 	gap := o.longest
 	o.longest = 0
 	o.mu.Unlock()
-	w.checkEvents(want != nil && want.quorum)
+	if exact := want != nil && want.quorum; w.o.Relay {
+		w.checkStreams(exact)
+	} else {
+		w.checkEvents(exact)
+	}
 	if want != nil {
 		w.checkRequests()
 		for _, m := range w.machines {

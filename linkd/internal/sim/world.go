@@ -16,6 +16,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	streams "github.com/holdline/holdline/linkd/internal/oracle"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -38,6 +39,10 @@ type Options struct {
 	Dir      string // for the data directories; a RAM disk is fastest
 	// Settings are added to the switch block of the nodes' configuration.
 	Settings string
+	// Relay turns the relay on, adds a second link, and compares events element by element.
+	Relay bool
+	// Gaps says that the settings cannot prevent lost events, so that only states are compared.
+	Gaps bool
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
 	// Strict makes it a violation to lose events when an unplanned election is won by a node
@@ -72,6 +77,7 @@ type world struct {
 	client   *tserver.TServer
 	devices  []string
 	oracle   oracle
+	streams  *streams.Oracle // with Options.Relay
 	draining atomic.Bool
 
 	mu     sync.Mutex
@@ -119,6 +125,11 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 	if w.o.Switch != nil {
 		w.o.Switch(&options)
 	}
+	if w.o.Relay {
+		if err := w.startRelay(pbx, &options); err != nil {
+			return err
+		}
+	}
 	if w.pbx, err = switchsim.New(options); err != nil {
 		return err
 	}
@@ -138,8 +149,12 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 	for i := range agents {
 		w.devices = append(w.devices, fmt.Sprint(1000+i))
 	}
+	var tap func(string, int, []byte)
+	if w.o.Relay {
+		tap = w.streams.Client("client", w.devices)
+	}
 	w.client = tserver.New(tserver.Options{
-		Name: "client", Links: links, Devices: w.devices, Journal: true, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
+		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { w.client.Run(ctx) })
 	running.Go(func() { w.sendRequests(ctx) })
