@@ -44,7 +44,7 @@ func app() *cli.App {
 		Writer:          os.Stdout,
 		ErrWriter:       os.Stderr,
 		Description:     "Start with `linkd dev`, which runs three nodes, a simulated switch and simulated clients on this machine.",
-		Commands:        []*cli.Command{runCommand(), checkCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
+		Commands:        []*cli.Command{runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
 		ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError:   usageError,
@@ -121,8 +121,8 @@ func checkCommand() *cli.Command {
 			for _, warning := range file.Warnings() {
 				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", c.Args().First(), warning)
 			}
-			for _, price := range file.Prices() {
-				fmt.Fprintln(c.App.Writer, price)
+			for _, line := range append(file.Prices(), file.Recommendations()...) {
+				fmt.Fprintln(c.App.Writer, line)
 			}
 			return nil
 		},

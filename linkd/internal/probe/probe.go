@@ -1,0 +1,233 @@
+package probe
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/links/cstalink"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// maxSnapshots is the number of devices whose snapshots are tried.
+const maxSnapshots = 50
+
+// Options of a probe.
+type Options struct {
+	Switch *config.Switch
+	Nodes  int           // of the cluster
+	Listen time.Duration // how long events are collected
+	DNs    int           // monitors per association at most; 0: every configured DN
+	Dial   func(ctx context.Context, address string) (net.Conn, error)
+}
+
+// Report is what a probe found.
+type Report struct {
+	o        Options
+	settings cstalink.Settings // that worked
+	devices  []string
+	attempts []*association // the first is on the best link that works, if any does
+	standbys int            // attempts after the first that stand for followers
+}
+
+// association is one attempt to use a link. It is the sink of its connection.
+type association struct {
+	link config.Link
+	conn *cstalink.Conn // nil: see err
+	err  error
+	info driver.Info
+
+	mu              sync.Mutex
+	facts           uint64
+	monitored       []string
+	refusal         string // of the first monitor that failed
+	events          int
+	calls, linked   int // call events and snapshot calls; those with a linkage ID
+	snapshots       int
+	snapshotRefusal string
+	details         int // calls that SnapshotCall described
+	listed          int // calls that SnapshotDevice listed
+	agents          bool
+}
+
+func (a *association) Last() uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.facts
+}
+
+func (a *association) Settled(f func(bool)) { f(true) }
+
+func (a *association) Fact(f *fsmpb.Fact) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.facts++
+	call := func(linkage string) {
+		if a.calls++; linkage != "" {
+			a.linked++
+		}
+	}
+	switch b := f.Body.(type) {
+	case *fsmpb.Fact_Monitor:
+		if m := b.Monitor; m.Up {
+			a.monitored = append(a.monitored, m.Device)
+		} else if m.Value != "" {
+			a.refusal = cmp.Or(a.refusal, m.Device+": "+m.Category+"/"+m.Value)
+		}
+	case *fsmpb.Fact_DeviceSnapshot:
+		s := b.DeviceSnapshot
+		if s.CallsKnown {
+			a.snapshots++
+		}
+		a.snapshotRefusal, a.agents, a.listed = cmp.Or(a.snapshotRefusal, s.Error), a.agents || s.AgentsKnown, a.listed+len(s.Calls)
+		for _, c := range s.Calls {
+			if call(c.Linkage); c.Detailed {
+				a.details++
+			}
+		}
+	case *fsmpb.Fact_Call:
+		a.events++
+		call(b.Call.Linkage)
+	case *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private:
+		a.events++
+	}
+}
+
+// Run probes a switch. All associations are closed when it returns.
+func Run(ctx context.Context, o Options) *Report {
+	r := &Report{o: o, settings: *o.Switch.CSTA()}
+	for _, dn := range o.Switch.InOrder() {
+		if dn.Kind != "route_point" && (o.DNs == 0 || len(r.devices) < o.DNs) {
+			r.devices = append(r.devices, dn.Number)
+		}
+	}
+	links := slices.DeleteFunc(slices.Clone(o.Switch.Links), func(l config.Link) bool { return l.Disabled })
+	slices.SortStableFunc(links, func(a, b config.Link) int { return b.Priority - a.Priority })
+	var failed []*association
+	for ; len(links) > 0 && len(r.attempts) == 0; links = links[1:] {
+		a := r.first(ctx, links[0])
+		if a.conn != nil {
+			r.attempts = append(r.attempts, a)
+		} else if failed = append(failed, a); errors.Is(a.err, driver.ErrDenied) {
+			break
+		}
+	}
+	if len(r.attempts) > 0 {
+		r.use(ctx, links)
+	}
+	r.attempts = append(r.attempts, failed...)
+	return r
+}
+
+// first opens the first association. Without a login it lets the switch choose the edition, and
+// also tries the other kind of association.
+func (r *Report) first(ctx context.Context, link config.Link) *association {
+	configured := r.settings
+	if configured.LoginFile == "" && configured.ProtocolVersion == "" {
+		r.settings.Edition = 0
+	}
+	a := r.open(ctx, link)
+	var dial *net.OpError
+	if a.conn != nil || configured.LoginFile != "" || errors.As(a.err, &dial) && dial.Op == "dial" {
+		return a
+	}
+	r.settings.Association = either(configured.Association == "explicit", "implicit", "explicit")
+	if other := r.open(ctx, link); other.conn != nil {
+		return other
+	}
+	r.settings = configured
+	return a
+}
+
+func (r *Report) open(ctx context.Context, link config.Link) *association {
+	a, sw := &association{link: link}, r.o.Switch
+	limit, cancel := context.WithTimeout(ctx, 2*sw.ConnectTimeout)
+	defer cancel()
+	nc, err := r.o.Dial(limit, link.Address)
+	if a.err = err; err != nil {
+		return a
+	}
+	a.conn, a.err = cstalink.Connect(limit, nc, link.Address, cstalink.Options{
+		Link: link.Name, Settings: r.settings, ApplicationID: sw.Application, Logger: hclog.NewNullLogger(),
+		Limits: driver.Limits{
+			Associate: sw.ConnectTimeout, RequestTimeout: sw.RequestTimeout, WriteTimeout: sw.RequestTimeout, Stall: sw.RequestTimeout,
+			MaxOutstanding: sw.MaxOutstanding, PerSecond: float64(sw.RequestsPerSecond),
+		},
+	})
+	if a.conn != nil {
+		a.conn.Lead(a)
+	}
+	return a
+}
+
+// use adds the followers' associations and one on each other link, and exercises them all.
+func (r *Report) use(ctx context.Context, others []config.Link) {
+	active := r.attempts[0]
+	r.monitor(ctx, active)
+	for i, link := range append(slices.Repeat([]config.Link{active.link}, max(r.o.Nodes-1, 0)), others...) {
+		a := r.open(ctx, link)
+		if r.attempts = append(r.attempts, a); i < r.o.Nodes-1 {
+			r.standbys++
+		}
+		if errors.Is(a.err, driver.ErrDenied) {
+			break
+		}
+		r.monitor(ctx, a)
+	}
+	active.mu.Lock()
+	some := slices.Clone(active.monitored[:min(len(active.monitored), maxSnapshots)])
+	active.mu.Unlock()
+	active.each(ctx, some, func(device string, done func(bool)) { active.conn.Snapshot(device, driver.Ask{Agents: true}, done) })
+	clock.Sleep(ctx, r.o.Listen)
+	for _, a := range r.attempts {
+		if a.conn != nil {
+			a.info, a.err = a.conn.Info(), a.conn.Err() // some switches end the older association instead of refusing a new one
+		}
+	}
+	for _, a := range r.attempts {
+		if a.conn != nil {
+			a.conn.Close()
+		}
+	}
+}
+
+func (r *Report) monitor(ctx context.Context, a *association) {
+	if a.conn != nil && a.conn.Usable() {
+		a.each(ctx, r.devices, a.conn.Watch)
+	}
+}
+
+// each makes a request for each device, in batches. It gives up after a batch without any success.
+func (a *association) each(ctx context.Context, devices []string, request func(device string, done func(bool))) {
+	for batch := range slices.Chunk(devices, maxSnapshots) {
+		done, any := make(chan bool, len(batch)), false
+		for _, device := range batch {
+			request(device, func(ok bool) { done <- ok })
+		}
+		for range batch {
+			select {
+			case ok := <-done:
+				any = any || ok
+			case <-a.conn.Done():
+				return
+			case <-ctx.Done():
+				return
+			}
+		}
+		if !any {
+			return
+		}
+	}
+}
+
+// edition is the number of the edition that the active association speaks.
+func (r *Report) edition() string { return strings.TrimPrefix(r.attempts[0].info.Edition, "ed") }

@@ -1,0 +1,78 @@
+package probe
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/cstaface"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+const file = `switch "pbx" {
+  link "a" { address = "192.0.2.1:1040" }
+  dn_range {
+    from = "1000"
+    to   = "1009"
+  }
+}`
+
+func TestReport(t *testing.T) {
+	for name, test := range map[string]struct {
+		pbx  cstaface.Options
+		deny switchsim.Fault
+		want []string
+	}{
+		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
+		"no linkage":      {pbx: cstaface.Options{NoLinkage: true}, want: []string{"linkage IDs no"}},
+		"one association": {pbx: cstaface.Options{MaxAssociations: 1}, want: []string{`standby = "cold"`}},
+		"older edition":   {pbx: cstaface.Options{Edition: 4}, want: []string{"10 of 10 monitors", "edition = 4"}},
+		"few monitors":    {pbx: cstaface.Options{MaxMonitors: 4}, want: []string{"4 of 10 monitors; first refusal: 1004"}},
+		"no snapshots":    {deny: switchsim.Fault{Kind: "deny", Services: []string{"SnapshotDevice"}, Error: "operation/serviceNotSupported"}, want: []string{"SnapshotDevice no (operation/serviceNotSupported)"}},
+		"no monitors":     {deny: switchsim.Fault{Kind: "deny", Services: []string{"MonitorStart"}}, want: []string{"No link can be used"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				shared, err := config.ParseShared("pbx.hcl", []byte(file))
+				if err != nil {
+					t.Fatal(err)
+				}
+				port := instant.NewPipes()
+				test.pbx.Links = []net.Listener{port}
+				pbx, err := switchsim.New(switchsim.Options{Options: model.Options{Seed: 1, Agents: 10, Rate: 2}, CSTA: test.pbx})
+				if err != nil {
+					t.Fatal(err)
+				}
+				go func() { _ = pbx.Run(t.Context()) }()
+				if test.deny.Kind != "" {
+					if err := pbx.Break(test.deny); err != nil {
+						t.Fatal(err)
+					}
+				}
+				time.Sleep(time.Minute)
+				report := Run(t.Context(), Options{
+					Switch: &shared.Switches[0], Nodes: 3, Listen: 10 * time.Second,
+					Dial: func(context.Context, string) (net.Conn, error) { return port.Dial("192.0.2.9"), nil },
+				}).String()
+				for _, want := range test.want {
+					if !strings.Contains(strings.Join(strings.Fields(report), " "), want) {
+						t.Errorf("the report lacks %q:\n%s", want, report)
+					}
+				}
+				for _, r := range pbx.Requests() {
+					harmless := []string{"System", "RequestSystemStatus", "MonitorStart", "Snapshot", "Get", "ApplicationSession"}
+					if !slices.ContainsFunc(harmless, func(name string) bool { return strings.Contains(r.Service, name) }) {
+						t.Errorf("the probe sent %s", r.Service)
+					}
+				}
+			})
+		})
+	}
+}

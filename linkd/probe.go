@@ -1,0 +1,55 @@
+package linkd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/probe"
+)
+
+// ProbeOptions say what Probe does.
+type ProbeOptions struct {
+	Switch string        // empty: every CSTA switch of the file
+	Listen time.Duration // how long events are collected
+	DNs    int           // monitors per association at most; 0: every configured DN
+}
+
+// Probe connects to a file's CSTA switches without a cluster, and writes a report on each.
+func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer) error {
+	var failed []error
+	found := false
+	for i := range c.Switches {
+		sw := &c.Switches[i]
+		if sw.CSTA() == nil || o.Switch != "" && sw.Name != o.Switch {
+			continue
+		}
+		report := probe.Run(ctx, probe.Options{
+			Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs,
+			Dial: func(ctx context.Context, address string) (net.Conn, error) {
+				return new(net.Dialer).DialContext(ctx, "tcp", address)
+			},
+		})
+		if ctx.Err() != nil {
+			return errors.New("the probe was interrupted")
+		}
+		if found {
+			fmt.Fprintln(out)
+		}
+		found = true
+		if fmt.Fprint(out, report); !report.Usable() {
+			failed = append(failed, fmt.Errorf("switch %q cannot be used", sw.Name))
+		}
+	}
+	switch {
+	case !found && o.Switch != "":
+		return fmt.Errorf("the file has no CSTA switch %q", o.Switch)
+	case !found:
+		return errors.New("the file has no CSTA switch")
+	}
+	return errors.Join(failed...)
+}
