@@ -61,7 +61,7 @@ func runFailover(c *cli.Context) error {
 	defer w.close()
 	o := failover.Options{
 		Self: w.self, Linkd: w.linkd, Dir: w.data, Kills: c.Int("kills"), Rate: c.Float64("rate"), Devices: c.Int("devices"), Restart: c.Duration("restart"),
-		Timing: c.String("timing"), Standby: c.String("standby"), SilentTiming: c.String("timing-silent"), RequestsPerSecond: c.Int("requests-per-second"), ResyncRate: c.Int("resync-rate"),
+		Timing: c.String("timing"), Standby: c.String("standby"), Relay: c.Bool("relay"), SilentTiming: c.String("timing-silent"), RequestsPerSecond: c.Int("requests-per-second"), ResyncRate: c.Int("resync-rate"),
 		Places: places(), Say: w.say,
 	}
 	if o.Subjects, err = names(c.String("subjects"), failover.Subjects); err != nil {
@@ -142,6 +142,9 @@ func places() func(failover.Scenario) ([]*hosts.Host, string, error) {
 // inside measures silent hosts in a process with a network of its own.
 func inside(c *cli.Context, w *work) ([]failover.Row, error) {
 	args := []string{"failover", insideFlag, "--scenarios", string(failover.Silent), "--linkd", w.linkd, "--out", w.data}
+	if c.Bool("relay") {
+		args = append(args, "--relay")
+	}
 	for _, name := range []string{"subjects", "timing-silent", "standby"} {
 		args = append(args, "--"+name, c.String(name))
 	}

@@ -36,7 +36,7 @@ func profile(c *cli.Context) error {
 		return err
 	}
 	defer w.close()
-	rig, err := load.Start(c.Context, load.Options{Linkd: w.linkd, Dir: w.data, Standby: c.String("standby"), Profile: true})
+	rig, err := load.Start(c.Context, load.Options{Linkd: w.linkd, Dir: w.data, Standby: c.String("standby"), Relay: c.Bool("relay"), Profile: true})
 	if err != nil {
 		return err
 	}

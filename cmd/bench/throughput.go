@@ -48,7 +48,7 @@ func throughput(c *cli.Context) error {
 	}
 	defer w.close()
 	o := rounds.Options{
-		Self: w.self, Linkd: w.linkd, Dir: w.data, Standby: c.String("standby"), Parallel: c.IntSlice("parallel"), Rounds: c.Int("rounds"), Warm: c.Duration("warm"),
+		Self: w.self, Linkd: w.linkd, Dir: w.data, Standby: c.String("standby"), Relay: c.Bool("relay"), Parallel: c.IntSlice("parallel"), Rounds: c.Int("rounds"), Warm: c.Duration("warm"),
 		Length: c.Duration("length"), Disturbed: c.Float64("disturbed"), Tries: c.Int("tries"), Say: w.say,
 	}
 	if o.Subjects, err = names(c.String("subjects"), rounds.Subjects()); err != nil {

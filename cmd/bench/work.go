@@ -19,6 +19,7 @@ func common() []cli.Flag {
 		&cli.StringFlag{Name: "linkd", Usage: "`PROGRAM` to measure (default: linkd next to this program)"},
 		&cli.StringFlag{Name: "out", Value: "bench-out", Usage: "`DIR` for results and, during the run, node data"},
 		&cli.StringFlag{Name: "standby", Usage: "`MODE` of followers' links: hot, warm or cold (default: linkd's own)"},
+		&cli.BoolFlag{Name: "relay", Usage: "set relay = true for the switch"},
 		&cli.BoolFlag{Name: "json", Usage: "print the results as JSON instead of tables"},
 		&cli.BoolFlag{Name: "keep", Usage: "keep the nodes' logs when something fails"},
 	}

@@ -45,6 +45,7 @@ type Options struct {
 	// Timing is Holdline's profile, SilentTiming the one for silent hosts.
 	Timing, SilentTiming string
 	Standby              string // of followers; empty: linkd's default
+	Relay                bool   // sets relay = true
 	// RequestsPerSecond and ResyncRate are what the switch permits.
 	RequestsPerSecond, ResyncRate int
 	// Places gives hosts for three nodes, and the address at which they reach

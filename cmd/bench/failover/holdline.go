@@ -48,7 +48,7 @@ func startHoldline(ctx context.Context, o Options, s Scenario, dir string, place
 	}
 	h.cluster, err = holdline.Start(ctx, holdline.Options{
 		Linkd: o.Linkd, Dir: dir, Hosts: places, Link: h.sw.Address(), Stations: o.Devices, Timing: timing,
-		Standby: o.Standby, RequestsPerSecond: o.RequestsPerSecond, ResyncRate: o.ResyncRate,
+		Standby: o.Standby, Relay: o.Relay, RequestsPerSecond: o.RequestsPerSecond, ResyncRate: o.ResyncRate,
 	})
 	if err != nil {
 		return nil, err

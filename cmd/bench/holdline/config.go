@@ -22,8 +22,9 @@ type Options struct {
 	// What is zero is left to linkd's defaults.
 	Timing            string // profile
 	Standby           string // hot, warm or cold
-	RequestsPerSecond int    // that the switch permits
-	ResyncRate        int    // devices a second of a resync
+	Relay             bool
+	RequestsPerSecond int // that the switch permits
+	ResyncRate        int // devices a second of a resync
 	// Profile serves each node's profiles at its address in Node.Profile: Linkd
 	// must be the program in ../linkdprofile.
 	Profile bool
@@ -70,6 +71,9 @@ csta_listener "any-{{.Node.ID}}" {
 
 switch "pbx" {
   edition = 6
+  {{- if .Relay}}
+  relay = true
+  {{- end}}
   {{- with .Standby}}
   standby = "{{.}}"
   {{- end}}
@@ -108,7 +112,7 @@ func layOut(o Options) ([]*Node, error) {
 	for _, n := range nodes {
 		var file bytes.Buffer
 		err := configuration.Execute(&file, map[string]any{
-			"Node": n, "Nodes": nodes, "Timing": o.Timing, "Standby": o.Standby, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
+			"Node": n, "Nodes": nodes, "Timing": o.Timing, "Standby": o.Standby, "Relay": o.Relay, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
 			"First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
 		})
 		if err != nil {

@@ -44,7 +44,7 @@ func RunFelt(ctx context.Context, o Options, f FeltOptions) (felt Felt, err erro
 	if err := os.RemoveAll(dir); err != nil {
 		return felt, err
 	}
-	rig, err := load.Start(ctx, load.Options{Linkd: o.Linkd, Dir: dir, Standby: o.Standby})
+	rig, err := load.Start(ctx, load.Options{Linkd: o.Linkd, Dir: dir, Standby: o.Standby, Relay: o.Relay})
 	if err != nil {
 		return felt, err
 	}

@@ -22,6 +22,7 @@ const Holdline = "holdline"
 type Options struct {
 	Self, Linkd string // programs
 	Standby     string // of Holdline's followers; empty: linkd's default
+	Relay       bool   // sets relay = true
 	Dir         string // for data; emptied as it goes
 	Subjects    []string
 	Parallel    []int
@@ -154,7 +155,7 @@ func (o Options) start(ctx context.Context, name, dir string) (running, error) {
 			return k.Start(ctx, peers.Options{Self: o.Self, Dir: dir, Hosts: hosts.Loopback(3)})
 		}
 	}
-	return load.Start(ctx, load.Options{Linkd: o.Linkd, Dir: dir, Standby: o.Standby})
+	return load.Start(ctx, load.Options{Linkd: o.Linkd, Dir: dir, Standby: o.Standby, Relay: o.Relay})
 }
 
 // measured measures until nothing disturbs, or as often as is allowed; the least
