@@ -37,6 +37,7 @@ client "tserver2" {
 }
 
 switch "pbx" {
+  relay       = true # clients receive the switch's own messages
   monitor_all = true # report calls even while no CTI client is connected
 
   link "a" {

@@ -28,6 +28,7 @@ client "tserver" {
 }
 
 switch "pbx" {
+  relay       = true # clients receive the switch's own messages
   monitor_all = true # report calls even while no CTI client is connected
 
   link "a" {
