@@ -122,7 +122,7 @@ func (s *stage) gunzip(file string) []byte {
 }
 
 func TestRelayWithWarmStandbyLeavesNoStuckCall(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 2, Agents: 10, Seed: 72, Relay: true, Serve: "any", Settings: `standby = "warm"`, Tune: varied})
+	s := newStage(t, SceneOptions{Rate: 2, Agents: 10, Seed: 72, Relay: true, Gaps: true, Serve: "any", Settings: `standby = "warm"`, Tune: varied})
 	for i := range times(10, 1) {
 		s.killLeader(i)
 	}

@@ -49,6 +49,7 @@ type SceneOptions struct {
 	Tune          func(*switchsim.Options)    // the last word on how the switch is
 	Through       func(address string) string // where the nodes reach a link: a proxy's address, say
 	Journal       bool
+	Gaps          bool // a relayed switch has no hot standby: the T-Servers do not check the order of events
 	Relay         bool // turns a CSTA switch's relay on, and compares the T-Servers' events with the switch's
 	TServerLogger hclog.Logger
 }
@@ -163,7 +164,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		if o.Relay {
 			tap = s.oracle.Client(name, s.Devices)
 		}
-		s.TServers = append(s.TServers, tserver.New(tserver.Options{Tap: tap, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}))
+		s.TServers = append(s.TServers, tserver.New(tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}))
 	}
 	for i, version := range o.Applications {
 		nodes := s.Cluster.Nodes // an application knows two of them

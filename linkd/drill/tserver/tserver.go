@@ -27,6 +27,8 @@ type Options struct {
 	Pair *Pair
 	// Journal keeps every call event that was told, repetitions included.
 	Journal bool
+	// Gaps says that events may follow a gap unannounced, so that only states are checked.
+	Gaps bool
 	// Tap, if set, gets every event as it was received, and the number of the connection.
 	Tap func(device string, connection int, event []byte)
 	// Patience is how long a link may say nothing before it is asked, and then before it is
@@ -318,6 +320,9 @@ func (t *TServer) hear(m *monitor, h heard) {
 // found counts what came to light on a monitor.
 func (t *TServer) found(repeats int, faults []string) {
 	t.report.Repeats += uint64(repeats)
+	if t.o.Gaps {
+		return
+	}
 	for _, f := range faults {
 		t.fault("%s", f)
 	}

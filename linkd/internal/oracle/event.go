@@ -18,6 +18,12 @@ type event struct {
 	at      time.Time
 }
 
+// sentEvent is parsed when it is first compared, because Sent runs under the switch's lock.
+type sentEvent struct {
+	at  time.Time
+	get func() event
+}
+
 func (e event) equals(sent event) bool {
 	return e.text == sent.text && (e.secrets == "" || e.secrets == sent.secrets)
 }

@@ -17,7 +17,7 @@ type Oracle struct {
 	ReusedIDs bool
 
 	mu      sync.Mutex
-	sent    map[string][]event // by device
+	sent    map[string][]sentEvent // by device
 	streams map[[2]string]*stream
 	last    map[string]time.Time // when each client last received an event
 	// The call IDs seen since the last check, in both directions.
@@ -41,13 +41,13 @@ type stream struct {
 	reached map[int]time.Time // when each event was last received
 }
 
-// Sent notes an event that is due on a device's monitors, before any client can have it.
+// Sent notes an event that is due on a device's monitors, before any client can have it. It keeps body.
 func (o *Oracle) Sent(device string, body []byte) {
-	e := parse(body)
+	e := sentEvent{time.Now(), sync.OnceValue(func() event { return parse(body) })}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.sent == nil {
-		o.sent = make(map[string][]event)
+		o.sent = make(map[string][]sentEvent)
 	}
 	o.sent[device] = append(o.sent[device], e)
 }
@@ -92,21 +92,21 @@ func (s *stream) rewind(since time.Time) {
 	}
 }
 
-func (o *Oracle) receive(who string, s *stream, sent []event, e event) {
+func (o *Oracle) receive(who string, s *stream, sent []sentEvent, e event) {
 	from := s.next
 	if from == nil {
 		from = indexes(0, len(sent))
 	}
 	var next []int
 	for _, i := range from {
-		if i < len(sent) && e.equals(sent[i]) {
+		if i < len(sent) && e.equals(sent[i].get()) {
 			next, s.reached[i] = append(next, i+1), e.at
 		}
 	}
 	if next == nil {
 		due := "nothing"
 		if i := from[len(from)-1]; i < len(sent) {
-			due = fmt.Sprint(sent[i].at.Format(clock), " ", sent[i].calls, " ", sent[i].text)
+			due = fmt.Sprint(sent[i].at.Format(clock), " ", sent[i].get().calls, " ", sent[i].get().text)
 		}
 		o.problem("%s: an event was lost, duplicated or altered\n  received: %s %v %s\n  due:      %s", who, e.at.Format(clock), e.calls, e.text, due)
 	} else {
@@ -116,7 +116,7 @@ func (o *Oracle) receive(who string, s *stream, sent []event, e event) {
 		}
 	}
 	if s.next = next; len(next) == 1 {
-		for i, id := range sent[next[0]-1].calls {
+		for i, id := range sent[next[0]-1].get().calls {
 			o.pair(who, id, e.calls[i])
 		}
 	}
@@ -165,7 +165,7 @@ func (o *Oracle) Check(due time.Time) Result {
 		}
 		if s.next != nil {
 			e := sent[s.next[len(s.next)-1]]
-			o.problem("%s on %s: an event has not arrived: %s %v %s", key[0], key[1], e.at.Format(clock), e.calls, e.text)
+			o.problem("%s on %s: an event has not arrived: %s %v %s", key[0], key[1], e.at.Format(clock), e.get().calls, e.get().text)
 		}
 		s.next = indexes(n, len(sent))
 	}

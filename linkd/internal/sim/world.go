@@ -154,7 +154,7 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		tap = w.streams.Client("client", w.devices)
 	}
 	w.client = tserver.New(tserver.Options{
-		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
+		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Gaps: w.o.Gaps, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { w.client.Run(ctx) })
 	running.Go(func() { w.sendRequests(ctx) })
