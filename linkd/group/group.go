@@ -71,7 +71,7 @@ func New(o Options) *Group {
 		o.AgreedTime = func(context.Context) (time.Time, bool) { return time.Time{}, false }
 	}
 	g := &Group{o: o, log: o.Logger, role: newRole(), logClock: clock.NewLogClock(o.Clock)}
-	g.replica, g.late.transfer = replica.New(g.logClock, o.Fatal), g.Transfer
+	g.replica, g.late.group = replica.New(g.logClock, o.Fatal), g
 	g.proposer = proposer.New(proposer.Options{
 		Raft: timed{&g.late, g}, NowMS: g.replica.StampMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
 	})

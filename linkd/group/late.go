@@ -12,9 +12,9 @@ import (
 // LateRaft is Raft for those who ask before it runs: a follower that knows no
 // leader. What only a leader is asked goes on to Raft, which runs then.
 type LateRaft struct {
-	raft     atomic.Pointer[raft.Raft]
-	node     atomic.Pointer[consensus.Node]
-	transfer func(ctx context.Context, ids ...string) error
+	raft  atomic.Pointer[raft.Raft]
+	node  atomic.Pointer[consensus.Node]
+	group *Group
 }
 
 // State is the node's part.
@@ -59,10 +59,10 @@ func (l *LateRaft) VerifyLeader() raft.Future { return l.raft.Load().VerifyLeade
 
 // LeadershipTransfer is Group.Transfer to any voter.
 func (l *LateRaft) LeadershipTransfer() raft.Future {
-	return consensus.Done{Err: l.transfer(context.Background())}
+	return consensus.Done{Err: l.group.Transfer(context.Background())}
 }
 
 // LeadershipTransferToServer is Group.Transfer to one voter.
 func (l *LateRaft) LeadershipTransferToServer(id raft.ServerID, _ raft.ServerAddress) raft.Future {
-	return consensus.Done{Err: l.transfer(context.Background(), string(id))}
+	return consensus.Done{Err: l.group.Transfer(context.Background(), string(id))}
 }
