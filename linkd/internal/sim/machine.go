@@ -84,7 +84,7 @@ func (m *machine) run(ctx context.Context, p *process) {
 		Started: func(n *node.Node) { m.started(p, n) },
 		Exit:    func(err error) { m.exit(p, err) },
 	}}, m.config, log, linkd.Reload{}, m.w.o.Planted)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && !p.dead.Load() {
 		m.w.fail("%s stopped with an error: %v", m.id, err)
 	}
 }
