@@ -25,7 +25,7 @@ func queries(t *testing.T) (out []query) {
 	for _, rule := range strings.Split(string(rules), "- alert: ")[1:] {
 		name, rest, _ := strings.Cut(rule, "\n")
 		_, rest, _ = strings.Cut(rest, " expr: ")
-		expr, texts, _ := strings.Cut(rest, "\n")
+		expr, texts, _ := strings.Cut(rest, " labels:") // an expression may span lines
 		out = append(out, query{name, expr, texts})
 	}
 	var board struct {
