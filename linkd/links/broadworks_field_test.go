@@ -88,15 +88,23 @@ func TestBroadWorksThrottledCallControl(t *testing.T) {
 // A failover without notice or traffic is found by the audit alone, within its rate.
 func TestBroadWorksCallAudit(t *testing.T) {
 	t.Parallel()
+	scale := 1 // a tenth of the devices at a tenth of the default rate
+	if os.Getenv("HOLDLINE_SOAK") != "" {
+		scale = 10
+	}
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, func(o *switchsim.Options) {
 			broadworks(o)
-			o.Agents, o.Queues, o.RoutePoints = 1100, 1, 1
+			o.Agents, o.Queues, o.RoutePoints = 110*scale, 1, 1
 		}, "n1")
 		defer r.close()
 		r.configure("resync_rate", "10000")
+		if scale == 1 {
+			r.configure("call_audit_rate", "5")
+			time.Sleep(2 * time.Second) // the links reopen with it
+		}
 		r.begin("n1")
-		r.fill(r.stations(), 800) // 1,000 devices
+		r.fill(r.stations(), 80*scale) // 100 devices each
 		busy, before := map[string]bool{}, r.sim.Xsi().Counters.Refreshed
 		for p := range r.liveParts() {
 			busy[p.device] = true
@@ -104,7 +112,7 @@ func TestBroadWorksCallAudit(t *testing.T) {
 		for range 60 {
 			was := r.sim.Xsi().Counters.Refreshed
 			time.Sleep(time.Second)
-			if n := r.sim.Xsi().Counters.Refreshed - was; n > 51 {
+			if n := r.sim.Xsi().Counters.Refreshed - was; n > uint64(5*scale+1) {
 				t.Fatalf("%d refreshes in one second", n)
 			}
 		}
@@ -120,13 +128,13 @@ func TestBroadWorksCallAudit(t *testing.T) {
 				t.Errorf("idle device %s was audited", d)
 			}
 		}
-		if len(busy) < 1000 || len(audited) != len(busy) || r.state().Counters().Unsynced != 0 {
+		if len(busy) < 100*scale || len(audited) != len(busy) || r.state().Counters().Unsynced != 0 {
 			t.Errorf("%d of %d devices audited in 60 s, %d corrections", len(audited), len(busy), r.state().Counters().Unsynced)
 		}
 		parts, at := r.liveParts(), r.end()
 		r.fault(switchsim.Fault{Kind: "failover", Server: 1, Percent: 30, Notice: host.NoticeNone})
 		time.Sleep(time.Minute)
-		if lost, kept := (serverFailover{}).judge(r, parts, at); lost < 100 || kept < 100 {
+		if lost, kept := (serverFailover{}).judge(r, parts, at); lost < 10*scale || kept < 10*scale {
 			t.Errorf("%d parties lost, %d kept", lost, kept)
 		}
 		r.compareXsi()
