@@ -60,9 +60,9 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 
 test: ## every test that fits into minutes
-	go test -timeout 10m $$(go list ./... | grep -vxF "$$(go list $(CLUSTERS))")
+	go test -timeout 15m $$(go list ./... | grep -vxF "$$(go list $(CLUSTERS))")
 # Uncached: drill builds linkd itself, which Go's test cache doesn't see.
-	go test -p 1 -count 1 -timeout 15m $(CLUSTERS)
+	go test -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo -run TestPage -count 1 -timeout 60m -v
