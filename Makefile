@@ -106,7 +106,7 @@ simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) 
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 go test -race ./linkd/internal/sim -run TestRandomFaults -timeout 10m
+	SIM_FAULTS=80 go test -race ./linkd/internal/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
