@@ -158,7 +158,7 @@ func (m *mounted) storeTorn(logs []*raft.Log) error {
 		return err
 	}
 	now, after := m.lastSegment()
-	if now != name || len(after) >= segmentBytes {
+	if now != name || len(after) >= segmentBytes || len(after) <= len(before)+8 { // or it overwrote an earlier torn write
 		return nil
 	}
 	from := len(before) + 8 + rand.IntN(len(after)-len(before)-8) // a frame is padded to 8 bytes
