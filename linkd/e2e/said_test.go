@@ -110,8 +110,8 @@ func TestWhatIsHidden(t *testing.T) {
 					}
 				}
 				for _, x := range hidden[:3] {
-					if numbers && !found[x] && (protocol == drill.CSTA || x != secretDigits) {
-						t.Errorf("--numbers doesn't show %q", x)
+					if want := numbers && x != secretDigits; found[x] != want && (protocol == drill.CSTA || x != secretDigits) { // CSTA traces never show DTMF
+						t.Errorf("with --numbers=%t, %q is shown: %t", numbers, x, found[x])
 					}
 				}
 			}
