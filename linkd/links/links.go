@@ -105,7 +105,7 @@ type Manager struct {
 	changed chan struct{}            // closed when a link or the leadership changes
 	run     context.Context
 	looked  chan struct{} // closed once the state's links are there
-	wg      sync.WaitGroup
+	wg      tasks
 }
 
 // New makes a Manager; it does nothing until Run.
