@@ -32,9 +32,8 @@ type machine struct {
 	linked atomic.Int64 // when the daemon last opened its link, since the start of the run
 	pause  atomic.Pointer[pause]
 
-	diskName  string      // of the last process that ran Raft
-	rotting   atomic.Bool // a bit was flipped under the running process
-	unplanned atomic.Bool // the node has called an election of its own
+	diskName string      // of the last process that ran Raft
+	rotting  atomic.Bool // a bit was flipped under the running process
 
 	mu      sync.Mutex
 	held    int // faults that keep the daemon down
@@ -166,20 +165,20 @@ type logger struct {
 
 func (l logger) Named(name string) hclog.Logger { return logger{l.Logger.Named(name), l.m} }
 
+func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(args...), l.m} }
+
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
 	if strings.HasPrefix(text, "standing for election") || strings.HasPrefix(text, "pre-vote successful") {
-		l.m.unplanned.Store(true)
+		l.m.w.oracle.unplanned.Store(true)
 	}
 	switch now := time.Since(l.m.w.began); text {
 	case "link associated":
 		l.m.linked.Store(int64(now))
 	case "entering leader state":
 		l.m.w.elected(l.m)
-	case "entering follower state":
-		l.m.unplanned.Store(false)
 	case "link claimed":
-		if l.m.unplanned.Load() && now-time.Duration(l.m.linked.Load()) < alignTime {
+		if l.m.w.oracle.unplanned.Swap(false) && now-time.Duration(l.m.linked.Load()) < alignTime {
 			l.m.w.oracle.unaligned.Store(true)
 		}
 	}

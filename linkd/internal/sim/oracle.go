@@ -31,7 +31,9 @@ type oracle struct {
 	report   tserver.Report
 	term     uint64
 
-	// unaligned: in this episode, a node whose link had just been opened won an unplanned election.
+	// unplanned: no link has been claimed since an unplanned election.
+	unplanned atomic.Bool
+	// unaligned: in this episode, the first link claimed after one had just been opened.
 	unaligned atomic.Bool
 
 	leaders sync.Map // *machine by term

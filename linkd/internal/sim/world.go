@@ -45,8 +45,8 @@ type Options struct {
 	Gaps bool
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
-	// Strict makes it a violation to lose events when an unplanned election is won by a node
-	// whose link has just been opened. It has no events to fill the gap with, and resyncs.
+	// Strict makes it a violation to lose events when the first link that is claimed after an
+	// unplanned election has just been opened. It has no events to fill the gap with.
 	Strict bool
 	// Planted are defects in the daemons that the run should detect.
 	Planted  linkd.Faults
