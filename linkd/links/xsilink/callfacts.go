@@ -92,6 +92,7 @@ func (m *mapping) add(typ fsmpb.EventType, subject string) *fsmpb.CallEvent {
 	}
 	if m.was != nil && m.was.tracking != m.h.tracking {
 		e.RenamedFrom = m.was.tracking
+		m.checkSoon(m.device)
 	}
 	m.facts = append(m.facts, callFact(e))
 	return e

@@ -86,6 +86,7 @@ func (c *Conn) takeLead() {
 		c.Go(c.subs.renew)
 		c.Go(c.subs.audit)
 		c.Go(c.views.watchDrift)
+		c.Go(c.views.watchMergers)
 		c.Go(c.views.auditCalls)
 	}
 }

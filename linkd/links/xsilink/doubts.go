@@ -139,10 +139,17 @@ func (vs *views) differs(device string) bool {
 	}
 	live, parts := v.live(), vs.o.State.Parts(device)
 	return slices.ContainsFunc(parts, func(p driver.Part) bool {
-		return !slices.ContainsFunc(live, func(h *half) bool { return h.goesBy(p.Tracking...) })
+		return !slices.ContainsFunc(live, func(h *half) bool { return h.accountsFor(p, parts) })
 	}) || slices.ContainsFunc(live, func(h *half) bool {
 		return !slices.ContainsFunc(parts, func(p driver.Part) bool { return h.goesBy(p.Tracking...) })
 	})
+}
+
+// accountsFor reports whether a half is the part p of its device's parts. A former tracking ID
+// counts only while no part has the present one: otherwise the state holds the call twice.
+func (h *half) accountsFor(p driver.Part, parts []driver.Part) bool {
+	present := func(p driver.Part) bool { return slices.Contains(p.Tracking, h.tracking) }
+	return present(p) || h.goesBy(p.Tracking...) && !slices.ContainsFunc(parts, present)
 }
 
 // A call waits in one place: once it is answered, or waits elsewhere, the queue that had it

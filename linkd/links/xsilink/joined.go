@@ -144,6 +144,7 @@ func (m *mapping) transfer(halves []*half, to string) {
 // no part there has left, or its own events are yet to come.
 func (vs *views) farItem(h *half, now, before string) *fsmpb.ListItem {
 	i := item(now, before, h.far)
+	vs.checkSoon(h.far)
 	switch there, known := vs.hasPart(h.far, now, before); {
 	case there:
 	case known:

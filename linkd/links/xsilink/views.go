@@ -16,10 +16,11 @@ type views struct {
 	byDevice map[string]*view
 	services map[serviceOf]bool // an event told of it
 	moves    moves
+	merging  map[string]bool // devices to check after a transfer: true once they differed
 }
 
 func newViews(l *link, s *subscriptions) *views {
-	return &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool)}
+	return &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool)}
 }
 
 // of finds what is known of a device; there is a view of it from here on.
