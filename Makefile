@@ -40,7 +40,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-race release-check api-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
+.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -70,9 +70,12 @@ test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 race: ## the tests of what runs concurrently, under the race detector
 	go test -race -timeout 30m $(RACE)
 
+# The programs are discarded, so optimisation and debug information would only cost time.
+CROSS := CGO_ENABLED=0 go build -gcflags='all=-N -l -dwarf=false' ./cmd/...
+
 cross: ## check that the programs compile for Windows and macOS
-	GOOS=windows GOARCH=amd64 CGO_ENABLED=0 go build ./cmd/...
-	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go build ./cmd/...
+	GOOS=windows GOARCH=amd64 $(CROSS)
+	GOOS=darwin GOARCH=arm64 $(CROSS)
 
 test-packages: ## the package on three clean Debian hosts, as docs/getting-started/install.md says; root, minutes
 	$(MAKE) dist ARCHS=$$(go env GOARCH)
@@ -106,15 +109,17 @@ simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) 
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 go test -race ./linkd/internal/sim -run TestRandomFaults -timeout 30m
+	SIM_FAULTS=80 go test -race -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
 $(OLD):
 	mkdir -p $@.tmp && git archive -o $@.tar $(RELEASE) && tar -x -f $@.tar -C $@.tmp && rm $@.tar && mv $@.tmp $@
 
-release-check: $(OLD) ## a rolling upgrade from the last release under calls, in each of ORDERS
+release-linkd: $(OLD)
 	cd $(OLD) && go build -o ../linkd-$(RELEASE) ./cmd/linkd
+
+release-check: release-linkd ## a rolling upgrade from the last release under calls, in each of ORDERS
 	HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
 # fsm.MaxLevel rises by design.

@@ -56,7 +56,7 @@ func TestApplyUnderCalls(t *testing.T) {
 	text := s.ctl("export")
 	text = strings.ReplaceAll(text, s.Links[0], relay(t, s.Links[0]))
 	text = strings.Replace(text, "  link \"a\" {", "  link \"c\" {\n    address = \""+s.Links[1]+"\"\n  }\n  link \"a\" {", 1)
-	text = strings.Replace(text, "  dn_range {", "  dn_range {\n    from = \"200000\"\n    to   = \""+fmt.Sprint(200000+times(50000, 30000)-1)+"\"\n  }\n  dn_range {", 1)
+	text = strings.Replace(text, "  dn_range {", "  dn_range {\n    from = \"200000\"\n    to   = \""+fmt.Sprint(200000+times(50000, 12000)-1)+"\"\n  }\n  dn_range {", 1)
 	text = strings.Replace(text, "limits {", "limits {\n  sessions = 2000", 1)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

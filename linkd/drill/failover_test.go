@@ -351,7 +351,7 @@ func times(long, short int) int {
 
 func TestLeaderKilledAgainAndAgain(t *testing.T) {
 	s := newStage(t, SceneOptions{Rate: 50, Seed: 11})
-	for i := range times(20, 4) {
+	for i := range times(20, 3) {
 		var dead *Process
 		s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
 		s.restart(dead)

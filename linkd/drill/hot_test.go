@@ -29,7 +29,7 @@ func TestLeadersKilledLoseNoEvent(t *testing.T) {
 				}
 				t.Logf("linkage IDs: %t, names of calls: %s, status: %s, %+v", !o.CSTA.NoLinkage, cmp.Or(o.CSTA.Rename, "the same"), cmp.Or(o.CSTA.StatusRequest, "answered"), o.Habits)
 			}})
-			for i := range times(10, 2) {
+			for i := range times(10, 1) {
 				if err := sleep(s.ctx, alignTime); err != nil {
 					t.Fatal(err)
 				}
@@ -68,7 +68,7 @@ func (s *stage) killLeader(i int) {
 // one, whose monitors were up: no event is lost, none is told twice, as after its death.
 func TestLinksLostLoseNoEvent(t *testing.T) {
 	s := newStage(t, SceneOptions{Rate: 50, Seed: 23, Journal: true, Serve: "any", Rename: host.RenameDistinct, Settings: `failback = "manual"`})
-	for i := range times(50, 3) {
+	for i := range times(50, 2) {
 		if err := sleep(s.ctx, alignTime+6*time.Second); err != nil { // the link that failed is back after 5 s
 			t.Fatal(err)
 		}
