@@ -28,8 +28,12 @@ func (src *source) change(c *Call) *draft {
 
 // newCall mints a call for a name of the fact's link. It has no parties yet.
 func (src *source) newCall(name string) *draft {
-	src.counters.Call++
-	d := &draft{source: src, c: &Call{Id: src.counters.Call, Switch: src.sw, BeganMs: src.timeMS, Epoch: src.epoch}}
+	id := src.relay.takeReserved(src, name)
+	if id == 0 {
+		src.counters.Call++
+		id = src.counters.Call
+	}
+	d := &draft{source: src, c: &Call{Id: id, Switch: src.sw, BeganMs: src.timeMS, Epoch: src.epoch}}
 	d.rename(name)
 	return d
 }

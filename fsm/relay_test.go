@@ -104,6 +104,38 @@ func TestEveryCopyIsRelayedOnce(t *testing.T) {
 	}
 }
 
+// A monitor may start in the middle of a call, so that the model cannot use its first events.
+func TestCallJoinedMidwayHasOneID(t *testing.T) {
+	for first, want := range map[string]string{
+		"100: Diverted x/100 local=null":               "100: diverted [1]/100",
+		"100: Held x/100 local=hold":                   "100: held [1]/100",
+		"100: ConnectionCleared x/300 local=connected": "100: connectioncleared [1]/300",
+	} {
+		r := newRelayRig(t, "100", "200")
+		r.seen()
+		r.copies(first).copies("200: Delivered x/200 calling=100 called=200 local=alerting").wantStreams(want + "\n200: delivered [1]/200")
+		if c := r.m.s.calls.at(1); r.m.s.calls.len() != 1 || connOf(c, "200") == nil {
+			t.Errorf("%s: the model has %d calls, and call 1 is %v", first, r.m.s.calls.len(), c)
+		}
+	}
+}
+
+// The model must not take a relayed ID for a call that it knows: it would report a transfer
+// without parties.
+func TestRelayDoesNotChangeTheModel(t *testing.T) {
+	r := newRelayRig(t, "100", "200")
+	r.seen()
+	r.copies(`
+		100: Held x/100 local=hold
+		100: Retrieved x/100 local=connected
+		100: Transferred x/100 other=200 local=null list=x/900<x/900`)
+	for _, rec := range r.seen() {
+		if rec.GetCall() != nil {
+			t.Errorf("the model reports %s", brief(rec))
+		}
+	}
+}
+
 func TestRepairOnlyTheStreamThatLostItsCopy(t *testing.T) {
 	r := newRelayRig(t, "100", "200").copies(relayedRinging+`
 		100: Established x/200 calling=100 called=200 local=connected`).failover("100", "200")

@@ -155,8 +155,8 @@ func (t relay) resolve(name string, e *fsmpb.CallEvent) *relayedCall {
 		return t.bind(&relayedCall{Id: model, Switch: src.sw}, name, model)
 	case same.GetName() != nil && !t.current(same):
 		return t.bind(same, name, model)
-	case goodName(name) && model == bearer && t.calls.at(model) == nil && !clears(e.GetType()):
-		d := src.newCall(name) // so that the model continues under the same ID
+	case bearer != 0 && t.calls.at(bearer) == nil && !clears(e.GetType()):
+		d := src.newCall(name) // takes the name from the call that is over
 		d.put()
 		t.calls.dueIn(d.c.Id, t.settings.TombstoneMs)
 		return t.bind(&relayedCall{Id: d.c.Id, Switch: src.sw}, name, d.c.Id)
@@ -165,10 +165,24 @@ func (t relay) resolve(name string, e *fsmpb.CallEvent) *relayedCall {
 	return t.bind(&relayedCall{Id: t.counters.Call, Switch: src.sw}, name, model)
 }
 
+// takeReserved gives the model the ID under which clients already know a call that is new to it,
+// so that operators and all clients see one ID. It returns 0 if there is none.
+func (t relay) takeReserved(src *source, name string) uint64 {
+	if t.len() == 0 {
+		return 0
+	}
+	c := t.at(t.bound.at(boundKey(src.link.Name, name)))
+	if c == nil || c.Model != 0 || c.Name.Epoch != src.epoch {
+		return 0
+	}
+	t.edit(c, func(c *relayedCall) { c.Model = c.Id })
+	return c.Id
+}
+
 // reused reports whether an event starts a new call under the name of one that is over, as the
 // model believes. A call that comes back, or a monitor that lags, keeps the ID.
 func (t relay) reused(c *relayedCall, model uint64, e *fsmpb.CallEvent) bool {
-	if e == nil || ongoing(c) || t.calls.at(model) == nil {
+	if e == nil || c.Model == 0 || ongoing(c) || t.calls.at(model) == nil {
 		return false
 	}
 	if linked := agree(c.Linkage, e.Linkage); linked != 0 {

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-var ourCall = regexp.MustCompile(`[Cc]all (\d{1,5})\b`)
+var ourCall = regexp.MustCompile(`[Cc]alls? \[?(\d{1,5})\b`)
 
 var ofDevice = regexp.MustCompile(`(?:Event on|told of call \d+ at|told that|agent \d+ at) (\d+) `)
 

@@ -169,7 +169,9 @@ func (a *Application) callEvent(m Message) (subject string) {
 // step takes what an event says of one device, whose part must have been such that this can follow.
 func (a *Application) step(id identity, c *call, m Message, s step, device string) {
 	had, known := c.parts[device]
-	known = known || c.whole
+	// A device may divert a call without having been in it: it forwards at once, or the call
+	// reached it before its monitor was up.
+	known = known || c.whole && m.Name != "CALL_DIVERTED_EVENT"
 	late := a.o.PerDevice && m.Name == "CALL_ORIGINATED_EVENT" && had == connected
 	switch {
 	case device == "":
