@@ -42,7 +42,7 @@ const settleTime = 2 * time.Second
 // settleAll counts what was repeated on monitors that were quiet since.
 func (t *TServer) settleAll() {
 	for _, m := range t.monitors {
-		if time.Since(m.since) > replayWindow+settleTime {
+		if time.Since(m.opened) > settleTime {
 			t.found(m.settled())
 		}
 	}

@@ -80,6 +80,7 @@ type TServer struct {
 	received uint64 // call events, repetitions included
 	links    int    // so many were used
 	changed  chan struct{}
+	lastCall time.Time // when a call event last came; a node that is cut off is silent long before its link ends
 	lastNew  time.Time // when an event came that was no repetition
 }
 
@@ -93,7 +94,7 @@ type Entry struct {
 type Report struct {
 	Events  uint64        // told and new
 	Repeats uint64        // told again, inside the replay window
-	Oldest  time.Duration // longest time before the loss of a link that a repeated event was heard at
+	Oldest  time.Duration // longest time before a lost link's last event that a repeated event was heard at
 	Lost    uint64        // messagesLost told
 	Faults  []string      // what an exact reader complains about; bounded
 	FaultN  uint64
@@ -132,16 +133,19 @@ func (t *TServer) Run(ctx context.Context) {
 			return
 		}
 		t.o.Logger.Info("link lost", "link", l.address, "error", err)
-		t.update(func() {
-			t.ready, t.link = false, nil
-			now := time.Now()
-			for _, m := range t.monitors {
-				if m.up {
-					m.up, m.lost = false, now
-				}
-			}
-		})
+		t.linkLost()
 	}
+}
+
+func (t *TServer) linkLost() {
+	t.update(func() {
+		t.ready, t.link = false, nil
+		for _, m := range t.monitors {
+			if m.up {
+				m.up, m.lost = false, t.lastCall
+			}
+		}
+	})
 }
 
 // selectLink opens all links at once and takes the first that says normal; the
@@ -290,6 +294,7 @@ func (t *TServer) event(e *element) {
 			t.report.Events++
 			return // agent and feature events have no call
 		}
+		t.lastCall = time.Now()
 		if t.received++; t.o.Journal {
 			t.journal[m.device] = append(t.journal[m.device], Entry{Event: e.name(), Subject: h.subject, Link: t.links})
 		}

@@ -23,7 +23,7 @@ type monitor struct {
 	when      []time.Time       // each of past was heard
 	synced    bool              // a snapshot or its own beginning told all parts
 	up        bool              // it was asked for again on the present link
-	lost      time.Time         // when the last link was lost on which it was up
+	lost      time.Time         // when the last lost link on which it was up delivered its last event
 
 	// The replay window. The replay may begin anywhere in what was heard shortly
 	// before the link was lost, and cycles of hold and retrieve look alike: at
@@ -31,13 +31,14 @@ type monitor struct {
 	// a repetition so far.
 	window bool
 	since  time.Time
+	opened time.Time
 	at     []int // nil: nothing was repeated yet
 	doubt  []heard
 	ended  int       // so many of doubt brought the replay to the end of what was heard
 	oldest time.Time // when the first repetition was heard before
 }
 
-// replayWindow is how long before the loss of a link an event can have been
+// replayWindow is how long before a lost link's last event another can have been
 // heard and be told again: what was delivered is known every 50 ms or 64 events,
 // and that knowledge is some commits old on a busy machine.
 const replayWindow = 5 * time.Second
@@ -53,6 +54,7 @@ func newMonitor(device string) *monitor {
 func (m *monitor) resume(lost time.Time) (repeats int, faults []string) {
 	// What a replay that was cut short left in doubt comes first.
 	repeats, faults = m.settled()
+	m.opened = time.Now()
 	m.window, m.at, m.doubt, m.ended, m.since = true, nil, nil, 0, lost.Add(-replayWindow)
 	return repeats, faults
 }
