@@ -136,6 +136,19 @@ func TestRelayDoesNotChangeTheModel(t *testing.T) {
 	}
 }
 
+// A client's snapshot may be answered before the first resync of its device.
+func TestCallShownByAClientsSnapshotIsNotAnnounced(t *testing.T) {
+	r := newRelayRig(t, "100")
+	intent := r.client()(&fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: "100", Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}})
+	r.failover("100").change("100", func(d *Device) { d.Compared = false })
+	r.fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{"x"}}, Body: &fsmpb.Fact_Outcome{Outcome: &fsmpb.Outcome{
+		Intent: intent, Result: fsmpb.OutcomeResult_DONE,
+		Reported: &fsmpb.DeviceSnapshot{Device: "100", CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: fsmpb.ConnectionState_CONNECTED}}},
+	}}})
+	r.snapshot("100", r.ordinal, "x:connected calling=900 called=100 parties=900:connected,100:connected").wantStreams("")
+	r.copies("100: Held x/100 local=hold").wantStreams("100: held [1]/100")
+}
+
 func TestRepairOnlyTheStreamThatLostItsCopy(t *testing.T) {
 	r := newRelayRig(t, "100", "200").copies(relayedRinging+`
 		100: Established x/200 calling=100 called=200 local=connected`).failover("100", "200")

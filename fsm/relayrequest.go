@@ -67,14 +67,31 @@ func (t relay) response(i *Intent, o *fsmpb.Outcome, done *fsmpb.RequestDone) {
 		return
 	}
 	watched := slices.ContainsFunc([]string{r.Device, r.First.GetDevice()}, func(id string) bool { return t.devices.watched(i.Switch, id) })
-	if d, ok := t.Device(i.Switch, o.Reported.GetDevice()); ok && t.verified(d) && t.on(i.Switch) {
-		if !o.Reported.CallsKnown {
-			t.src.deviceSnapshot(o.Reported)
-		} else if t.differs(d, o.Reported.Calls) {
-			t.lookAgain(d, confirmMS)
+	switch d, ok := t.Device(i.Switch, o.Reported.GetDevice()); {
+	case !ok || !t.on(i.Switch):
+	case !t.verified(d):
+		if t.reported(d) && !d.Compared {
+			t.existing(d, o.Reported.Calls)
 		}
+	case !o.Reported.CallsKnown:
+		t.src.deviceSnapshot(o.Reported)
+	case t.differs(d, o.Reported.Calls):
+		t.lookAgain(d, confirmMS)
 	}
 	done.Verbatim = t.translate(!watched)
+}
+
+// existing puts the calls that predate a new monitor into its stream, when a client's snapshot
+// shows them before the first resync does. That resync then does not announce them again.
+func (t relay) existing(d *Device, calls []*fsmpb.SnapshotCall) {
+	for _, s := range calls {
+		if !goodName(s.GetCall()) || s.State == fsmpb.ConnectionState_NULL || s.State == fsmpb.ConnectionState_STATE_UNKNOWN {
+			continue
+		}
+		if c := t.at(t.idOf(s.Call, false)); partIn(c, d.Id) == nil {
+			t.edit(c, func(c *relayedCall) { editPart(c, d.Id).State = s.State })
+		}
+	}
 }
 
 // differs reports whether a snapshot contradicts a device's stream or the model.
