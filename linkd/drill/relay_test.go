@@ -180,23 +180,39 @@ func TestPairSnapshotsThousandsOfDNs(t *testing.T) {
 		t.Skip("takes a minute")
 	}
 	const dns, timeout = 5000, 5 * time.Second // T-Server's request time-out
-	s := newStage(t, SceneOptions{Rate: 2, Agents: 10, Seed: 74, Relay: true, Serve: "any", Tune: func(o *switchsim.Options) { o.Agents = 900 + dns },
-		Settings: fmt.Sprintf("dn_range {\n from = \"10000\"\n to = \"%d\"\n}", 10000+dns-1)})
-	s.killLeader(0)
+	var monitored []string
+	for i := range dns {
+		monitored = append(monitored, fmt.Sprint(10000+i))
+	}
+	s := newStage(t, SceneOptions{Rate: 20, Agents: 800, Seed: 74, Relay: true, Serve: "any", Monitored: monitored,
+		Tune:     func(o *switchsim.Options) { o.Agents += dns },
+		Settings: fmt.Sprintf("dn_range {\n from = %q\n to = %q\n}", monitored[0], monitored[dns-1])})
+	s.compared(nil)
+	s.aligned()
+	s.leader().Kill()
+	killed := time.Now()
 	var clients sync.WaitGroup
 	for _, c := range s.TServers {
-		for i := range dns {
-			clients.Go(func() { snapshot(s, c, 10000+i, timeout) })
-		}
+		clients.Go(func() {
+			if err := c.WaitNewEvent(s.ctx, killed.Add(100*time.Millisecond)); err != nil {
+				t.Error(err)
+				return
+			}
+			for _, device := range monitored {
+				clients.Go(func() { snapshot(s, c, device, timeout) })
+			}
+		})
 	}
 	clients.Wait()
+	t.Logf("all snapshots were answered %v after the kill", time.Since(killed).Round(time.Millisecond))
+	s.recovered()
 	s.judge("after the snapshots")
 }
 
-func snapshot(s *stage, c *tserver.TServer, device int, timeout time.Duration) {
+func snapshot(s *stage, c *tserver.TServer, device string, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
-	if err := c.Ask(ctx, "SnapshotDevice", fmt.Sprint("<snapshotObject>", device, "</snapshotObject>")); err != nil && !s.t.Failed() {
-		s.t.Errorf("%s, DN %d: %v", c.Name(), device, err)
+	if err := c.Ask(ctx, "SnapshotDevice", "<snapshotObject>"+device+"</snapshotObject>"); err != nil && !s.t.Failed() {
+		s.t.Errorf("%s, DN %s: %v", c.Name(), device, err)
 	}
 }

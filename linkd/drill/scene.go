@@ -48,6 +48,7 @@ type SceneOptions struct {
 	Extra         string                      // added to each node's file
 	Tune          func(*switchsim.Options)    // the last word on how the switch is
 	Through       func(address string) string // where the nodes reach a link: a proxy's address, say
+	Monitored     []string                    // further DNs that the clients monitor
 	Journal       bool
 	Gaps          bool // a relayed switch has no hot standby: the T-Servers do not check the order of events
 	Relay         bool // turns a CSTA switch's relay on, and compares the T-Servers' events with the switch's
@@ -149,6 +150,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 			s.Devices = append(s.Devices, fmt.Sprint(r[0]+i))
 		}
 	}
+	s.Devices = append(s.Devices, o.Monitored...)
 	var addresses []string
 	for _, n := range s.Cluster.Nodes {
 		addresses = append(addresses, n.CSTA[o.Listeners[0]])

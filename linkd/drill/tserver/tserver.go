@@ -42,6 +42,7 @@ type Options struct {
 const (
 	connectTimeout = 2 * time.Second        // of one round of opening links: T-Server's connect-tout
 	retry          = 100 * time.Millisecond // between two rounds
+	snapshotRetry  = time.Second            // after a refusal
 )
 
 // Pair is what two T-Servers on one host have in common: nothing tells which of them
@@ -221,7 +222,7 @@ func (t *TServer) monitorStarted(l *link, device string, e *element) {
 		t.ready = len(t.byXref) == len(t.monitors)
 	})
 	if snapshot {
-		_ = l.request("SnapshotDevice", "<snapshotObject>"+device+"</snapshotObject>", func(e *element) { t.snapshot(device, e) })
+		t.askSnapshot(l, device)
 	}
 }
 
@@ -237,17 +238,25 @@ func (t *TServer) messagesLost(l *link) {
 		}
 	})
 	for _, device := range again {
-		_ = l.request("SnapshotDevice", "<snapshotObject>"+device+"</snapshotObject>", func(e *element) { t.snapshot(device, e) })
+		t.askSnapshot(l, device)
 	}
+}
+
+// askSnapshot asks for a device's calls until it gets them or the link ends.
+func (t *TServer) askSnapshot(l *link, device string) {
+	_ = l.request("SnapshotDevice", "<snapshotObject>"+device+"</snapshotObject>", func(e *element) {
+		if e.name() == "SnapshotDeviceResponse" {
+			t.snapshot(device, e)
+			return
+		}
+		t.o.Logger.Debug("no snapshot", "device", device, "answer", e.name())
+		time.AfterFunc(snapshotRetry, func() { t.askSnapshot(l, device) })
+	})
 }
 
 // snapshot takes an answer: it comes in order with the events, so it must say
 // what they said.
 func (t *TServer) snapshot(device string, e *element) {
-	if e.name() != "SnapshotDeviceResponse" {
-		t.o.Logger.Warn("no snapshot", "device", device, "answer", e.name())
-		return
-	}
 	parts := map[string]string{}
 	for _, info := range e.at("crossRefIDorSnapshotData", "snapshotData").Children {
 		state := info.at("localCallState", "simpleCallState").text()
