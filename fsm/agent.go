@@ -46,6 +46,10 @@ func (src *source) agentEvent(e *fsmpb.AgentEvent) {
 	if !ok || reports(d) {
 		return // nobody watches it, or it isn't the switch's to say
 	}
+	reason := ""
+	if src.level >= levelControl && len(e.Reason) <= maxName {
+		reason = e.Reason
+	}
 	// An event that doesn't name the agent or the group is about each one.
 	about := func(agent, group string) bool {
 		return (e.AgentId == "" || agent == e.AgentId) && (e.Group == "" || group == e.Group)
@@ -61,7 +65,7 @@ func (src *source) agentEvent(e *fsmpb.AgentEvent) {
 			}
 			next := &fsmpb.Agent{AgentId: a.AgentId, Group: a.Group, State: a.State, LoggedOn: true, Pending: a.Pending, Reason: a.Reason, Cause: a.Cause}
 			if told {
-				next.State, next.Pending, next.Reason, next.Cause = state, e.Pending, "", e.Cause
+				next.State, next.Pending, next.Reason, next.Cause = state, e.Pending, reason, e.Cause
 			}
 			changed = changed || !proto.Equal(a, next)
 			a = next
@@ -71,7 +75,7 @@ func (src *source) agentEvent(e *fsmpb.AgentEvent) {
 	if !found && !off && len(agents) < maxAgents {
 		changed = true
 		// Which state an agent logs on in is told by the event that follows.
-		a := &fsmpb.Agent{AgentId: e.AgentId, Group: e.Group, State: state, Pending: e.Pending, LoggedOn: true, Cause: e.Cause}
+		a := &fsmpb.Agent{AgentId: e.AgentId, Group: e.Group, State: state, Pending: e.Pending, LoggedOn: true, Cause: e.Cause, Reason: reason}
 		i, _ := slices.BinarySearchFunc(agents, a, byGroup)
 		agents = slices.Insert(agents, i, a)
 	}
@@ -86,7 +90,7 @@ func (src *source) agentEvent(e *fsmpb.AgentEvent) {
 		return
 	}
 	src.tellAgent(src.sw, &fsmpb.AgentChange{Type: e.Type, Device: d.Id, AgentId: e.AgentId, Group: e.Group,
-		Cause: e.Cause, Pending: e.Pending, Private: e.Private})
+		Cause: e.Cause, Pending: e.Pending, Private: e.Private, Reason: reason})
 }
 
 func (t *txn) tellAgent(sw string, ch *fsmpb.AgentChange) {

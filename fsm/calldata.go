@@ -151,6 +151,7 @@ func (d *draft) absorb(e *fsmpb.CallEvent) {
 	better(&d.c.LastRedirection, e.LastRedirection)
 	d.linkAs(e.Linkage)
 	d.addData(e.Data)
+	d.takeAttached(e)
 	if d.c.Data.GetOriginalCalled() == nil && isDevice(e.Called) {
 		d.c.Data = MergeData(d.c.Data, &fsmpb.CallData{OriginalCalled: e.Called})
 	}

@@ -60,9 +60,12 @@ func clears(typ fsmpb.EventType) bool {
 }
 
 func (t *txn) isCallEvent(typ fsmpb.EventType) bool {
-	last := fsmpb.EventType_SUSPEND_RECORD
-	if t.level < levelVoice {
-		last = fsmpb.EventType_DIGITS_GENERATED // all that older nodes know
+	last := fsmpb.EventType_PLAY
+	switch { // all that older nodes know
+	case t.level < levelVoice:
+		last = fsmpb.EventType_DIGITS_GENERATED
+	case t.level < levelControl:
+		last = fsmpb.EventType_SUSPEND_RECORD
 	}
 	return typ >= fsmpb.EventType_BRIDGED && typ <= last
 }
@@ -79,6 +82,10 @@ func (src *source) callEvent(e *fsmpb.CallEvent) {
 	src.counters.DataCut += uint64(n)
 	if e.Type == fsmpb.EventType_TRANSFERRED || e.Type == fsmpb.EventType_CONFERENCED {
 		src.joinCalls(e)
+		return
+	}
+	if src.level >= levelControl && e.Type == fsmpb.EventType_CALL_INFORMATION && e.Attach != nil {
+		src.calls.attach(src.named(src.link.Name, e.Subject.Call), e.Attach)
 		return
 	}
 	src.renameCall(e.RenamedFrom, e.Subject.Call, e.Linkage)
@@ -323,6 +330,9 @@ func (t *txn) applyEvent(d *draft, e *fsmpb.CallEvent, dev string) {
 	case !moves:
 		d.absorb(e)
 		d.pass(e, dev, d.c.Connections)
+		if e.Type == fsmpb.EventType_PLAY || e.Type == fsmpb.EventType_STOP {
+			t.routes.treated(d.c, dev, e.Type == fsmpb.EventType_PLAY)
+		}
 		return
 	case t.level >= levelMended && e.Type == fsmpb.EventType_DIVERTED && x == nil && goodName(dev) && len(d.c.Connections) > 0:
 		d.forwarded(e, dev)
@@ -485,6 +495,9 @@ func (t *txn) changeOf(e *fsmpb.CallEvent, dev string, answered bool) *callRecor
 	}}
 	if e.Type == fsmpb.EventType_DIGITS_DIALED && !answered {
 		ch.Digits = e.Digits
+	}
+	if t.level >= levelControl {
+		ch.Collected = e.Collected
 	}
 	if t.level >= levelMended {
 		ch.Characteristics = e.Characteristics

@@ -68,6 +68,9 @@ func (t calls) syncParts(sw string, call uint64, was, is []*Connection, seen boo
 		}
 	}
 	for _, x := range was {
+		if x.State == fsmpb.ConnectionState_QUEUED_STATE && partOf(is, x.Device).GetState() != x.State {
+			t.dequeued = true
+		}
 		if !hasDevice(is, x.Device) {
 			if !seen {
 				x = &Connection{Device: x.Device}

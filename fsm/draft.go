@@ -66,6 +66,7 @@ func (d *draft) tell(ch *callRecord, before []*Connection) {
 	if d.level >= LevelCisco && len(ch.Heard) > len(before) { // somebody joined
 		ch.Data = withVariables(ch.Data, d.c.Data)
 	}
+	d.repeatAttached(d.c, &ch.CallChange)
 	ch.Followers = d.c.Followers
 	withhold(d.c, &ch.CallChange)
 	d.noteSites(d.c, &ch.CallChange)

@@ -30,7 +30,8 @@ type intents struct {
 // certain that the switch can't do it.
 func (t intents) request(a asker, in *fsmpb.Request) Result {
 	relayed := t.level >= levelRelay && in.GetRelay() != nil
-	if in == nil || !clientService(in.Service) || in.Service == fsmpb.Service_RELAYED && !relayed {
+	if in == nil || !clientService(in.Service) || in.Service == fsmpb.Service_RELAYED && !relayed ||
+		in.Service >= fsmpb.Service_PLAY_MESSAGE && !t.Emulates(a.session.Switch) {
 		return t.fail(a, "operation", "serviceNotSupported")
 	}
 	sw := a.session.Switch
@@ -55,9 +56,11 @@ func (t intents) request(a asker, in *fsmpb.Request) Result {
 	}
 	if !relayed {
 		t.askName(r.First)
+		t.carryData(sw, r)
 	}
 	return Result{ID: t.add(&Intent{
 		Session: a.session.Id, Attachment: a.session.Attachment, Ordinal: a.ordinal, Invoke: a.invoke, Switch: sw, Request: r,
+		Action: t.noteAudited(a.session, r),
 	}, a.askedMS)}
 }
 
@@ -100,7 +103,7 @@ func (t intents) resolve(sw string, r *fsmpb.Request) {
 // check tells which operation error of CSTA answers a request that can't be right,
 // whatever the switch would say; empty: none.
 func (t intents) check(sw string, r *fsmpb.Request) string {
-	if r.Data != nil && proto.Size(r.Data) > int(t.settings.CallDataBytes) {
+	if r.Data != nil && proto.Size(r.Data) > int(t.settings.CallDataBytes) || r.Service == fsmpb.Service_ASSOCIATE_DATA && !t.dataFits(r) {
 		return "valueOutOfRange"
 	}
 	switch r.Service {
@@ -259,9 +262,13 @@ func (t intents) settle(i *Intent, result fsmpb.OutcomeResult, category, value s
 	default:
 		return
 	}
-	t.intents.delete(i.Id)
-	t.clearDeadline(fsmpb.DeadlineKind_INTENT, decimal(i.Id))
-	if result == fsmpb.OutcomeResult_DONE {
+	t.forget(i.Id)
+	if i.Action != 0 {
+		t.audited(i, result, value)
+	}
+	if i.Route != 0 {
+		t.routes.sent(i, result, category, value)
+	} else if result == fsmpb.OutcomeResult_DONE && (i.Session != 0 || i.Request.GetService() != fsmpb.Service_ASSOCIATE_DATA) {
 		t.takeCall(i, done.GetConnection().GetCall())
 		for _, call := range t.calls.madeBy(i.Request, done) {
 			t.calls.putVariables(call, i.Request.GetData(), caller(i.Request) != "")
@@ -278,6 +285,12 @@ func (t intents) settle(i *Intent, result fsmpb.OutcomeResult, category, value s
 		Session: i.Session, Attachment: i.Attachment, Ordinal: i.Ordinal, Invoke: i.Invoke,
 		Category: category, Value: value, Body: &fsmpb.Reply_Done{Done: done},
 	}}})
+}
+
+// forget drops an intent without an outcome.
+func (t intents) forget(id uint64) {
+	t.intents.delete(id)
+	t.clearDeadline(fsmpb.DeadlineKind_INTENT, decimal(id))
 }
 
 // madeBy are the calls that a request made, or has become one or is about to.

@@ -50,6 +50,10 @@ const (
 	// levelRelay: a switch with the option "relay" passes its own messages to CSTA clients. The
 	// model's events do not reveal a calling party that the switch reported as restricted.
 	levelRelay = 11
+
+	// levelControl: durable routing dialogues, attached data, treatments and recording on switches
+	// that do not speak CSTA; agents' reason codes; the audit of recording and listening.
+	levelControl = 11
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A

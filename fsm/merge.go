@@ -474,6 +474,7 @@ func (j *joining) store() {
 		r.Sites = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Sites, c.Sites))))
 	}
 	j.noteSites(r, &ch.CallChange)
+	j.repeatAttached(r, &ch.CallChange)
 	withhold(r, &ch.CallChange)
 	j.d.note(j.e.Type, j.controller, j.e.Via, true)
 	if leaves(j.e, j.controller) {

@@ -99,7 +99,9 @@ func (t operators) note(in *Action) Result {
 		a.Who, a.From, a.Node, a.What, a.Outcome = noted(in.Who), noted(in.From), noted(in.Node), noted(in.What), noted(in.Outcome)
 	}
 	t.actions.put(a)
-	if a.Id > maxActions {
+	if t.level >= levelControl {
+		t.trimActions()
+	} else if a.Id > maxActions {
 		t.actions.delete(a.Id - maxActions)
 	}
 	return Result{ID: a.Id}

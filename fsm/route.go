@@ -27,6 +27,10 @@ type routes struct {
 
 // requested opens a dialogue.
 func (t routes) requested(l *Link, q *fsmpb.RouteRequested) {
+	if t.level >= levelControl && q.Durable {
+		t.waiting(l, q)
+		return
+	}
 	if _, ok := t.named(l, q.SwitchRoute); ok {
 		return
 	}
@@ -65,7 +69,7 @@ func (t routes) ourParty(sw string, p *fsmpb.Party) *fsmpb.Party {
 // named finds the dialogue that the switch names so in the link's epoch.
 func (t routes) named(l *Link, name string) (*Route, bool) {
 	for _, r := range ofSwitch(t.Routes(), l.Switch) {
-		if r.Epoch == l.Epoch && r.SwitchRoute == name {
+		if (r.Durable || r.Epoch == l.Epoch) && r.SwitchRoute == name {
 			return r, true
 		}
 	}
@@ -76,6 +80,10 @@ func (t routes) named(l *Link, name string) (*Route, bool) {
 // configured default; failing that, it ends the dialogue and leaves the call to
 // the switch. The caller owns r; why is the reason if the dialogue ends.
 func (t routes) askNext(r *Route, why string) {
+	if r.Durable {
+		t.offer(r, why)
+		return
+	}
 	next := t.routersLeft(r)
 	if len(next) == 0 {
 		t.byDefault(r, why)
@@ -96,6 +104,10 @@ func (t routes) ask(r *Route, session uint64, due int64) {
 
 func (t routes) put(r *Route) {
 	t.table.put(r)
+	if r.Durable && r.DueMs == 0 {
+		t.clearDeadline(fsmpb.DeadlineKind_ROUTE, decimal(r.Id))
+		return
+	}
 	t.setDeadline(fsmpb.DeadlineKind_ROUTE, decimal(r.Id), r.DueMs)
 }
 
@@ -172,6 +184,11 @@ func DialledAs(d *Device, site, number string) string {
 func (t routes) choose(r *Route, i *Intent) {
 	q := i.Request
 	q.Service, q.Device, q.SwitchRoute, i.Switch = cmp.Or(q.Service, fsmpb.Service_ROUTE_SELECT), r.Device, r.SwitchRoute, r.Switch
+	if r.Durable {
+		r.Selection = &fsmpb.Request{Service: q.Service, Destination: q.Destination, On: q.On}
+		t.send(r)
+		return
+	}
 	t.intents.add(i, 0)
 	r.Selected = true
 	r.DueMs = max(r.ReplyDueMs, t.timeMS) + t.settings.RouteMs
@@ -181,6 +198,11 @@ func (t routes) choose(r *Route, i *Intent) {
 // end ends a dialogue from our side: the switch does with the call what it
 // does without routers.
 func (t routes) end(r *Route, why string) {
+	if r.Durable {
+		r.Registration = 0
+		t.choose(r, &Intent{Request: &fsmpb.Request{Service: fsmpb.Service_ROUTE_END}})
+		return
+	}
 	t.intents.add(&Intent{Switch: r.Switch, Request: &fsmpb.Request{
 		Service: fsmpb.Service_ROUTE_END, Device: r.Device, SwitchRoute: r.SwitchRoute, Reason: why,
 	}}, 0)
@@ -210,6 +232,9 @@ func (t routes) answer(s *Session, q *fsmpb.RouteAnswer) Result {
 	if q.Kind == fsmpb.RouteAnswer_SELECT {
 		if q.Destination == "" {
 			return refuse("operation", "invalidDestination", "session %d: no destination for dialogue %d", s.Id, q.Route)
+		}
+		if r.Durable {
+			t.selected(r, q)
 		}
 		sel := &fsmpb.Request{Destination: q.Destination, On: q.RouteUsedWanted}
 		if len(q.Correlator) > 0 {
@@ -250,6 +275,10 @@ func (t routes) due(id uint64) {
 	if !ok {
 		return
 	}
+	if r.Durable && r.Selected {
+		t.send(proto.CloneOf(r))
+		return
+	}
 	t.tellOver(r, &fsmpb.RouteOver{Reason: reasonTimeout})
 	if r.Selected {
 		t.drop(id) // the switch never said that it is over
@@ -277,6 +306,10 @@ func (t routes) leave(session, registration uint64) {
 func (t routes) ended(l *Link, e *fsmpb.RouteEnded) {
 	r, ok := t.named(l, e.SwitchRoute)
 	if !ok {
+		return
+	}
+	if r.Durable {
+		t.reported(r, e)
 		return
 	}
 	if e.Reroute {
@@ -312,7 +345,9 @@ func (t routes) reroute(r *Route, wait int64) {
 // the association.
 func (t routes) over(sw string) {
 	for _, r := range ofSwitch(t.Routes(), sw) {
-		if r.Epoch != t.epochOf(sw) {
+		if r.Durable {
+			t.resend(r)
+		} else if r.Epoch != t.epochOf(sw) {
 			t.tellOver(r, &fsmpb.RouteOver{Reason: reasonLink})
 			t.drop(r.Id)
 		}

@@ -58,6 +58,7 @@ func (t routers) register(a asker, device string) Result {
 
 func (t routers) tell(a asker, id uint64) Result {
 	t.answer(a, &fsmpb.Reply{Body: &fsmpb.Reply_Router{Router: &fsmpb.RouterRegistered{Registration: id}}})
+	t.routes.arrived(t.registrations.at(id))
 	return Result{ID: id}
 }
 
@@ -123,7 +124,7 @@ func (t routers) handOver(s *Session) (unclaimed bool) {
 		case r.Pending:
 			t.drop(r)
 		case s.Resuming:
-			t.edit(r, func(r *RouteRegistration) { r.Attachment = s.Attachment })
+			t.routes.arrived(t.edit(r, func(r *RouteRegistration) { r.Attachment = s.Attachment }))
 		default:
 			unclaimed = true
 		}

@@ -35,6 +35,7 @@ type txn struct {
 
 	relaying bool // a relayed message is applied: what the model makes of it is not for relayed streams
 	ownEvent bool // a client changes a call without the switch: relayed streams get the model's event
+	dequeued bool // a queued connection has changed: see routes.follow
 }
 
 // newTxn prepares the changes of a state.
@@ -74,6 +75,7 @@ func (t *txn) end() { t.feed.trim(t.settings.FeedRecords, t.settings.FeedBytes) 
 // apply applies one command. What operators set up changes by the plan alone, while there is
 // one that was accepted.
 func (t *txn) apply(c *fsmpb.Command) (Result, error) {
+	defer t.routes.follow()
 	if t.island != nil && lasting(c) {
 		return refuse("operation", "requestIncompatibleWithObject", "node %s is cut off, and what is changed here would be forgotten: change it where the cluster's majority is, or once the node hears the others again", t.island.Node), nil
 	}

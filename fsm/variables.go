@@ -28,21 +28,28 @@ func (t calls) setData(a asker, q *fsmpb.SetCallData) Result {
 	if !t.putData(c, device, want) {
 		return t.notDone(a, nil, "operation", "valueOutOfRange")
 	}
+	t.intents.passData(c, want)
 	t.answer(a, &fsmpb.Reply{Body: &fsmpb.Reply_Done{Done: &fsmpb.RequestDone{Result: fsmpb.OutcomeResult_DONE}}})
 	return Result{ID: c.Id}
 }
 
-// putData adds to what rides on a call, and tells what that changed; false if it is too much.
-func (t calls) putData(c *Call, device string, want *fsmpb.CallData) bool {
-	is, empty := MergeData(c.Data, want), func(v *fsmpb.Variable) bool { return len(v.Value) == 0 }
+// withData is a call's data with settable data added. A variable without a value is removed.
+func (t calls) withData(c *Call, want *fsmpb.CallData) *fsmpb.CallData {
+	is, empty := MergeData(c.GetData(), want), func(v *fsmpb.Variable) bool { return len(v.Value) == 0 }
 	is.Variables = slices.DeleteFunc(slices.Clone(is.Variables), empty)
 	if t.level >= levelKept && want.Named != nil {
-		all := mergeVariables(c.Data.GetNamed().GetVariables(), want.Named.Variables, byElement)
+		all := mergeVariables(c.GetData().GetNamed().GetVariables(), want.Named.Variables, byElement)
 		is.Named = &fsmpb.VariableSet{Variables: slices.DeleteFunc(slices.Clone(all), empty)}
 	}
 	if len(is.Named.GetVariables()) == 0 {
 		is.Named = nil
 	}
+	return is
+}
+
+// putData adds to what rides on a call, and tells what that changed; false if it is too much.
+func (t calls) putData(c *Call, device string, want *fsmpb.CallData) bool {
+	is := t.withData(c, want)
 	if dataSize(is) > int(t.settings.CallDataBytes) {
 		return false
 	}
@@ -63,7 +70,10 @@ func (t calls) putData(c *Call, device string, want *fsmpb.CallData) bool {
 func (t calls) putVariables(id uint64, data *fsmpb.CallData, made bool) {
 	c, ok := t.get(id)
 	want, good := settable(&fsmpb.CallData{Variables: data.GetVariables(), Named: data.GetNamed()})
-	if t.level < levelKept || !ok || !good || len(want.Variables)+len(want.Named.GetVariables()) == 0 {
+	if ok && t.Emulates(c.Switch) { // nor of the rest
+		want.Correlator, want.UserData, want.AccountCode = data.GetCorrelator(), data.GetUserData(), data.GetAccountCode()
+	}
+	if t.level < levelKept || !ok || !good || len(want.Variables)+len(want.Named.GetVariables())+len(want.Correlator)+len(want.UserData)+len(want.AccountCode) == 0 {
 		return
 	}
 	if made {

@@ -1458,7 +1458,8 @@ type RouteAnswer struct {
 	Reason          string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"` // rejectCause or errorValue "category/value"
 	RouteUsedWanted bool                   `protobuf:"varint,5,opt,name=route_used_wanted,json=routeUsedWanted,proto3" json:"route_used_wanted,omitempty"`
 	Correlator      []byte                 `protobuf:"bytes,6,opt,name=correlator,proto3" json:"correlator,omitempty"`
-	Relay           *Relay                 `protobuf:"bytes,7,opt,name=relay,proto3" json:"relay,omitempty"` // level 11: the router's message travels beside the log
+	Relay           *Relay                 `protobuf:"bytes,7,opt,name=relay,proto3" json:"relay,omitempty"`         // level 11: the router's message travels beside the log
+	Variables       *VariableSet           `protobuf:"bytes,8,opt,name=variables,proto3" json:"variables,omitempty"` // level 11: to attach to the call of a durable dialogue
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1538,6 +1539,13 @@ func (x *RouteAnswer) GetCorrelator() []byte {
 func (x *RouteAnswer) GetRelay() *Relay {
 	if x != nil {
 		return x.Relay
+	}
+	return nil
+}
+
+func (x *RouteAnswer) GetVariables() *VariableSet {
+	if x != nil {
+		return x.Variables
 	}
 	return nil
 }
@@ -4272,7 +4280,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0eRegisterRouter\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\"2\n" +
 	"\fCancelRouter\x12\"\n" +
-	"\fregistration\x18\x01 \x01(\x04R\fregistration\"\xb7\x02\n" +
+	"\fregistration\x18\x01 \x01(\x04R\fregistration\"\xf3\x02\n" +
 	"\vRouteAnswer\x125\n" +
 	"\x04kind\x18\x01 \x01(\x0e2!.holdline.fsm.v1.RouteAnswer.KindR\x04kind\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\x04R\x05route\x12 \n" +
@@ -4282,7 +4290,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"correlator\x18\x06 \x01(\fR\n" +
 	"correlator\x12,\n" +
-	"\x05relay\x18\a \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\"'\n" +
+	"\x05relay\x18\a \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\x12:\n" +
+	"\tvariables\x18\b \x01(\v2\x1c.holdline.fsm.v1.VariableSetR\tvariables\"'\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06SELECT\x10\x00\x12\n" +
@@ -4552,21 +4561,22 @@ var file_command_proto_goTypes = []any{
 	(*Conn)(nil),                 // 59: holdline.fsm.v1.Conn
 	(*CallData)(nil),             // 60: holdline.fsm.v1.CallData
 	(*Relay)(nil),                // 61: holdline.fsm.v1.Relay
-	(OutcomeResult)(0),           // 62: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 63: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 64: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 65: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 66: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 67: holdline.fsm.v1.Node
-	(*Client)(nil),               // 68: holdline.fsm.v1.Client
-	(*Token)(nil),                // 69: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 70: holdline.fsm.v1.Step
-	(*Action)(nil),               // 71: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 72: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 73: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 74: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 75: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 76: holdline.fsm.v1.Position
+	(*VariableSet)(nil),          // 62: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 63: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 64: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 65: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 66: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 67: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 68: holdline.fsm.v1.Node
+	(*Client)(nil),               // 69: holdline.fsm.v1.Client
+	(*Token)(nil),                // 70: holdline.fsm.v1.Token
+	(*Step)(nil),                 // 71: holdline.fsm.v1.Step
+	(*Action)(nil),               // 72: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 73: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 74: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 75: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 76: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 77: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
@@ -4627,33 +4637,34 @@ var file_command_proto_depIdxs = []int32{
 	60, // 55: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
 	0,  // 56: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
 	61, // 57: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	62, // 58: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	18, // 59: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	53, // 60: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	63, // 61: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	64, // 62: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	65, // 63: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	66, // 64: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	52, // 65: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	67, // 66: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	64, // 67: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	68, // 68: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	69, // 69: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	70, // 70: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	71, // 71: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	72, // 72: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	72, // 73: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	54, // 74: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	73, // 75: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	74, // 76: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	75, // 77: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	76, // 78: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	75, // 79: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	62, // 58: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	63, // 59: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	18, // 60: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	53, // 61: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	64, // 62: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	65, // 63: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	66, // 64: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	67, // 65: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	52, // 66: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	68, // 67: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	65, // 68: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	69, // 69: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	70, // 70: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	71, // 71: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	72, // 72: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	73, // 73: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	73, // 74: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	54, // 75: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	74, // 76: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	75, // 77: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	76, // 78: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	77, // 79: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	76, // 80: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

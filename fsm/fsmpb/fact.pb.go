@@ -48,6 +48,7 @@ const (
 	EventType_RECORD                         EventType = 20 // from here to SUSPEND_RECORD: level 3
 	EventType_STOP                           EventType = 21
 	EventType_SUSPEND_RECORD                 EventType = 22
+	EventType_PLAY                           EventType = 23 // level 11
 	EventType_AGENT_BUSY_EVENT               EventType = 30
 	EventType_AGENT_LOGGED_ON                EventType = 31
 	EventType_AGENT_LOGGED_OFF               EventType = 32
@@ -88,6 +89,7 @@ var (
 		20: "RECORD",
 		21: "STOP",
 		22: "SUSPEND_RECORD",
+		23: "PLAY",
 		30: "AGENT_BUSY_EVENT",
 		31: "AGENT_LOGGED_ON",
 		32: "AGENT_LOGGED_OFF",
@@ -125,6 +127,7 @@ var (
 		"RECORD":                         20,
 		"STOP":                           21,
 		"SUSPEND_RECORD":                 22,
+		"PLAY":                           23,
 		"AGENT_BUSY_EVENT":               30,
 		"AGENT_LOGGED_ON":                31,
 		"AGENT_LOGGED_OFF":               32,
@@ -1361,6 +1364,8 @@ type CallEvent struct {
 	Services        string           `protobuf:"bytes,26,opt,name=services,proto3" json:"services,omitempty"` // servicesPermitted, raw: what the monitored device may do with its connection
 	Characteristics *Characteristics `protobuf:"bytes,27,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
 	RenamedFrom     string           `protobuf:"bytes,30,opt,name=renamed_from,json=renamedFrom,proto3" json:"renamed_from,omitempty"` // level 2: the name that the switch gave the call until this event
+	Attach          *CallData        `protobuf:"bytes,31,opt,name=attach,proto3" json:"attach,omitempty"`                              // level 11: named variables that the switch changed; an empty value removes one
+	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                        // level 11, Stop: the digits that the caller entered
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1591,6 +1596,20 @@ func (x *CallEvent) GetRenamedFrom() string {
 	return ""
 }
 
+func (x *CallEvent) GetAttach() *CallData {
+	if x != nil {
+		return x.Attach
+	}
+	return nil
+}
+
+func (x *CallEvent) GetCollected() *SecretRef {
+	if x != nil {
+		return x.Collected
+	}
+	return nil
+}
+
 // Characteristics of a call: bits in the order of ECMA-323's CallCharacteristics.
 type Characteristics struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1731,6 +1750,7 @@ type AgentEvent struct {
 	Cause         string                 `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	Pending       AgentState             `protobuf:"varint,7,opt,name=pending,proto3,enum=holdline.fsm.v1.AgentState" json:"pending,omitempty"`
 	Private       []byte                 `protobuf:"bytes,8,opt,name=private,proto3" json:"private,omitempty"`
+	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"` // level 11: reason code of the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1819,6 +1839,13 @@ func (x *AgentEvent) GetPrivate() []byte {
 		return x.Private
 	}
 	return nil
+}
+
+func (x *AgentEvent) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
 }
 
 // FeatureEvent: do not disturb, forwarding and service state.
@@ -2762,6 +2789,7 @@ type RouteRequested struct {
 	Current        *Party                 `protobuf:"bytes,5,opt,name=current,proto3" json:"current,omitempty"`                                        // currentRoute
 	ReplyTimeoutMs int32                  `protobuf:"varint,6,opt,name=reply_timeout_ms,json=replyTimeoutMs,proto3" json:"reply_timeout_ms,omitempty"` // 0: not told
 	Data           *CallData              `protobuf:"bytes,7,opt,name=data,proto3" json:"data,omitempty"`
+	Durable        bool                   `protobuf:"varint,8,opt,name=durable,proto3" json:"durable,omitempty"` // level 11: the call waits at the route point whatever becomes of the link
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2843,6 +2871,13 @@ func (x *RouteRequested) GetData() *CallData {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *RouteRequested) GetDurable() bool {
+	if x != nil {
+		return x.Durable
+	}
+	return false
 }
 
 // RouteEnded says what became of a dialogue: the route used, another one wanted,
@@ -3194,8 +3229,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
 	"\aelement\x18\x03 \x01(\rR\aelement\"F\n" +
 	"\vVariableSet\x127\n" +
-	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xa9\n" +
-	"\n" +
+	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\x96\v\n" +
 	"\tCallEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x125\n" +
@@ -3225,7 +3259,9 @@ const file_fact_proto_rawDesc = "" +
 	"\amessage\x18\x19 \x01(\tR\amessage\x12\x1a\n" +
 	"\bservices\x18\x1a \x01(\tR\bservices\x12J\n" +
 	"\x0fcharacteristics\x18\x1b \x01(\v2 .holdline.fsm.v1.CharacteristicsR\x0fcharacteristics\x12!\n" +
-	"\frenamed_from\x18\x1e \x01(\tR\vrenamedFromB\x10\n" +
+	"\frenamed_from\x18\x1e \x01(\tR\vrenamedFrom\x121\n" +
+	"\x06attach\x18\x1f \x01(\v2\x19.holdline.fsm.v1.CallDataR\x06attach\x128\n" +
+	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollectedB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +
@@ -3236,7 +3272,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x0eold_connection\x18\x02 \x01(\v2\x1b.holdline.fsm.v1.SwitchConnR\roldConnection\x122\n" +
 	"\bendpoint\x18\x03 \x01(\v2\x16.holdline.fsm.v1.PartyR\bendpoint\x126\n" +
 	"\x05state\x18\x04 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1b\n" +
-	"\thas_state\x18\x05 \x01(\bR\bhasState\"\xfe\x01\n" +
+	"\thas_state\x18\x05 \x01(\bR\bhasState\"\x96\x02\n" +
 	"\n" +
 	"AgentEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
@@ -3246,7 +3282,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x05group\x18\x05 \x01(\tR\x05group\x12\x14\n" +
 	"\x05cause\x18\x06 \x01(\tR\x05cause\x125\n" +
 	"\apending\x18\a \x01(\x0e2\x1b.holdline.fsm.v1.AgentStateR\apending\x12\x18\n" +
-	"\aprivate\x18\b \x01(\fR\aprivate\"\xc2\x01\n" +
+	"\aprivate\x18\b \x01(\fR\aprivate\x12\x16\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\"\xc2\x01\n" +
 	"\fFeatureEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x12\x16\n" +
@@ -3340,7 +3377,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x18\n" +
 	"\aprivate\x18\t \x01(\fR\aprivate\x12;\n" +
 	"\breported\x18\n" +
-	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xb9\x02\n" +
+	" \x01(\v2\x1f.holdline.fsm.v1.DeviceSnapshotR\breported\"\xd3\x02\n" +
 	"\x0eRouteRequested\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12/\n" +
@@ -3348,7 +3385,8 @@ const file_fact_proto_rawDesc = "" +
 	"\acalling\x18\x04 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x120\n" +
 	"\acurrent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.PartyR\acurrent\x12(\n" +
 	"\x10reply_timeout_ms\x18\x06 \x01(\x05R\x0ereplyTimeoutMs\x12-\n" +
-	"\x04data\x18\a \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\"\xd0\x01\n" +
+	"\x04data\x18\a \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12\x18\n" +
+	"\adurable\x18\b \x01(\bR\adurable\"\xd0\x01\n" +
 	"\n" +
 	"RouteEnded\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
@@ -3371,7 +3409,7 @@ const file_fact_proto_rawDesc = "" +
 	"\tlogged_on\x18\x05 \x01(\bR\bloggedOn\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05cause\x18\a \x01(\tR\x05cause\x12\x1a\n" +
-	"\breported\x18\b \x01(\bR\breported*\x99\x05\n" +
+	"\breported\x18\b \x01(\bR\breported*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +
 	"\rEVENT_UNKNOWN\x10\x00\x12\v\n" +
 	"\aBRIDGED\x10\x01\x12\x10\n" +
@@ -3400,7 +3438,8 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\x06RECORD\x10\x14\x12\b\n" +
 	"\x04STOP\x10\x15\x12\x12\n" +
-	"\x0eSUSPEND_RECORD\x10\x16\x12\x14\n" +
+	"\x0eSUSPEND_RECORD\x10\x16\x12\b\n" +
+	"\x04PLAY\x10\x17\x12\x14\n" +
 	"\x10AGENT_BUSY_EVENT\x10\x1e\x12\x13\n" +
 	"\x0fAGENT_LOGGED_ON\x10\x1f\x12\x14\n" +
 	"\x10AGENT_LOGGED_OFF\x10 \x12\x19\n" +
@@ -3528,42 +3567,44 @@ var file_fact_proto_depIdxs = []int32{
 	10, // 34: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
 	10, // 35: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
 	16, // 36: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	11, // 37: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 38: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 39: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 40: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 41: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 42: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 43: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	20, // 44: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	23, // 45: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	33, // 46: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	20, // 47: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 48: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 49: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	24, // 50: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	10, // 51: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	10, // 52: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	12, // 53: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 54: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	26, // 55: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 56: holdline.fsm.v1.UpstreamMonitor.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 57: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	11, // 58: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	17, // 59: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	22, // 60: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	11, // 61: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 62: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	10, // 63: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	12, // 64: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	10, // 65: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 66: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 67: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	12, // 37: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	7,  // 38: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	11, // 39: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 40: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 41: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 42: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 43: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	2,  // 44: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	0,  // 45: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	20, // 46: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	23, // 47: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	33, // 48: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 49: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	1,  // 50: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 51: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	24, // 52: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	10, // 53: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	10, // 54: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	12, // 55: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	1,  // 56: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	26, // 57: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 58: holdline.fsm.v1.UpstreamMonitor.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 59: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	11, // 60: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	17, // 61: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	22, // 62: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	11, // 63: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 64: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	10, // 65: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	12, // 66: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	10, // 67: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 68: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 69: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }

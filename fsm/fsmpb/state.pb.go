@@ -388,6 +388,14 @@ const (
 	Service_ROUTE_END              Service = 32
 	Service_ESCAPE                 Service = 40
 	Service_RELAYED                Service = 50 // level 11: any other service of a relayed switch
+	// Level 11.
+	Service_PLAY_MESSAGE      Service = 60
+	Service_STOP_PLAYING      Service = 61
+	Service_RECORD_MESSAGE    Service = 62
+	Service_SUSPEND_RECORDING Service = 63
+	Service_RESUME_RECORDING  Service = 64
+	Service_STOP_RECORDING    Service = 65
+	Service_ASSOCIATE_DATA    Service = 66
 )
 
 // Enum value maps for Service.
@@ -417,6 +425,13 @@ var (
 		32: "ROUTE_END",
 		40: "ESCAPE",
 		50: "RELAYED",
+		60: "PLAY_MESSAGE",
+		61: "STOP_PLAYING",
+		62: "RECORD_MESSAGE",
+		63: "SUSPEND_RECORDING",
+		64: "RESUME_RECORDING",
+		65: "STOP_RECORDING",
+		66: "ASSOCIATE_DATA",
 	}
 	Service_value = map[string]int32{
 		"SERVICE_NONE":           0,
@@ -443,6 +458,13 @@ var (
 		"ROUTE_END":              32,
 		"ESCAPE":                 40,
 		"RELAYED":                50,
+		"PLAY_MESSAGE":           60,
+		"STOP_PLAYING":           61,
+		"RECORD_MESSAGE":         62,
+		"SUSPEND_RECORDING":      63,
+		"RESUME_RECORDING":       64,
+		"STOP_RECORDING":         65,
+		"ASSOCIATE_DATA":         66,
 	}
 )
 
@@ -3654,22 +3676,26 @@ func (x *Conn) GetDevice() string {
 
 // Request is what a client asks of the switch.
 type Request struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Service       Service                `protobuf:"varint,1,opt,name=service,proto3,enum=holdline.fsm.v1.Service" json:"service,omitempty"`
-	First         *Conn                  `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`             // the existing, active or only connection
-	Second        *Conn                  `protobuf:"bytes,3,opt,name=second,proto3" json:"second,omitempty"`           // the held one: Alternate, Reconnect, Transfer, Conference
-	Device        string                 `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`           // calling device; the device of agent and feature services
-	Destination   string                 `protobuf:"bytes,5,opt,name=destination,proto3" json:"destination,omitempty"` // called, consulted, transferredTo, deviceToJoin, newDestination, forwardDN
-	Data          *CallData              `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
-	Option        string                 `protobuf:"bytes,7,opt,name=option,proto3" json:"option,omitempty"` // autoOriginate, consultOptions, participationType, requestedAgentState, forwardingType, reason
-	On            bool                   `protobuf:"varint,8,opt,name=on,proto3" json:"on,omitempty"`
-	AgentId       string                 `protobuf:"bytes,9,opt,name=agent_id,json=agentId,proto3" json:"agent_id,omitempty"`
-	Group         string                 `protobuf:"bytes,10,opt,name=group,proto3" json:"group,omitempty"`
-	Secret        bool                   `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`  // password, authCode or digits travel beside the log, never in it
-	Private       []byte                 `protobuf:"bytes,12,opt,name=private,proto3" json:"private,omitempty"` // extensions or Escape's privateData, raw
-	Reason        string                 `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
-	SwitchRoute   string                 `protobuf:"bytes,14,opt,name=switch_route,json=switchRoute,proto3" json:"switch_route,omitempty"` // routing services
-	Relay         *Relay                 `protobuf:"bytes,15,opt,name=relay,proto3" json:"relay,omitempty"`                                // level 11: the client's message travels beside the log
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Service     Service                `protobuf:"varint,1,opt,name=service,proto3,enum=holdline.fsm.v1.Service" json:"service,omitempty"`
+	First       *Conn                  `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`             // the existing, active or only connection
+	Second      *Conn                  `protobuf:"bytes,3,opt,name=second,proto3" json:"second,omitempty"`           // the held one: Alternate, Reconnect, Transfer, Conference
+	Device      string                 `protobuf:"bytes,4,opt,name=device,proto3" json:"device,omitempty"`           // calling device; the device of agent and feature services
+	Destination string                 `protobuf:"bytes,5,opt,name=destination,proto3" json:"destination,omitempty"` // called, consulted, transferredTo, deviceToJoin, newDestination, forwardDN
+	Data        *CallData              `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
+	Option      string                 `protobuf:"bytes,7,opt,name=option,proto3" json:"option,omitempty"` // autoOriginate, consultOptions, participationType, requestedAgentState, forwardingType, reason
+	On          bool                   `protobuf:"varint,8,opt,name=on,proto3" json:"on,omitempty"`
+	AgentId     string                 `protobuf:"bytes,9,opt,name=agent_id,json=agentId,proto3" json:"agent_id,omitempty"`
+	Group       string                 `protobuf:"bytes,10,opt,name=group,proto3" json:"group,omitempty"`
+	Secret      bool                   `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`  // password, authCode or digits travel beside the log, never in it
+	Private     []byte                 `protobuf:"bytes,12,opt,name=private,proto3" json:"private,omitempty"` // extensions or Escape's privateData, raw
+	Reason      string                 `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
+	SwitchRoute string                 `protobuf:"bytes,14,opt,name=switch_route,json=switchRoute,proto3" json:"switch_route,omitempty"` // routing services
+	Relay       *Relay                 `protobuf:"bytes,15,opt,name=relay,proto3" json:"relay,omitempty"`                                // level 11: the client's message travels beside the log
+	// Level 11.
+	DurationMs    uint32 `protobuf:"varint,16,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // PlayMessage, whose message is in option; 0: the default
+	Collect       uint32 `protobuf:"varint,17,opt,name=collect,proto3" json:"collect,omitempty"`                         // PlayMessage: the number of digits to collect
+	Audited       bool   `protobuf:"varint,18,opt,name=audited,proto3" json:"audited,omitempty"`                         // it records a call or listens to one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3809,6 +3835,27 @@ func (x *Request) GetRelay() *Relay {
 	return nil
 }
 
+func (x *Request) GetDurationMs() uint32 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
+func (x *Request) GetCollect() uint32 {
+	if x != nil {
+		return x.Collect
+	}
+	return 0
+}
+
+func (x *Request) GetAudited() bool {
+	if x != nil {
+		return x.Audited
+	}
+	return false
+}
+
 // Relay describes a client's message that goes to the switch unchanged. Level 11.
 type Relay struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -3930,6 +3977,8 @@ type Intent struct {
 	LastCall      uint64                 `protobuf:"varint,15,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"` // calls with a higher ID began later
 	Shown         bool                   `protobuf:"varint,16,opt,name=shown,proto3" json:"shown,omitempty"`                       // level 4: the switch last said that an agent or a device's feature is as it is asked to be
 	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                // level 4: later calls that other requests made
+	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                       // level 11: the durable dialogue whose selection it carries
+	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                     // level 11: its entry in the audit log
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4083,6 +4132,20 @@ func (x *Intent) GetTaken() []uint64 {
 	return nil
 }
 
+func (x *Intent) GetRoute() uint64 {
+	if x != nil {
+		return x.Route
+	}
+	return 0
+}
+
+func (x *Intent) GetAction() uint64 {
+	if x != nil {
+		return x.Action
+	}
+	return 0
+}
+
 type RouteRegistration struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"` // routeRegisterReqID
@@ -4201,8 +4264,15 @@ type Route struct {
 	Data               *CallData              `protobuf:"bytes,14,opt,name=data,proto3" json:"data,omitempty"`
 	SwitchRegistration string                 `protobuf:"bytes,15,opt,name=switch_registration,json=switchRegistration,proto3" json:"switch_registration,omitempty"`
 	Verbatim           *Verbatim              `protobuf:"bytes,16,opt,name=verbatim,proto3" json:"verbatim,omitempty"` // level 11: the switch's request
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Level 11. A durable dialogue lasts as long as its call waits at the route point. Its due_ms
+	// is 0 while nothing is awaited.
+	Durable       bool     `protobuf:"varint,17,opt,name=durable,proto3" json:"durable,omitempty"`
+	WaitMs        int64    `protobuf:"varint,18,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // reply time, which starts again after each treatment
+	Selection     *Request `protobuf:"bytes,19,opt,name=selection,proto3" json:"selection,omitempty"`          // kept so that it can be sent again
+	Intent        uint64   `protobuf:"varint,20,opt,name=intent,proto3" json:"intent,omitempty"`               // that carries the selection; 0: none is pending
+	Used          bool     `protobuf:"varint,21,opt,name=used,proto3" json:"used,omitempty"`                   // the switch has reported the destination
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Route) Reset() {
@@ -4345,6 +4415,41 @@ func (x *Route) GetVerbatim() *Verbatim {
 		return x.Verbatim
 	}
 	return nil
+}
+
+func (x *Route) GetDurable() bool {
+	if x != nil {
+		return x.Durable
+	}
+	return false
+}
+
+func (x *Route) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *Route) GetSelection() *Request {
+	if x != nil {
+		return x.Selection
+	}
+	return nil
+}
+
+func (x *Route) GetIntent() uint64 {
+	if x != nil {
+		return x.Intent
+	}
+	return 0
+}
+
+func (x *Route) GetUsed() bool {
+	if x != nil {
+		return x.Used
+	}
+	return false
 }
 
 // Heard remembers an event whose facts were applied, so that it changes nothing
@@ -6117,8 +6222,10 @@ type CallChange struct {
 	Services        string                 `protobuf:"bytes,30,opt,name=services,proto3" json:"services,omitempty"`                       // servicesPermitted, raw
 	ServicesOf      string                 `protobuf:"bytes,31,opt,name=services_of,json=servicesOf,proto3" json:"services_of,omitempty"` // the device that they are for
 	Characteristics *Characteristics       `protobuf:"bytes,32,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
-	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"` // level 6: with a call's first event: what the link that told of it calls it
-	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"` // level 7: that the call belongs to, sorted
+	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`         // level 6: with a call's first event: what the link that told of it calls it
+	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`         // level 7: that the call belongs to, sorted
+	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`  // level 11: data has all that is attached to the call, named variables included
+	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"` // level 11, Stop: the digits that the caller entered
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -6391,6 +6498,20 @@ func (x *CallChange) GetSites() []string {
 	return nil
 }
 
+func (x *CallChange) GetAttached() bool {
+	if x != nil {
+		return x.Attached
+	}
+	return false
+}
+
+func (x *CallChange) GetCollected() *SecretRef {
+	if x != nil {
+		return x.Collected
+	}
+	return nil
+}
+
 type Hearer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -6538,6 +6659,7 @@ type AgentChange struct {
 	Reconstructed bool                   `protobuf:"varint,7,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"`
 	Private       []byte                 `protobuf:"bytes,8,opt,name=private,proto3" json:"private,omitempty"`
 	Site          string                 `protobuf:"bytes,9,opt,name=site,proto3" json:"site,omitempty"`
+	Reason        string                 `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6631,6 +6753,13 @@ func (x *AgentChange) GetPrivate() []byte {
 func (x *AgentChange) GetSite() string {
 	if x != nil {
 		return x.Site
+	}
+	return ""
+}
+
+func (x *AgentChange) GetReason() string {
+	if x != nil {
+		return x.Reason
 	}
 	return ""
 }
@@ -8181,7 +8310,7 @@ const file_state_proto_rawDesc = "" +
 	"\astarted\x18\x0e \x01(\v2\x19.holdline.fsm.v1.PositionR\astarted\"2\n" +
 	"\x04Conn\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device\"\xf6\x03\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\"\xcb\x04\n" +
 	"\aRequest\x122\n" +
 	"\aservice\x18\x01 \x01(\x0e2\x18.holdline.fsm.v1.ServiceR\aservice\x12+\n" +
 	"\x05first\x18\x02 \x01(\v2\x15.holdline.fsm.v1.ConnR\x05first\x12-\n" +
@@ -8198,7 +8327,11 @@ const file_state_proto_rawDesc = "" +
 	"\aprivate\x18\f \x01(\fR\aprivate\x12\x16\n" +
 	"\x06reason\x18\r \x01(\tR\x06reason\x12!\n" +
 	"\fswitch_route\x18\x0e \x01(\tR\vswitchRoute\x12,\n" +
-	"\x05relay\x18\x0f \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\"\xc3\x01\n" +
+	"\x05relay\x18\x0f \x01(\v2\x16.holdline.fsm.v1.RelayR\x05relay\x12\x1f\n" +
+	"\vduration_ms\x18\x10 \x01(\rR\n" +
+	"durationMs\x12\x18\n" +
+	"\acollect\x18\x11 \x01(\rR\acollect\x12\x18\n" +
+	"\aaudited\x18\x12 \x01(\bR\aaudited\"\xc3\x01\n" +
 	"\x05Relay\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05calls\x18\x02 \x03(\x04R\x05calls\x12\x14\n" +
@@ -8207,7 +8340,7 @@ const file_state_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\tR\ahandles\x12\x18\n" +
 	"\amonitor\x18\x06 \x01(\tR\amonitor\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xc6\x03\n" +
+	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xf4\x03\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x1e\n" +
@@ -8228,7 +8361,9 @@ const file_state_proto_rawDesc = "" +
 	"\x0fold_link_closed\x18\x0e \x01(\bR\roldLinkClosed\x12\x1b\n" +
 	"\tlast_call\x18\x0f \x01(\x04R\blastCall\x12\x14\n" +
 	"\x05shown\x18\x10 \x01(\bR\x05shown\x12\x14\n" +
-	"\x05taken\x18\x11 \x03(\x04R\x05taken\"\xd9\x01\n" +
+	"\x05taken\x18\x11 \x03(\x04R\x05taken\x12\x14\n" +
+	"\x05route\x18\x12 \x01(\x04R\x05route\x12\x16\n" +
+	"\x06action\x18\x13 \x01(\x04R\x06action\"\xd9\x01\n" +
 	"\x11RouteRegistration\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -8239,7 +8374,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06invoke\x18\a \x01(\rR\x06invoke\x12\x1e\n" +
 	"\n" +
 	"attachment\x18\b \x01(\x04R\n" +
-	"attachment\"\x9e\x04\n" +
+	"attachment\"\xb5\x05\n" +
 	"\x05Route\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -8258,7 +8393,12 @@ const file_state_proto_rawDesc = "" +
 	"\bselected\x18\r \x01(\bR\bselected\x12-\n" +
 	"\x04data\x18\x0e \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12/\n" +
 	"\x13switch_registration\x18\x0f \x01(\tR\x12switchRegistration\x125\n" +
-	"\bverbatim\x18\x10 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\"s\n" +
+	"\bverbatim\x18\x10 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x18\n" +
+	"\adurable\x18\x11 \x01(\bR\adurable\x12\x17\n" +
+	"\await_ms\x18\x12 \x01(\x03R\x06waitMs\x126\n" +
+	"\tselection\x18\x13 \x01(\v2\x18.holdline.fsm.v1.RequestR\tselection\x12\x16\n" +
+	"\x06intent\x18\x14 \x01(\x04R\x06intent\x12\x12\n" +
+	"\x04used\x18\x15 \x01(\bR\x04used\"s\n" +
 	"\x05Heard\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x14\n" +
@@ -8416,7 +8556,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xe0\v\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xb6\f\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -8455,7 +8595,9 @@ const file_state_proto_rawDesc = "" +
 	"servicesOf\x12J\n" +
 	"\x0fcharacteristics\x18  \x01(\v2 .holdline.fsm.v1.CharacteristicsR\x0fcharacteristics\x12/\n" +
 	"\x05named\x18! \x01(\v2\x19.holdline.fsm.v1.CallNameR\x05named\x12\x14\n" +
-	"\x05sites\x18\" \x03(\tR\x05sitesB\x10\n" +
+	"\x05sites\x18\" \x03(\tR\x05sites\x12\x1a\n" +
+	"\battached\x18# \x01(\bR\battached\x128\n" +
+	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollectedB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"X\n" +
 	"\x06Hearer\x12\x16\n" +
@@ -8468,7 +8610,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"old_device\x18\x04 \x01(\tR\toldDevice\x122\n" +
 	"\bendpoint\x18\x05 \x01(\v2\x16.holdline.fsm.v1.PartyR\bendpoint\x126\n" +
-	"\x05state\x18\x06 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"\xa7\x02\n" +
+	"\x05state\x18\x06 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"\xbf\x02\n" +
 	"\vAgentChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x19\n" +
@@ -8478,7 +8620,9 @@ const file_state_proto_rawDesc = "" +
 	"\apending\x18\x06 \x01(\x0e2\x1b.holdline.fsm.v1.AgentStateR\apending\x12$\n" +
 	"\rreconstructed\x18\a \x01(\bR\rreconstructed\x12\x18\n" +
 	"\aprivate\x18\b \x01(\fR\aprivate\x12\x12\n" +
-	"\x04site\x18\t \x01(\tR\x04site\"\xff\x01\n" +
+	"\x04site\x18\t \x01(\tR\x04site\x12\x16\n" +
+	"\x06reason\x18\n" +
+	" \x01(\tR\x06reason\"\xff\x01\n" +
 	"\rFeatureChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -8640,7 +8784,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"\x06READER\x10\x01\x12\f\n" +
 	"\bOPERATOR\x10\x02\x12\t\n" +
-	"\x05ADMIN\x10\x03*\xd4\x03\n" +
+	"\x05ADMIN\x10\x03*\xe1\x04\n" +
 	"\aService\x12\x10\n" +
 	"\fSERVICE_NONE\x10\x00\x12\r\n" +
 	"\tMAKE_CALL\x10\x01\x12\x0f\n" +
@@ -8668,7 +8812,14 @@ const file_state_proto_rawDesc = "" +
 	"\tROUTE_END\x10 \x12\n" +
 	"\n" +
 	"\x06ESCAPE\x10(\x12\v\n" +
-	"\aRELAYED\x102B(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
+	"\aRELAYED\x102\x12\x10\n" +
+	"\fPLAY_MESSAGE\x10<\x12\x10\n" +
+	"\fSTOP_PLAYING\x10=\x12\x12\n" +
+	"\x0eRECORD_MESSAGE\x10>\x12\x15\n" +
+	"\x11SUSPEND_RECORDING\x10?\x12\x14\n" +
+	"\x10RESUME_RECORDING\x10@\x12\x12\n" +
+	"\x0eSTOP_RECORDING\x10A\x12\x12\n" +
+	"\x0eASSOCIATE_DATA\x10BB(Z&github.com/holdline/holdline/fsm/fsmpbb\x06proto3"
 
 var (
 	file_state_proto_rawDescOnce sync.Once
@@ -8763,8 +8914,9 @@ var file_state_proto_goTypes = []any{
 	(*PrivateEvent)(nil),      // 75: holdline.fsm.v1.PrivateEvent
 	(*SwitchMessage)(nil),     // 76: holdline.fsm.v1.SwitchMessage
 	(*Characteristics)(nil),   // 77: holdline.fsm.v1.Characteristics
-	(AgentState)(0),           // 78: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 79: holdline.fsm.v1.OutcomeResult
+	(*SecretRef)(nil),         // 78: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 79: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 80: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -8818,102 +8970,104 @@ var file_state_proto_depIdxs = []int32{
 	70,  // 48: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
 	71,  // 49: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
 	74,  // 50: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	4,   // 51: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 52: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	42,  // 53: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 54: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 55: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 56: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 57: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 58: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 59: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	24,  // 60: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	30,  // 61: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	31,  // 62: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	32,  // 63: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 64: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	37,  // 65: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	38,  // 66: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	40,  // 67: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	46,  // 68: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	45,  // 69: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	39,  // 70: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 71: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 72: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 73: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 74: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 75: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	41,  // 76: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	22,  // 77: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 78: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	25,  // 79: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	8,   // 80: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	49,  // 81: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	52,  // 82: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	53,  // 83: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	75,  // 84: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	54,  // 85: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	56,  // 86: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	61,  // 87: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	62,  // 88: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	63,  // 89: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	64,  // 90: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	65,  // 91: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	66,  // 92: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	55,  // 93: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	47,  // 94: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	48,  // 95: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	73,  // 96: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 97: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	49,  // 98: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	52,  // 99: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	76,  // 100: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	74,  // 101: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	73,  // 102: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	72,  // 103: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	50,  // 104: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	70,  // 105: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	70,  // 106: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	70,  // 107: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	70,  // 108: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	70,  // 109: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	70,  // 110: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	51,  // 111: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	71,  // 112: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	70,  // 113: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	70,  // 114: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	70,  // 115: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	77,  // 116: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	27,  // 117: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	72,  // 118: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	70,  // 119: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	72,  // 120: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 121: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	78,  // 122: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	73,  // 123: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	68,  // 124: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	57,  // 125: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	59,  // 126: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	60,  // 127: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	58,  // 128: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 129: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	32,  // 130: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	34,  // 131: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	79,  // 132: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	33,  // 133: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	51,  // 134: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	74,  // 135: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 136: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	38,  // 137: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	70,  // 138: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	74,  // 139: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	72,  // 140: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 141: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	34,  // 51: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 52: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 53: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	42,  // 54: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 55: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 56: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 57: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 58: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 59: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 60: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	24,  // 61: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	30,  // 62: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	31,  // 63: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	32,  // 64: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 65: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	37,  // 66: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	38,  // 67: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	40,  // 68: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	46,  // 69: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	45,  // 70: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	39,  // 71: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 72: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 73: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 74: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 75: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 76: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	41,  // 77: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	22,  // 78: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 79: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	25,  // 80: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	8,   // 81: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	49,  // 82: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	52,  // 83: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	53,  // 84: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	75,  // 85: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	54,  // 86: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	56,  // 87: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	61,  // 88: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	62,  // 89: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	63,  // 90: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	64,  // 91: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	65,  // 92: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	66,  // 93: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	55,  // 94: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	47,  // 95: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	48,  // 96: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	73,  // 97: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 98: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	49,  // 99: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	52,  // 100: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	76,  // 101: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	74,  // 102: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	73,  // 103: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	72,  // 104: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	50,  // 105: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	70,  // 106: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	70,  // 107: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	70,  // 108: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	70,  // 109: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	70,  // 110: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	70,  // 111: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	51,  // 112: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	71,  // 113: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	70,  // 114: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	70,  // 115: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	70,  // 116: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	77,  // 117: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	27,  // 118: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	78,  // 119: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	72,  // 120: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	70,  // 121: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	72,  // 122: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 123: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 124: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	73,  // 125: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	68,  // 126: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	57,  // 127: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	59,  // 128: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	60,  // 129: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	58,  // 130: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 131: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	32,  // 132: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	34,  // 133: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	80,  // 134: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	33,  // 135: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	51,  // 136: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	74,  // 137: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 138: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	38,  // 139: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	70,  // 140: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	74,  // 141: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	72,  // 142: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 143: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	144, // [144:144] is the sub-list for method output_type
+	144, // [144:144] is the sub-list for method input_type
+	144, // [144:144] is the sub-list for extension type_name
+	144, // [144:144] is the sub-list for extension extendee
+	0,   // [0:144] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
