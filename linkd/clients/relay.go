@@ -101,6 +101,10 @@ func (c *Conn) secretFor(r *fsm.Record) *fsmpb.SecretRef {
 		if v = k.Relayed.Verbatim; v.GetSecret() != nil && len(s.monitors.byDevice[k.Relayed.Device]) == 0 {
 			return nil
 		}
+	case *fsmpb.Record_Call:
+		if k.Call.Collected != nil {
+			v = &fsmpb.Verbatim{Secret: k.Call.Collected}
+		}
 	case *fsmpb.Record_Reply:
 		if k.Reply.Session == s.ID {
 			v = k.Reply.GetDone().GetVerbatim()

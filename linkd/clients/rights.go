@@ -20,7 +20,7 @@ const (
 	MayMonitor Right = "monitor" // hear and ask about calls, agents and devices
 	MayControl Right = "control" // have the switch do something
 	MayRoute   Right = "route"   // be asked where calls go
-	// MayRecord and MayListen apply to relayed switches, and must be granted by name.
+	// MayRecord and MayListen must be granted by name.
 	MayRecord Right = "record" // have a call recorded
 	MayListen Right = "listen" // join a call silently, intrude on it, or attach a media service to it
 )
@@ -274,7 +274,7 @@ func (c *Conn) judge(ask *fsmpb.ClientCommand) error {
 	case *fsmpb.ClientCommand_StopMonitor, *fsmpb.ClientCommand_ChangeFilter:
 		return c.allow(MayMonitor)
 	case *fsmpb.ClientCommand_Request:
-		return c.allow(MayControl, objects(b.Request)...)
+		return c.allowRequest(b.Request)
 	case *fsmpb.ClientCommand_SetCallData:
 		x := b.SetCallData.GetConnection()
 		return c.allow(MayControl, Object{Call: x.GetCall(), Device: x.GetDevice()})

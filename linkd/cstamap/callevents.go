@@ -90,6 +90,8 @@ func partsOf(m csta.Message) (p parts, ok bool) {
 		p = parts{kind: fsmpb.EventType_DIGITS_GENERATED, connection: &m.Connection, extensions: &m.Extensions}
 	case *csta.RecordEvent:
 		p = partsOfVoice(fsmpb.EventType_RECORD, &m.VoiceEvent)
+	case *csta.PlayEvent:
+		p = partsOfVoice(fsmpb.EventType_PLAY, &m.VoiceEvent)
 	case *csta.StopEvent:
 		p = partsOfVoice(fsmpb.EventType_STOP, &m.VoiceEvent)
 	case *csta.SuspendRecordEvent:
@@ -139,6 +141,7 @@ var callEvents = map[fsmpb.EventType]func() csta.Message{
 	fsmpb.EventType_CALL_INFORMATION:   empty[csta.CallInformationEvent],
 	fsmpb.EventType_DIGITS_GENERATED:   empty[csta.DigitsGeneratedEvent],
 	fsmpb.EventType_RECORD:             empty[csta.RecordEvent],
+	fsmpb.EventType_PLAY:               empty[csta.PlayEvent],
 	fsmpb.EventType_STOP:               empty[csta.StopEvent],
 	fsmpb.EventType_SUSPEND_RECORD:     empty[csta.SuspendRecordEvent],
 }
@@ -213,12 +216,15 @@ func onlyVariables(d *fsmpb.CallData) bool {
 // has none for it. Which digits were sent into a call stays secret.
 func CallEvent(c *fsmpb.CallChange) csta.Message {
 	made := callEvents[c.Type]
-	if made == nil || c.Type == fsmpb.EventType_CALL_INFORMATION && onlyVariables(c.Data) {
+	if made == nil || c.Type == fsmpb.EventType_CALL_INFORMATION && onlyVariables(c.Data) && !c.Attached {
 		return nil
 	}
 	m := made()
 	p, _ := partsOf(m)
 	*p.connection, *p.extensions = Connection(c.Call, c.Device), Extensions(c.Private)
+	if c.Attached {
+		*p.extensions = WithVariables(*p.extensions, c.Data)
+	}
 	set(p.device, Subject(c.Subject, c.Device))
 	set(p.local, csta.StateNull) // each receiver gets its own
 	set(p.cause, csta.EventCause(c.Cause))

@@ -103,6 +103,9 @@ func Forward(t csta.ForwardingType, on bool, to csta.DeviceID) *fsmpb.Forward {
 func agentEvent(a *fsmpb.AgentChange) csta.Message {
 	e := csta.AgentEvent{AgentDevice: csta.Subject(a.Device), AgentID: a.AgentId, AcdGroup: csta.DeviceID{Value: a.Group},
 		Cause: csta.EventCause(a.Cause), Extensions: Extensions(a.Private)}
+	if a.Reason != "" {
+		e.Extensions = addOwn(e.Extensions, "reason", "", a.Reason)
+	}
 	switch a.Type {
 	case fsmpb.EventType_AGENT_LOGGED_ON:
 		return &csta.AgentLoggedOnEvent{AgentEvent: e}

@@ -98,7 +98,7 @@ func partsOfRequest(m csta.Message) (p requestParts, ok bool) {
 	case *csta.Escape:
 		p = requestParts{service: fsmpb.Service_ESCAPE}
 	default:
-		return p, false
+		return partsOfMedia(m)
 	}
 	return p, true
 }
@@ -256,6 +256,9 @@ func Outcome(intent uint64, m csta.Message) *fsmpb.Outcome {
 func Response(d *fsmpb.RequestDone) csta.Message {
 	made := services[d.Request.GetService()].response
 	if made == nil {
+		made = mediaResponses[d.Request.GetService()]
+	}
+	if made == nil {
 		return nil
 	}
 	m := made()
@@ -269,6 +272,8 @@ func Response(d *fsmpb.RequestDone) csta.Message {
 		m.PendingAgentState = csta.PendingAgentState(d.Option)
 	case *csta.EscapeResponse:
 		m.Extensions = Extensions(d.Private)
+	case *csta.RecordMessageResponse:
+		m.ResultingMessage = d.Option
 	}
 	return m
 }

@@ -150,7 +150,7 @@ func TestRequestMessages(t *testing.T) {
 func TestEveryServiceIsMapped(t *testing.T) {
 	for n, name := range fsmpb.Service_name {
 		_, err := Message(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service(n)}})
-		if (err != nil) != (n == 0 || fsmpb.Service(n) == fsmpb.Service_RELAYED) {
+		if (err != nil) != (n == 0 || fsmpb.Service(n) == fsmpb.Service_RELAYED || mediaResponses[fsmpb.Service(n)] != nil) { // those never go to a CSTA switch
 			t.Errorf("%s: %v", name, err)
 		}
 	}

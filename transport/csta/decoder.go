@@ -15,6 +15,7 @@ type Decoder struct {
 	coder coder
 	scan  scanner
 	info  Info
+	media bool // it also reads the messages of mediaCatalogue
 }
 
 // Decode reads one message. It keeps nothing of body, but the message's strings
@@ -54,6 +55,9 @@ func (d *Decoder) message() Message {
 		d.info.Leniencies |= LenientSpelling
 	}
 	m := newMessage(root)
+	if made := mediaCatalogue[root]; m == nil && d.media && made != nil {
+		m = made()
+	}
 	if m == nil {
 		m = &UnknownMessage{Root: strings.Clone(root)}
 	}

@@ -3,6 +3,7 @@ package ciscoserver
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -36,7 +37,7 @@ func (s *scene) agentsAt(d *fsm.Device) {
 	for _, a := range d.Agents {
 		if a.LoggedOn && !slices.Contains(told, a.AgentId) {
 			told = append(told, a.AgentId)
-			s.agentState(&fsmpb.AgentChange{Device: d.Id, AgentId: a.AgentId, Pending: a.Pending}, stateOf(a))
+			s.agentState(&fsmpb.AgentChange{Device: d.Id, AgentId: a.AgentId, Pending: a.Pending, Reason: a.Reason}, stateOf(a))
 		}
 	}
 }
@@ -49,9 +50,11 @@ func (s *scene) agentState(k *fsmpb.AgentChange, state uint16) {
 	if k.Pending != fsmpb.AgentState_AGENT_STATE_UNKNOWN {
 		fields = append(fields, ged188.Short(ged188.TagNextAgentState, nextState(k.Pending)))
 	}
+	reason, _ := strconv.ParseUint(k.Reason, 10, 16) // 0 for a reason in words
 	s.c.send(ged188.TypeAgentStateEvent, &ged188.AgentStateEvent{
 		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, SkillGroupState: state,
 		SkillGroup: noGroup, AgentState: state, MRDID: voice, MaxTaskLimit: 1, ICMAgentID: ged188.None, AgentAvailabilityStatus: available(state),
+		EventReasonCode: uint16(reason),
 	}, fields...)
 }
 

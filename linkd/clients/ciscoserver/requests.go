@@ -2,6 +2,7 @@ package ciscoserver
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -212,12 +213,18 @@ func (c *conn) asked(m *ged188.Message) (*fsmpb.Request, secret.Secret, ged188.S
 			return nil, s, ged188.FunctionNotAvailable
 		}
 		one(service, *x, tag)
+	case *ged188.SuperviseCall:
+		r, status := c.supervise(m, x)
+		return r, s, status
 	case *ged188.SetAgentState:
 		state, ok := agentStates[x.AgentState]
 		if !ok {
 			return nil, s, ged188.InvalidObjectState
 		}
 		r.Service, r.Device, r.Option = fsmpb.Service_SET_AGENT_STATE, device, string(state)
+		if x.EventReasonCode != 0 && c.View().Emulates(c.o.Switch) {
+			r.Reason = strconv.Itoa(int(x.EventReasonCode))
+		}
 		r.AgentId = cmp.Or(m.Text(ged188.TagAgentID), m.Text(ged188.TagAgentIDLong))
 		if r.Device == "" {
 			r.Device = c.View().AgentAt(c.o.Switch, r.AgentId)
@@ -326,6 +333,10 @@ func (c *conn) done(invoke uint32, k *fsmpb.Reply) {
 	call, made := number(d.Connection.GetCall()), text(ged188.TagNewConnectionDevice, d.Connection.GetDevice())
 	if call == 0 {
 		call = ged188.None
+	}
+	if d.Request.Reason == supervising {
+		c.send(ged188.TypeSuperviseCallConf, &ged188.SupervisedCall{InvokeID: invoke, ConnectionCallID: call}, text(ged188.TagConnectionDevice, d.Connection.GetDevice())...)
+		return
 	}
 	switch t := confirmations[d.Request.GetService()]; t {
 	case ged188.TypeMakeCallConf, ged188.TypeConsultationCallConf:

@@ -12,10 +12,15 @@ import (
 
 // callControl puts a request for the switch into the log.
 func (c *conn) callControl(invoke uint16, m csta.Message) *csta.ErrorCode {
-	r, s, code := cstamap.Request(m)
+	read := cstamap.Request
+	if c.emulated() {
+		read = cstamap.Emulated
+	}
+	r, s, code := read(m)
 	if code != nil {
 		return code
 	}
+	c.aim(r)
 	if err := csta.Check(m, csta.Ed6); err != nil {
 		return refuse(csta.ErrorOperation, csta.OpAtLeastOneConditionalParameterNotProvided)
 	}

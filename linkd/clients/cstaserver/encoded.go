@@ -103,6 +103,9 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 	if k := r.GetRelayed(); k.GetVerbatim() != nil {
 		return c.relayEvent(k, to)
 	}
+	if k := r.GetCall(); k.GetCollected() != nil {
+		return c.tellCollected(k, to)
+	}
 	xml := c.encode(r)
 	if xml == nil {
 		return 0
@@ -194,6 +197,8 @@ func shorter(c *fsmpb.CallChange) bool {
 	case lean(c.Connections, false):
 	case c.Private != nil || c.Linkage != "" || c.Services != "":
 		c.Private, c.Linkage, c.Services = nil, "", ""
+	case c.Attached:
+		c.Attached = false
 	case c.Data.GetUserData() != nil:
 		c.Data.UserData = nil
 	case c.Data.GetCorrelator() != nil:

@@ -47,7 +47,7 @@ var filterBit = [...]struct {
 const passAll = ^uint64(0)
 
 // unread are the events of the groups private and voice, whose bits are not read.
-const unread = uint64(1<<fsmpb.EventType_PRIVATE_EVENT | 1<<fsmpb.EventType_RECORD | 1<<fsmpb.EventType_STOP | 1<<fsmpb.EventType_SUSPEND_RECORD)
+const unread = uint64(1<<fsmpb.EventType_PRIVATE_EVENT | 1<<fsmpb.EventType_RECORD | 1<<fsmpb.EventType_STOP | 1<<fsmpb.EventType_SUSPEND_RECORD | 1<<fsmpb.EventType_PLAY)
 
 // passing gives the types of event that a client's filter lets through. Where a
 // bit is absent, the event passes if true means "not sent", and doesn't if true

@@ -51,6 +51,7 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	}
 	q.Query = what.Kind == relay.Query
 	r, right, objects := intentOf(in.msg, what, q)
+	r.Audited = right == clients.MayRecord || right == clients.MayListen
 	asked := clients.Request{Invoke: uint32(in.invoke), Name: in.msg.Name()}
 	admitted := c.Session.Admit(right, q.Query)
 	if _, ok := in.msg.(*csta.SnapshotDevice); ok && what.Standard {

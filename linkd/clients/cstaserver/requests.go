@@ -26,6 +26,7 @@ func (c *conn) Message(message any) {
 	}
 	first := !c.asked
 	c.asked = true
+	in.msg = c.media(in)
 	name := in.msg.Name()
 	if _, unknown := in.msg.(*csta.UnknownMessage); unknown {
 		name = "unknown"
@@ -69,7 +70,7 @@ func (c *conn) handle(in inbound) *csta.ErrorCode {
 	if _, unknown := m.(*csta.UnknownMessage); unknown {
 		return refuse(csta.ErrorOperation, csta.OpServiceNotSupported)
 	}
-	if err := c.Session.Admit(right(m), reads(m)); err != nil {
+	if err := c.Session.Admit(c.rightFor(m), reads(m)); err != nil {
 		return errorCode(err)
 	}
 	switch m := m.(type) {

@@ -37,8 +37,15 @@ func (c *conn) routing(in inbound) *csta.ErrorCode {
 		if m.RouteSelected.IsZero() {
 			return refuse(csta.ErrorOperation, csta.OpInvalidDestination)
 		}
+		var own cstamap.Own
+		if c.emulated() {
+			var err error
+			if own, err = cstamap.ReadOwn(m.Extensions); err != nil {
+				return refuse(csta.ErrorOperation, "invalidParameterValue")
+			}
+		}
 		code = answer(m.CrossRefIdentifier, &fsmpb.RouteAnswer{
-			Kind: fsmpb.RouteAnswer_SELECT, Destination: cstamap.Number(m.RouteSelected),
+			Kind: fsmpb.RouteAnswer_SELECT, Variables: own.Variables, Destination: cstamap.Number(m.RouteSelected),
 			RouteUsedWanted: m.RouteUsedReq != nil && *m.RouteUsedReq, Correlator: m.CorrelatorData,
 		})
 	case *csta.RouteReject:
@@ -95,6 +102,11 @@ func (c *conn) routeAsked(rec *fsm.Record, k *fsmpb.RouteAsked) {
 		CrossRefIdentifier: decimal(r.Id), RouteRegisterReqID: decimal(r.Registration), CurrentRoute: cstamap.Subject(current, r.Device),
 		CallingDevice: cstamap.Subject(r.Calling, ""), RouteingDevice: csta.Subject(r.Device), RoutedCall: cstamap.Connection(r.Call, r.Device),
 		CorrelatorData: r.Data.GetCorrelator(), ReplyTimeout: timeLeft(rec, r.DueMs),
+	}
+	if r.Durable {
+		if m.Extensions = cstamap.WithVariables(nil, r.Data); !c.fits(m) {
+			m.Extensions = nil
+		}
 	}
 	c.request(m)
 }
