@@ -38,7 +38,9 @@ func written(v reflect.Value) string {
 func change(t *testing.T, f setting.Field) {
 	t.Helper()
 	if f.Value.Kind() == reflect.Slice {
-		f.SetList([]string{"Basic Call", "Do Not Disturb"})
+		f.SetList(map[string][]string{
+			"text": {"Basic Call", "Do Not Disturb"}, "sound": {"a=custom/a", "b=b"}, "audio": {"a=http://m.example/a?b=c", "b=file:///b"}, "variable": {"A", "user.b"},
+		}[f.Tag.Get("form")])
 		return
 	}
 	if f.Name == "monitor_private_data" {

@@ -28,6 +28,9 @@ func (s driverState) Aliases(device string) []string { return s.device(device).G
 // DN implements driver.Directory.
 func (s driverState) DN(name string) string { return s.device(name).GetId() }
 
+// Routes is for driver.Routes.
+func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
+
 // Wanted implements driver.State.
 func (s driverState) Wanted(device string) bool {
 	v := s.view()

@@ -22,6 +22,8 @@ var (
 	isDN     = regexp.MustCompile(`^[!-~]{1,64}$`).MatchString
 	isName   = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`).MatchString
 	isDigits = regexp.MustCompile(`^[0-9]{1,18}$`).MatchString
+
+	isVariable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._]{0,31}$`).MatchString
 )
 
 var forms = map[string]form{
@@ -71,6 +73,11 @@ var forms = map[string]form{
 	}},
 	"member": {"an Asterisk interface with {dn} for the DN, like Local/{dn}@from-queue/n", func(s string) bool {
 		return len(s) <= 255 && strings.Contains(s, "{dn}") && strings.ContainsAny(s, "/:") && !strings.ContainsAny(s, " \t\r\n\x00,&")
+	}},
+	"sound": {"name=file, like welcome=custom/welcome", regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}=[A-Za-z0-9._/-]{1,190}$`).MatchString},
+	"audio": {"name=URL, like welcome=http://media.example/welcome.wav", regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}=(https?|file)://[!-+\--~]{1,180}$`).MatchString},
+	"variable": {"up to 32 letters, digits, '.' or '_', the first a letter, and not HOLDLINE_...", func(s string) bool {
+		return isVariable(s) && !strings.HasPrefix(s, "HOLDLINE_")
 	}},
 	"text": {"1 to 255 bytes", func(s string) bool { return s != "" && len(s) <= 255 }},
 }

@@ -32,6 +32,8 @@ contents:
     type: dir
   - src: docs/example/
     dst: /usr/share/doc/holdline/examples
+  - src: docs/deploy/asterisk/holdline.conf
+    dst: /usr/share/doc/holdline/examples/holdline.conf
   - src: docs/deploy/monitoring/alerts.yml
     dst: /usr/share/doc/holdline/monitoring/alerts.yml
   - src: docs/deploy/monitoring/grafana.json

@@ -15,10 +15,11 @@ import (
 
 // agent is a device that is a member of some queue.
 type agent struct {
-	members []*member
-	state   fsmpb.AgentState  // as it was last told
-	busy    map[*channel]bool // by which queues gave it calls
-	wrapsUp int
+	members    []*member
+	state      fsmpb.AgentState  // as it was last told
+	busy       map[*channel]bool // by which queues gave it calls
+	wrapsUp    int
+	id, reason string // as they were last reported
 }
 
 // memberKey identifies a queue member by Asterisk's names.
@@ -32,6 +33,7 @@ func keyOf(m *ami.Message) memberKey {
 type member struct {
 	memberKey
 	stateInterface string
+	name           string
 	dynamic        bool
 	paused         bool
 	reason         string
@@ -68,6 +70,7 @@ func (p *picture) memberTold(m *ami.Message) {
 		a.members = append(a.members, x)
 		p.members[x.memberKey], p.queues[x.queue] = device, true
 	}
+	x.name = strings.Clone(cmp.Or(m.Get("MemberName"), m.Get("Name")))
 	x.dynamic = m.Get("Membership") == "dynamic"
 	x.paused, x.reason = m.Get("Paused") == "1", strings.Clone(m.Get("PausedReason"))
 	x.wrapUp = time.Duration(m.Int("Wrapuptime")) * time.Second
@@ -146,6 +149,17 @@ func (p *picture) agentFree(c *channel) {
 	c.agent = ""
 }
 
+// wrapUpReason is the pause reason that stands for work after a call.
+const wrapUpReason = "wrap-up"
+
+// agentID is the ID of the agent at a device. A member without a name is named by its interface.
+func (p *picture) agentID(device string) string {
+	if a := p.agents[device]; p.agentIDs && a != nil && len(a.members) > 0 && a.members[0].name != a.members[0].interf {
+		return cmp.Or(printable(a.members[0].name), device)
+	}
+	return device
+}
+
 // now is an agent's state; null: the device is in no queue.
 func (a *agent) now() (state fsmpb.AgentState, reason string) {
 	paused := slices.IndexFunc(a.members, func(x *member) bool { return !x.paused }) < 0
@@ -154,6 +168,8 @@ func (a *agent) now() (state fsmpb.AgentState, reason string) {
 		return fsmpb.AgentState_AGENT_NULL, ""
 	case len(a.busy) > 0:
 		return fsmpb.AgentState_AGENT_BUSY, ""
+	case paused && a.members[0].reason == wrapUpReason:
+		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL, ""
 	case paused:
 		return fsmpb.AgentState_AGENT_NOT_READY, a.members[0].reason
 	case a.wrapsUp > 0:
@@ -176,22 +192,30 @@ func (p *picture) agentChanged(device string) {
 	if a == nil {
 		return
 	}
-	was, is := a.state, fsmpb.AgentState_AGENT_NULL
-	if is, _ = a.now(); is == was {
+	is, reason := a.now()
+	if id := p.agentID(device); is != fsmpb.AgentState_AGENT_NULL && id != a.id {
+		if a.state != fsmpb.AgentState_AGENT_NULL { // another agent has taken the desk
+			a.state, a.reason = fsmpb.AgentState_AGENT_NULL, ""
+			p.tellAgent(fsmpb.EventType_AGENT_LOGGED_OFF, device, a.id, "")
+		}
+		a.id = id
+	}
+	was := a.state
+	if is == was && reason == a.reason {
 		return
 	}
-	if a.state = is; is == fsmpb.AgentState_AGENT_NULL {
+	if a.state, a.reason = is, reason; is == fsmpb.AgentState_AGENT_NULL {
 		delete(p.agents, device)
 	}
 	if was == fsmpb.AgentState_AGENT_NULL {
-		p.tellAgent(fsmpb.EventType_AGENT_LOGGED_ON, device)
+		p.tellAgent(fsmpb.EventType_AGENT_LOGGED_ON, device, a.id, "")
 	}
-	p.tellAgent(agentEvents[is], device)
+	p.tellAgent(agentEvents[is], device, a.id, printable(reason))
 }
 
-func (p *picture) tellAgent(typ fsmpb.EventType, device string) {
+func (p *picture) tellAgent(typ fsmpb.EventType, device, id, reason string) {
 	if p.wanted(device) {
-		p.tell(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: typ, Via: device, Device: device, AgentId: device}}})
+		p.tell(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: typ, Via: device, Device: device, AgentId: id, Reason: reason}}})
 	}
 }
 
@@ -204,6 +228,7 @@ func (p *picture) queueJoin(m *ami.Message) {
 	p.queues[queue] = true
 	p.originates(c, m)
 	c.call.reached(m.Get("Exten"), p.resolve(queue))
+	p.leaveRoutePoint(c, party(p.resolve(queue)))
 	p.leaveDialplan(c, party(queue))
 	c.queue, c.taken = p.resolve(queue), false
 	p.forgetFailed(c.call, why{cause: "callForwardBusy", to: party(c.queue)})

@@ -22,6 +22,9 @@ type call struct {
 	requested bool   // a client asked for it, and called is the client's destination
 	parked    string // where it waits to be taken back
 	via       string // the last device for which it was told
+
+	variables map[string]string // attached data on its channels
+	unsent    []string          // variables that no event has carried yet
 }
 
 // part is a device's part in a call as it was last told.
@@ -213,6 +216,7 @@ func (p *picture) tellCall(c *call, typ fsmpb.EventType, device string, w why) *
 		e.LastRedirection = party(w.last)
 	}
 	c.addCallerName(e)
+	c.addVariables(e)
 	if w.more != nil {
 		w.more(e)
 	}
@@ -276,6 +280,7 @@ func (p *picture) enter(x *channel, c *call) {
 func (p *picture) absorb(into, from *call) {
 	into.called, into.clicked = cmp.Or(into.called, from.called), into.clicked || from.clicked
 	into.via = cmp.Or(into.via, from.via)
+	into.inherit(from)
 	from.parts = nil
 	for _, x := range slices.Clone(from.channels) {
 		p.enter(x, into)

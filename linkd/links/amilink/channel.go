@@ -43,6 +43,11 @@ type channel struct {
 	app        string   // the device of the dialplan application that answered it
 	agent      string   // whose call from a queue it is
 	call       *call    // nil: it has left its call
+
+	visit             *visit     // its stay at the route point in queue
+	swapped           bool       // it is double, and back in the call that it consulted from
+	listens           bool       // it is a supervisor's, and hears its call without a bridge
+	records, recorded *recording // that it makes, and that is made of it
 }
 
 func (c *channel) wire() bool { return c.device == "" }

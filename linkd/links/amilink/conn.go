@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -28,6 +29,12 @@ type Conn struct {
 	kept     kept
 	deaf     deaf
 	making   map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
+	names    directory
+	denied   atomic.Pointer[string] // the permissions that the user lacks
+
+	turns    map[string]chan struct{} // by call: closed when its last script has ended
+	watchers []*watcher
+	started  chan struct{} // closed when the last request has taken its place; only for Serve's goroutine
 
 	reading, next *reading // of the lists: the one under way, and the one that waits for it
 	round         round
@@ -43,9 +50,12 @@ var classes = []string{"system", "call", "agent", "dialplan"}
 func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
 	c := &Conn{
 		Line: driver.NewLine(l.Limits), monitors: driver.NewMonitors(), o: l, own: own, log: l.Logger.With("link", l.Name), client: client,
-		making: make(map[string]func(bool)),
+		making: make(map[string]func(bool)), turns: make(map[string]chan struct{}), names: newDirectory(l.State, own),
 	}
-	c.picture = newPicture(newDirectory(l.State, own), c.told)
+	if l.Relay != nil {
+		c.names.keep = l.Relay.Keep
+	}
+	c.picture = newPicture(c.names, c.told)
 	return c
 }
 
@@ -84,6 +94,7 @@ func (c *Conn) start(ctx context.Context) error {
 	case <-ctx.Done():
 		return fmt.Errorf("read Asterisk's lists: %w", context.Cause(ctx))
 	}
+	c.checkPermissions()
 	c.Go(c.beat)
 	return nil
 }
@@ -134,6 +145,7 @@ func (c *Conn) event(m *ami.Message) {
 	for _, f := range c.facts {
 		c.Tell(f)
 	}
+	c.watch()
 }
 
 // ask writes an action; answered runs in the place of the answer.
@@ -190,6 +202,9 @@ func (c *Conn) Watches(device string) bool { return c.monitors.Watches(device) }
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
 	n.Edition, n.Monitors = "AMI "+c.client.Version, c.monitors.Count()
+	if denied := c.denied.Load(); denied != nil {
+		n.Lacks = *denied
+	}
 	if c.deaf.is.Load() {
 		n.Lacks = "Asterisk tells nothing of queues and agents: give its user read = agent, and restart the link on each node"
 	}

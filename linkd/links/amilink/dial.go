@@ -86,12 +86,6 @@ func (c *call) delivered() why {
 // whom it is for before it is on its way.
 const to = "HOLDLINE_TO"
 
-func (p *picture) varSet(m *ami.Message) {
-	if c := p.channels[m.Get("Uniqueid")]; c != nil && c.call != nil && m.Get("Variable") == to {
-		c.call.called, c.call.requested = strings.Clone(m.Get("Value")), true
-	}
-}
-
 func (p *picture) localBridge(m *ami.Message) {
 	if one, two := p.seen(m, "LocalOne"), p.seen(m, "LocalTwo"); one != nil && two != nil {
 		one.pair, two.pair = two, one
@@ -136,6 +130,7 @@ func (p *picture) dialBegin(m *ami.Message) {
 		p.depart(from, p.newCall(to.id))
 	}
 	from.call.reached(m.Get("Exten"), to.device)
+	p.leaveRoutePoint(from, partyOr(to.device))
 	p.leaveDialplan(from, partyOr(to.device))
 	p.forgetFailed(from.call, why{cause: "callForwardBusy", to: partyOr(to.device)})
 	to.dialler, from.call.ending = from, false

@@ -20,7 +20,7 @@ func (p *picture) maybeAnsweredByDialplan(c *channel, exten string) {
 	}
 	device := address(exten)
 	switch dn := p.dn(device); {
-	case dn != "" && p.kind(dn) == fsmpb.DeviceKind_ACD, p.queues[device], p.parkedAt(device):
+	case dn != "" && (p.kind(dn) == fsmpb.DeviceKind_ACD || p.kind(dn) == fsmpb.DeviceKind_ROUTE_POINT), p.queues[device], p.parkedAt(device):
 		return // the queue or the parked party follows
 	case !isNumber(device) || p.dial[p.endpoint(p.resolve(device))] != "" || dn != "" && p.kind(dn) == fsmpb.DeviceKind_STATION:
 		device = dialplanDevice

@@ -11,7 +11,9 @@
 // reconcile.go).
 //
 // A call that Asterisk makes for a client has the intent's number as its first channel's ID
-// (requests.go): a second one with the same ID isn't made while the first lives.
+// (makecall.go): a second one with the same ID isn't made while the first lives. Requests of several
+// steps are scripts (script.go). Route points (routepoint.go, routing.go), recording and listening
+// (overhear.go) rely on docs/deploy/asterisk/holdline.conf, which reports in channel variables.
 //
 // It never chooses a link, decides what is monitored or asked, or repeats a request that may have
 // been obeyed. It knows neither what phones do by themselves, such as a conference inside one, nor

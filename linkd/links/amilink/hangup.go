@@ -56,7 +56,7 @@ func (p *picture) requestsHangup(c *channel) {
 		p.requests++
 		c.request = p.requests
 	}
-	if c.call != nil && c.talks() {
+	if c.call != nil && c.talks() && !c.listens {
 		c.call.ending = true
 	}
 }
@@ -95,6 +95,7 @@ func (p *picture) hangup(m *ami.Message) {
 	if c == nil {
 		return
 	}
+	p.endRecording(c)
 	delete(p.channels, c.id)
 	p.over[c.id] = true
 	p.forgetLater(overFor, func() { delete(p.over, c.id) })
@@ -132,7 +133,7 @@ func (p *picture) hangup(m *ami.Message) {
 // leaveCall takes a channel out of its call, with the queue or application that it is in.
 func (p *picture) leaveCall(c *channel, w why) {
 	of, queue, app := c.call, c.queue, c.app
-	c.queue, c.app = "", ""
+	c.queue, c.app, c.visit = "", "", nil
 	if len(of.channels) == 1 && c.failed == "" && cmp.Or(queue, app) != "" { // the call ends with its last channel
 		c.released = true
 		p.update(of, c.device, w)

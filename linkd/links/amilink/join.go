@@ -31,6 +31,7 @@ func (p *picture) bridgeEnter(m *ami.Message) {
 	if c.call == nil { // it was transferred away, and yet it goes on
 		p.enter(c, p.newCall(c.id))
 	}
+	p.leaveRoutePoint(c, partyOr(""))
 	p.enterBridge(c, m.Get("BridgeUniqueid"))
 	if m.Get("SwapUniqueid") != "" || p.merging[c.bridge] > 0 {
 		p.later(meetingWait, func() { p.meet(c) })
@@ -134,7 +135,7 @@ func (p *picture) take(c *channel, into *call, cause string) {
 func (p *picture) depart(c *channel, to *call) {
 	from := c.call
 	if x := from.part(c.device); x != nil && c.held {
-		x.kept, c.double, c.held = true, true, false
+		x.kept, c.double, c.held, c.swapped = true, true, false, false
 	}
 	c.caller, c.exten = true, ""
 	p.take(c, to, "")
@@ -152,9 +153,13 @@ func (p *picture) held(c *channel) *call {
 	return nil
 }
 
-// comeBack: a consultation is over, and the first call is taken back.
+// comeBack takes a held call back. The other call ends for the channel, unless it holds that one now.
 func (p *picture) comeBack(c *channel, first *call) {
 	first.part(c.device).kept, c.double = false, false
+	if x := c.call.part(c.device); x != nil && c.held {
+		x.kept, c.double, c.held = true, true, false
+	}
+	c.swapped = c.double && !c.swapped
 	p.take(c, first, "")
 	p.update(first, c.device, why{})
 }
@@ -214,6 +219,7 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 			}
 		}
 		to.queue, to.app, to.taken, two.queue, two.app = two.queue, two.app, false, "", "" // it takes the transferer's place
+		to.visit, two.visit = two.visit, nil
 	}
 	p.leave(first, device)
 	p.leave(second, device)

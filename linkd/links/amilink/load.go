@@ -64,6 +64,9 @@ func draw(l lists, names directory, known known) *picture {
 		}
 	}
 	p.connect(l.channels)
+	for _, m := range l.channels {
+		p.listedState(m)
+	}
 	p.identifyListed(l.channels)
 	for _, m := range l.channels {
 		if agents[m.Get("BridgeID")] {

@@ -57,7 +57,7 @@ func (c *Conn) startReading() {
 		}{
 			{ami.NewAction("DeviceStateList"), &l.devices, false},
 			{ami.NewAction("QueueStatus"), &l.queues, false},
-			{ami.NewAction("Status", "Variables", "CHANNEL(onhold)", "AllVariables", "false"), &l.channels, true},
+			{ami.NewAction("Status", "Variables", listedVariables(c.own), "AllVariables", "false"), &l.channels, true},
 			{ami.NewAction("BridgeList"), &l.bridges, false},
 		} {
 			if !whole && q.into != &l.queues {
@@ -156,6 +156,9 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 					s := c.picture.snapshot(device)
 					s.Began = c.Last()
 					c.Tell(driver.SnapshotFact(s))
+					for _, x := range c.picture.waitingAt(device) {
+						c.Tell(x.routeRequest())
+					}
 				}
 				c.Answered(driver.Background)
 				done(err == nil)

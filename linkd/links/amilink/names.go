@@ -20,10 +20,16 @@ type directory struct {
 	aliases func(dn string) []string
 	kind    func(dn string) fsmpb.DeviceKind
 	context string // the dialplan context of the PBX's own phones
+
+	variables []string                             // that are attached data
+	agentIDs  bool                                 // members' names are agent IDs
+	routes    func() bool                          // the cluster takes route requests
+	keep      func(secret []byte) *fsmpb.SecretRef // stores collected digits outside the Raft log; nil: they are dropped
 }
 
 func newDirectory(state driver.State, own *Settings) directory {
-	d := directory{wanted: state.Wanted, aliases: state.Aliases, kind: state.Kind, context: own.Context}
+	d := directory{wanted: state.Wanted, aliases: state.Aliases, kind: state.Kind, context: own.Context, variables: own.Variables, agentIDs: own.AgentIDs}
+	d.routes = func() bool { return driver.Routes(state) }
 	if names, ok := state.(driver.Directory); ok {
 		d.dn = names.DN
 		return d

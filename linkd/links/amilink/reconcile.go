@@ -176,7 +176,7 @@ func (p *picture) snapshot(device string) *fsmpb.DeviceSnapshot {
 	slices.SortFunc(s.Calls, func(a, b *fsmpb.SnapshotCall) int { return strings.Compare(a.Call, b.Call) })
 	if a := p.agents[device]; a != nil {
 		state, reason := a.now()
-		s.Agents = []*fsmpb.Agent{{AgentId: device, State: state, LoggedOn: true, Reason: reason}}
+		s.Agents = []*fsmpb.Agent{{AgentId: p.agentID(device), State: state, LoggedOn: true, Reason: printable(reason)}}
 	}
 	return s
 }

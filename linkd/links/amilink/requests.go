@@ -15,7 +15,16 @@ import (
 
 // Execute implements driver.Conn.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
-	c.Ask(driver.Traffic, func() { c.Go(func() { c.execute(intent, order, done) }) }, done)
+	c.Ask(driver.Traffic, func() {
+		earlier, started := c.started, make(chan struct{})
+		c.started = started
+		c.Go(func() {
+			if earlier != nil {
+				<-earlier
+			}
+			c.execute(intent, order, started, done)
+		})
+	}, done)
 }
 
 // request is a client's request that is being carried out.
@@ -27,11 +36,19 @@ type request struct {
 	check    *ami.Action // asks whether the destination exists; nil: Asterisk checks that itself
 	open     int         // actions without an answer
 	finished func(error)
+	settled  bool
+
+	// Of a script.
+	still    func() error // reports why it may not go on
+	deadline time.Time
+	written  bool
 }
 
-func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+// execute closes started once the request has its place among those on its call.
+func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), started chan struct{}, done func(error)) {
 	o, err := order()
 	if err != nil {
+		close(started)
 		c.InTurn(func() {
 			c.Answered(driver.Traffic)
 			done(err)
@@ -46,6 +63,18 @@ func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), done 
 			c.Answered(driver.Traffic)
 			done(err)
 		}
+	}
+	r.still = func() error {
+		_, err := order()
+		return err
+	}
+	var steps script
+	var earlier <-chan struct{}
+	var release func()
+	c.InTurn(func() { steps, earlier, release = r.script() })
+	if close(started); steps != nil {
+		r.run(steps, earlier, release)
+		return
 	}
 	var actions []ami.Action
 	c.InTurn(func() {
@@ -120,29 +149,13 @@ func (r *request) answered(err error, limit driver.Timer) {
 	switch {
 	case errors.Is(err, ami.ErrRefused) && r.clears() && strings.Contains(err.Error(), "No such channel"): // it ended with another one
 	case errors.Is(err, ami.ErrRefused):
-		r.log.Info("request refused", "intent", r.intent, "error", err)
-		if r.result = r.refusal(); strings.Contains(err.Error(), "Permission denied") {
-			r.result = refuse("operation", "securityViolation") // the user lacks a right in manager.conf
-		}
+		r.result = r.refusedWith(err)
 	case err != nil: // the connection is over
 		r.finished(driver.ErrTimeout)
 		return
 	}
-	id := r.channelID()
 	if r.open--; r.open > 0 {
 		return
-	}
-	if r.Request.Service == fsmpb.Service_MAKE_CALL && r.result.Result == fsmpb.OutcomeResult_DONE {
-		if r.picture.channels[id] == nil && r.making[id] == nil { // queued, not done
-			r.making[id] = func(made bool) {
-				limit.Stop()
-				if !made {
-					r.result = refuse("operation", "invalidCallingDeviceID") // it isn't registered
-				}
-				r.settle()
-			}
-			return
-		}
 	}
 	limit.Stop()
 	r.settle()
@@ -161,7 +174,7 @@ func (c *Conn) made(id string, made bool) {
 }
 
 func (r *request) settle() {
-	r.result.Intent = r.intent
+	r.result.Intent, r.settled = r.intent, true
 	r.Tell(driver.OutcomeFact(r.result))
 	r.finished(nil)
 }
@@ -179,6 +192,8 @@ func (r *request) refusal() *fsmpb.Outcome {
 	switch r.Request.Service {
 	case fsmpb.Service_MAKE_CALL, fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER:
 		return refuse("operation", "invalidDestination")
+	case fsmpb.Service_CONSULTATION_CALL:
+		return refuse("operation", "requestIncompatibleWithConnection") // features.conf has no atxfer
 	case fsmpb.Service_SET_AGENT_STATE:
 		return refuse("operation", "invalidAgentState")
 	}
@@ -188,21 +203,20 @@ func (r *request) refusal() *fsmpb.Outcome {
 // actions are what Asterisk has to be asked for.
 func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	q := r.Request
-	goTo := func(name string, on *channel) []ami.Action {
-		r.check = new(ami.NewAction("Getvar", "Channel", on.id, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, q.Destination)))
-		return []ami.Action{ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", q.Destination, "Priority", "1")}
+	exten := q.Destination
+	if plain, err := r.destination(); err == nil {
+		exten = plain
 	}
-	for _, s := range []string{q.Destination, q.Device, q.Group} {
+	goTo := func(name string, on *channel) []ami.Action {
+		r.check = new(ami.NewAction("Getvar", "Channel", on.id, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
+		return append(r.setVariables(on.call), ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", exten, "Priority", "1"))
+	}
+	for _, s := range []string{exten, q.Device, q.Group} {
 		if !dialable(s) {
 			return nil, refuse("operation", "invalidDestination")
 		}
 	}
 	switch q.Service {
-	case fsmpb.Service_MAKE_CALL:
-		id := r.channelID()
-		r.result.Connection = &fsmpb.SwitchConn{Call: id, Device: q.Device}
-		return []ami.Action{ami.NewAction("Originate", "Channel", r.picture.dialString(q.Device), "Context", r.own.Context, "Exten", q.Destination, "Priority", "1",
-			"Async", "true", "ChannelId", id, "Variable", to+"="+q.Destination)}, nil
 	case fsmpb.Service_SET_AGENT_STATE:
 		return r.agent()
 	case fsmpb.Service_ANSWER_CALL, fsmpb.Service_HOLD_CALL, fsmpb.Service_RETRIEVE_CALL:
@@ -279,8 +293,17 @@ func (r *request) channels() (list []*channel) {
 func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 	q, p := r.Request, r.picture
 	device := p.resolve(q.Device)
-	if q.AgentId != "" && p.resolve(q.AgentId) != device {
-		return nil, refuse("operation", "invalidAgentIdentifier")
+	id, reason := p.agentID(device), strings.TrimSpace(q.Reason)
+	if q.AgentId != "" && q.AgentId != id && p.resolve(q.AgentId) != device {
+		if id = q.AgentId; q.Option != "loggedOn" || !p.deskIsFree(device, id) {
+			return nil, refuse("operation", "invalidAgentIdentifier")
+		}
+	}
+	switch {
+	case !harmless(reason):
+		return nil, refuse("operation", "invalidParameterValue")
+	case q.Option == "workingAfterCall":
+		reason = wrapUpReason
 	}
 	var members []*member // in the group, if the request names one
 	if a := p.agents[device]; a != nil {
@@ -294,7 +317,7 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 			return nil, refuse("operation", "invalidAgentState")
 		}
 		interf, state := p.newMember(device, r.own)
-		return []ami.Action{ami.NewAction("QueueAdd", "Queue", p.queueName(q.Group), "Interface", interf, "StateInterface", state, "MemberName", device)}, nil
+		return []ami.Action{ami.NewAction("QueueAdd", "Queue", p.queueName(q.Group), "Interface", interf, "StateInterface", state, "MemberName", id)}, nil
 	}
 	var asked []memberKey
 	for _, x := range members {
@@ -305,13 +328,23 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 		switch {
 		case q.Option == "loggedOff" && x.dynamic:
 			list = append(list, ami.NewAction("QueueRemove", "Queue", x.queue, "Interface", x.interf))
-		case (q.Option == "ready" || q.Option == "notReady") && !slices.Contains(asked, key):
+		case (q.Option == "ready" || q.Option == "notReady" || q.Option == "workingAfterCall") && !slices.Contains(asked, key):
 			asked = append(asked, key)
-			list = append(list, ami.NewAction("QueuePause", "Queue", key.queue, "Interface", x.interf, "Paused", fmt.Sprint(q.Option == "notReady"), "Reason", strings.TrimSpace(q.Reason)))
+			list = append(list, ami.NewAction("QueuePause", "Queue", key.queue, "Interface", x.interf, "Paused", fmt.Sprint(q.Option != "ready"), "Reason", reason))
 		}
 	}
 	if len(list) == 0 {
 		return nil, refuse("operation", "invalidAgentState")
 	}
 	return list, nil
+}
+
+// deskIsFree reports whether an agent may log on at a device: it has no other, and the agent is at no other.
+func (p *picture) deskIsFree(device, id string) bool {
+	for _, a := range p.agents {
+		if a.id == id {
+			return false
+		}
+	}
+	return p.agentIDs && p.agents[device] == nil && harmless(id) && len(id) <= maxCallerName
 }

@@ -42,14 +42,14 @@ func TestActions(t *testing.T) {
 		"answer":                       {on(fsmpb.Service_ANSWER_CALL, ringing, "1002", ""), false, []string{"serviceNotSupported"}},
 		"answer at a phone that obeys": {on(fsmpb.Service_ANSWER_CALL, ringing, "1002", ""), true, []string{"PJSIPNotify PJSIP/1002-0000004a Event=talk"}},
 		"hold at a phone that obeys":   {on(fsmpb.Service_HOLD_CALL, held, "1001", ""), true, []string{"PJSIPNotify PJSIP/1001-00000048 Event=hold"}},
-		"consult":                      {on(fsmpb.Service_CONSULTATION_CALL, held, "1001", "1004"), true, []string{"serviceNotSupported"}},
+		"escape":                       {on(fsmpb.Service_ESCAPE, held, "1001", "1004"), true, []string{"serviceNotSupported"}},
 		"pause everywhere":             {agent("notReady", ""), false, []string{"QueuePause Local/1001@from-queue/n true lunch", "QueuePause PJSIP/1001 true lunch"}},
 		"pause in one queue":           {agent("notReady", "7001"), false, []string{"QueuePause 7001 PJSIP/1001 true lunch"}},
 		"log on":                       {agent("loggedOn", "7003"), false, []string{"QueueAdd 7003 PJSIP/1001 PJSIP/1001 1001"}},
 		"log on nowhere":               {agent("loggedOn", ""), false, []string{"invalidAgentGroup"}},
 		"log a static member off":      {agent("loggedOff", ""), false, []string{"invalidAgentState"}},
 	} {
-		r := &request{Conn: &Conn{picture: p, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Order: x.order, result: &fsmpb.Outcome{}}
+		r := &request{Conn: &Conn{picture: p, names: p.directory, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Order: x.order, result: &fsmpb.Outcome{}}
 		actions, refusal := r.actions()
 		var got []string
 		for _, a := range actions {

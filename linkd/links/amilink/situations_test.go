@@ -220,7 +220,7 @@ func TestDeflectFindsTheCaller(t *testing.T) {
 			}
 		}
 		for _, device := range []string{"1001", "7001"} {
-			r := &request{Conn: &Conn{picture: p, own: &Settings{Context: "c"}}, Order: &driver.Order{
+			r := &request{Conn: &Conn{picture: p, names: p.directory, own: &Settings{Context: "c"}}, Order: &driver.Order{
 				Request: &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "1004"},
 				First:   &fsmpb.SwitchConn{Call: p.snapshot("1001").Calls[0].Call, Device: device},
 			}}

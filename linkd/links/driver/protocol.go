@@ -169,6 +169,13 @@ type Directory interface {
 	DN(name string) string
 }
 
+// Routes reports whether the cluster's feature level has durable routing dialogues. Below it, a
+// route request would end at once and move a call that another application may be routing.
+func Routes(s State) bool {
+	r, ok := s.(interface{ Routes() bool })
+	return ok && r.Routes()
+}
+
 // Place is where a device's events stand, where the switch numbers them.
 type Place struct {
 	Subscription string

@@ -1,0 +1,157 @@
+package amilink
+
+import (
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// A consultation is Asterisk's attended transfer by feature code: one channel holds one call and
+// talks in the other. Calls that a phone has on two channels are the phone's to join.
+
+// errNoFeature refuses a request that Asterisk would send to the other party as DTMF.
+var errNoFeature = refused("operation", "requestIncompatibleWithConnection")
+
+func (r *request) consult() error {
+	exten, err := r.destination()
+	if err != nil || strings.Trim(exten, "0123456789*+") != "" { // it is entered as DTMF
+		return errDestination
+	}
+	c, err := r.connected()
+	if err != nil {
+		return err
+	}
+	var first *call
+	if r.InTurn(func() {
+		if first = c.call; r.picture.held(c) != nil || c.held || r.picture.waits(c) {
+			err = errWrongState
+		}
+	}); err != nil {
+		return err
+	}
+	if err := r.inDialplan(c.id, r.own.Context, exten, errDestination); err != nil {
+		return err
+	}
+	switch features, err := r.get(c.id, "CHANNEL(dtmf_features)"); {
+	case err != nil:
+		return err
+	case !strings.Contains(features, "T"):
+		r.log.Warn("consultation refused: the channel may not transfer; give Dial and Queue the options tT", "intent", r.intent)
+		return errNoFeature
+	}
+	set, _ := r.assignments()
+	for _, v := range set {
+		if err := r.do(setvar(c.id, v.Key, v.Value)); err != nil {
+			return err
+		}
+	}
+	// No # ends the number: if Asterisk needs none, it starts a blind transfer.
+	return r.until(ami.NewAction("Atxfer", "Channel", c.id, "Exten", exten, "Context", r.own.Context), func() bool {
+		switch {
+		case c.call == nil || r.picture.channels[c.id] == nil:
+			r.result = refuse("operation", "invalidConnectionID")
+		case c.call == first:
+			return false
+		default:
+			r.result.Connection = &fsmpb.SwitchConn{Call: c.call.name, Device: c.device}
+		}
+		return true
+	})
+}
+
+// consulting finds the channel that talks in the request's active call and holds its held one.
+func (r *request) consulting() (c *channel, active, held *call, err error) {
+	if c, err = r.connected(); err != nil {
+		return nil, nil, nil, err
+	}
+	r.InTurn(func() {
+		if active, held = c.call, r.picture.held(c); held == nil || held.name != r.Second.GetCall() {
+			err = errNoFeature
+		}
+	})
+	return c, active, held, err
+}
+
+// reconnect ends the active call. After an AlternateCall that is the first call: CancelAtxfer would
+// drop the consulted party, and so would a hang-up in the first call unless the channel has left it.
+func (r *request) reconnect() error {
+	c, active, held, err := r.consulting()
+	if err != nil {
+		return err
+	}
+	var hangups []ami.Action
+	r.InTurn(func() {
+		for _, x := range active.channels {
+			if c.swapped && x != c && x.bridge == c.bridge {
+				hangups = append(hangups, ami.NewAction("Hangup", "Channel", x.id, "Cause", "16"))
+			}
+		}
+	})
+	if len(hangups) == 0 {
+		return r.do(ami.NewAction("CancelAtxfer", "Channel", c.id))
+	}
+	if err := r.feature(c, "atxferswap", r.await, func() bool { return c.call == held }); err != nil {
+		return err
+	}
+	return r.do(hangups...)
+}
+
+func (r *request) transfer() error {
+	c, active, held, err := r.consulting()
+	if err != nil {
+		return err
+	}
+	return r.until(ami.NewAction("Hangup", "Channel", c.id, "Cause", "16"), func() bool { return r.joined(active, held) })
+}
+
+func (r *request) conference() error {
+	c, active, held, err := r.consulting()
+	if err != nil {
+		return err
+	}
+	return r.feature(c, "atxferthreeway", r.until, func() bool { return r.joined(active, held) })
+}
+
+func (r *request) alternate() error {
+	c, _, held, err := r.consulting()
+	if err != nil {
+		return err
+	}
+	return r.feature(c, "atxferswap", r.until, func() bool { return c.call == held })
+}
+
+// joined reports whether one of two calls is gone, and names the other in the result.
+func (r *request) joined(one, other *call) bool {
+	calls := r.picture.calls
+	if calls[one.name] == one && calls[other.name] == other {
+		return false
+	}
+	if calls[one.name] != one {
+		one = other
+	}
+	r.result.Connection = &fsmpb.SwitchConn{Call: one.name, Device: r.First.Device}
+	if r.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.parts) > 0 {
+		r.result.Connection.Device = one.parts[len(one.parts)-1].device
+	}
+	return true
+}
+
+// feature enters a code of features.conf on a channel, as its user would. last writes its last digit.
+func (r *request) feature(c *channel, name string, last func(ami.Action, func() bool) error, shows func() bool) error {
+	code, err := r.get(c.id, "FEATURE("+name+")")
+	if err != nil {
+		return err
+	}
+	if code == "" {
+		return errNoFeature
+	}
+	var keys []ami.Action
+	for _, digit := range code {
+		keys = append(keys, ami.NewAction("PlayDTMF", "Channel", c.id, "Digit", string(digit), "Receive", "true"))
+	}
+	if err := r.do(keys[:len(keys)-1]...); err != nil {
+		return err
+	}
+	return last(keys[len(keys)-1], shows)
+}

@@ -1,0 +1,145 @@
+package amilink
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+const (
+	callContext = "holdline-call"
+	// answerAtOnce is the Call-Info header with which most desk phones can be set to answer.
+	answerAtOnce = "<sip:holdline.invalid>;answer-after=0"
+)
+
+// plainNumber removes the tel: scheme, its parameters and the visual separators from a number.
+// Any other text is returned as it is.
+func plainNumber(s string) string {
+	number := s
+	if len(s) > 4 && strings.EqualFold(s[:4], "tel:") {
+		number, _, _ = strings.Cut(s[4:], ";")
+		number = strings.ReplaceAll(number, "%23", "#")
+	}
+	if strings.HasPrefix(number, "+") {
+		number = strings.Replace(number, "(0)", "", 1) // the national prefix, as in +44 (0)20
+	}
+	number = strings.Map(func(r rune) rune {
+		if strings.ContainsRune(" \u00a0().-/", r) {
+			return -1
+		}
+		return r
+	}, number)
+	if !isNumber(number) {
+		return s
+	}
+	return number
+}
+
+// destination is the extension that a request dials.
+func (r *request) destination() (string, error) {
+	to := r.Request.Destination
+	if r.names.dn(to) == "" {
+		to = plainNumber(to)
+	}
+	if to == "" || !dialable(to) {
+		return "", errDestination
+	}
+	return to, nil
+}
+
+func (r *request) makeCall() error {
+	exten, err := r.destination()
+	if err != nil || !dialable(r.Request.Device) {
+		return errDestination
+	}
+	r.result.Connection = &fsmpb.SwitchConn{Call: r.channelID(), Device: r.Request.Device}
+	variables, _ := r.assignments()
+	header := ""
+	if r.Request.Option == "doNotPrompt" {
+		header = answerAtOnce
+	}
+	phones, err := r.contacts(r.Request.Device)
+	if err != nil {
+		return err
+	}
+	if phones != "" {
+		return r.originate("Local/s@"+callContext+"/n", r.own.Context, exten, append(variables,
+			ami.Header{Key: to, Value: exten}, ami.Header{Key: "HOLDLINE_IN", Value: r.own.Context},
+			ami.Header{Key: "HOLDLINE_PHONES", Value: phones}, ami.Header{Key: "HOLDLINE_ANSWER", Value: header}))
+	}
+	return r.ring(r.Request.Device, exten, r.own.Context, exten, append(variables, ami.Header{Key: "PJSIP_HEADER(add,Call-Info)", Value: header}))
+}
+
+// contacts lists a DN's PJSIP endpoints, separated by &, if they have several contacts and the
+// shipped dialplan can ring them all. Otherwise it is empty.
+func (r *request) contacts(dn string) (string, error) {
+	var endpoints []string
+	r.InTurn(func() {
+		for _, name := range r.picture.names(r.picture.resolve(dn)) {
+			if r.picture.dial[name] == "PJSIP/"+name && !r.picture.away[name] && dialable(name) {
+				endpoints = append(endpoints, name)
+			}
+		}
+	})
+	if len(endpoints) == 0 {
+		return "", nil
+	}
+	all, err := "&", error(nil)
+	if len(endpoints) == 1 {
+		all, err = r.get("", "PJSIP_DIAL_CONTACTS("+endpoints[0]+")")
+	}
+	shipped := ""
+	if err == nil && strings.Contains(all, "&") {
+		shipped, err = r.get("", "DIALPLAN_EXISTS("+callContext+",s,1)")
+	}
+	if shipped == "1" {
+		return strings.Join(endpoints, "&"), nil
+	}
+	if errors.Is(err, ami.ErrRefused) {
+		err = nil
+	}
+	return "", err
+}
+
+// ring calls a DN's phone, which shows a number, and sends it to an extension when it answers.
+// Originate's own CallerID would replace the phone's caller ID as well.
+func (r *request) ring(dn, shows, context, exten string, variables []ami.Header) error {
+	var phone string
+	r.InTurn(func() { phone = r.picture.dialString(dn) })
+	return r.originate(phone, context, exten, append(variables,
+		ami.Header{Key: "CONNECTEDLINE(num,i)", Value: shows}, ami.Header{Key: "CONNECTEDLINE(name,i)", Value: shows}, ami.Header{Key: to, Value: shows}))
+}
+
+// originate settles the request when its first channel exists, or Asterisk reports that it never will.
+func (r *request) originate(channel, context, exten string, variables []ami.Header) error {
+	id := r.channelID()
+	made := make(chan error, 1)
+	r.InTurn(func() {
+		r.making[id] = func(ok bool) {
+			if !ok && r.picture.channels[id] == nil {
+				r.result = refuse("operation", "invalidCallingDeviceID") // it isn't registered
+			}
+			r.settle()
+			made <- nil
+		}
+	})
+	if err := r.do(originateAction(id, channel, context, exten, variables)); err != nil {
+		if _, isRefusal := errors.AsType[*refusal](err); isRefusal || errors.Is(err, ami.ErrRefused) || !r.written {
+			r.InTurn(func() { delete(r.making, id) })
+		}
+		return err
+	}
+	return r.wait(made) // a later channel still gives the outcome
+}
+
+func originateAction(id, channel, context, exten string, variables []ami.Header) ami.Action {
+	a := ami.NewAction("Originate", "Channel", channel, "Context", context, "Exten", exten, "Priority", "1", "Async", "true", "ChannelId", id)
+	for _, v := range variables {
+		if v.Value != "" {
+			a.Headers = append(a.Headers, ami.Header{Key: "Variable", Value: v.Key + "=" + v.Value})
+		}
+	}
+	return a
+}

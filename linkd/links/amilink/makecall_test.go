@@ -1,0 +1,49 @@
+package amilink
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/transport/ami"
+)
+
+func TestPlainNumber(t *testing.T) {
+	for in, want := range map[string]string{
+		"tel:+1-555-0142;phone-context=x": "+15550142", "+44 (0)20 7946 0000": "+442079460000", "(555) 014.2": "5550142", "030/123": "030123",
+		"TEL:*97%23": "*97#", "sales-1": "sales-1", "1001,PIN=1": "1001,PIN=1", "()": "()",
+	} {
+		if got := plainNumber(in); got != want {
+			t.Errorf("plainNumber(%q) = %q, want %q", in, got, want)
+		}
+	}
+}
+
+func TestHarmless(t *testing.T) {
+	for _, text := range []string{"", "T 4711", "Müller-Ødegård", "a@b.example", "+49*#"} {
+		if !harmless(text) {
+			t.Errorf("%q is rejected", text)
+		}
+	}
+	for _, r := range "${}[](),&|;:?\"'`\\/<>^=!\r\n\x00" {
+		if harmless("a" + string(r)) {
+			t.Errorf("%q is accepted", r)
+		}
+	}
+}
+
+func TestMissingPermissions(t *testing.T) {
+	for commands, want := range map[string]string{
+		"Ping Redirect Originate QueueStatus QueuePause": "",
+		"Ping Redirect Originate":                        "", // no app_queue
+		"Ping Redirect QueueStatus":                      "write = originate (MakeCall, recording and listening), agent (SetAgentState):",
+		"":                                               "", // not a list of commands
+	} {
+		m := new(ami.Message)
+		for name := range strings.FieldsSeq(commands) {
+			m.Headers = append(m.Headers, ami.Header{Key: name, Value: "(Priv: all)"})
+		}
+		if got := missingPermissions(m, new(Settings)); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("with %q: %q, want %q", commands, got, want)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package amilink
+
+import (
+	"cmp"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// claimFor is how long a claim is used. The dialplan honours it for 5 s.
+const claimFor = 2 * time.Second
+
+var errLeft = refused("operation", fsm.LeftRoutePoint)
+
+// Route implements driver.Conn. Asterisk needs no registration, only the shipped dialplan.
+func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
+	if !c.names.routes() {
+		c.Line.Route(device, done, aborted)
+		return
+	}
+	c.Go(func() {
+		err := c.ask(ami.NewAction("Getvar", "Variable", "DIALPLAN_EXISTS("+routeContext+",s,1)"), func(a ami.Answer, err error) {
+			if err != nil && !errors.Is(err, ami.ErrRefused) {
+				done(false, false)
+				return
+			}
+			up := &fsmpb.RouterUp{Device: device, Up: true}
+			if missing := err == nil && a.Response.Get("Value") == "0"; missing {
+				up = &fsmpb.RouterUp{Device: device, Category: "operation", Value: "serviceNotSupported"}
+				c.log.Warn("route registration refused: include holdline.conf in Asterisk's dialplan", "device", device)
+			}
+			c.Tell(driver.RouterFact(up))
+			done(up.Up, true)
+		})
+		if err != nil {
+			c.InTurn(func() { done(false, false) })
+		}
+	})
+}
+
+// waiter is the caller at a route point whom a request is about; nil if there is none. It must be
+// called in turn.
+func (r *request) waiter() *channel {
+	if id := r.Request.SwitchRoute; id != "" {
+		for _, c := range r.picture.waitingAt(r.picture.resolve(r.Request.Device)) {
+			if c.visit.id == id {
+				return c
+			}
+		}
+	}
+	for _, c := range r.picture.calls[r.First.GetCall()].members() {
+		if c.visit != nil && c.queue == r.picture.resolve(r.First.Device) {
+			return c
+		}
+	}
+	return nil
+}
+
+// command has the dialplan of a waiting caller take a step. prepare runs first, with the caller's
+// channel. A Redirect cannot be conditional, so the caller is claimed before it is checked: the
+// dialplan announces that it is leaving before it looks for a claim, and one of the two sees the other.
+func (r *request) command(next string, prepare func(channel string) error) error {
+	gone := errNoConnection
+	if r.Request.SwitchRoute != "" {
+		gone = errLeft
+	}
+	var c *channel
+	var v *visit
+	var data []ami.Action
+	if r.InTurn(func() {
+		if c = r.waiter(); c != nil {
+			v, data = c.visit, r.setVariables(c.call)
+		}
+	}); c == nil {
+		return gone
+	}
+	err := prepare(c.id)
+	if err == nil {
+		err = r.claim(c, v, next, data, gone)
+	}
+	if errors.Is(err, ami.ErrRefused) && r.refusedWith(err).Value != "securityViolation" {
+		return gone // it has hung up
+	}
+	return err
+}
+
+func (r *request) claim(c *channel, v *visit, next string, data []ami.Action, gone error) error {
+	if err := r.do(data...); err != nil {
+		return err
+	}
+	claimed := time.Now()
+	if err := r.do(setvar(c.id, "HOLDLINE_CLAIM", next)); err != nil {
+		return err
+	}
+	value, err := r.get(c.id, stateVariable)
+	if err != nil {
+		return err
+	}
+	context, err := r.get(c.id, "CONTEXT")
+	switch s, _ := parseStep(value); {
+	case err != nil:
+		return err
+	case !s.stays() || s.visit != v.id || context != routeContext:
+		return gone
+	case time.Since(claimed) > claimFor:
+		return refused("systemResourceAvailibility", "resourceBusy")
+	}
+	var steps int
+	r.InTurn(func() { steps = v.steps })
+	return r.until(ami.NewAction("Redirect", "Channel", c.id, "Context", routeContext, "Exten", "command", "Priority", "1"), func() bool {
+		return c.visit != v || r.picture.channels[c.id] == nil || v.steps > steps && (next == "stop" || next == "play" && v.playing != "")
+	})
+}
+
+// routeSelect is RouteSelect, and DeflectCall at a route point.
+func (r *request) routeSelect() error {
+	return r.command("select", func(channel string) error {
+		to, err := r.destination()
+		if err != nil {
+			return err
+		}
+		if err := r.inDialplan(channel, r.own.Context, to, errDestination); err != nil {
+			return err
+		}
+		return r.do(setvar(channel, "HOLDLINE_CONTEXT", r.own.Context), setvar(channel, "HOLDLINE_NEXT", to))
+	})
+}
+
+func (r *request) routeEnd() error {
+	return r.command("default", func(string) error { return nil })
+}
+
+func (r *request) stopPlaying() error {
+	return r.command("stop", func(string) error { return nil })
+}
+
+func (r *request) play() error {
+	t, ok := driver.FindTreatment(r.Request, r.own.Prompts)
+	if !ok {
+		return refused("operation", "invalidMsgID")
+	}
+	return r.command("play", func(channel string) error {
+		return r.do(
+			setvar(channel, "HOLDLINE_MESSAGE", r.Request.Option), setvar(channel, "HOLDLINE_SOUND", cmp.Or(t.Tone, "prompt")),
+			setvar(channel, "HOLDLINE_FILE", t.Prompt), setvar(channel, "HOLDLINE_COLLECT", strconv.Itoa(int(r.Request.Collect))),
+			setvar(channel, "HOLDLINE_FOR", strconv.FormatFloat(t.Duration.Seconds(), 'f', 3, 64)),
+		)
+	})
+}
