@@ -78,6 +78,9 @@ var layouts = func() map[reflect.Type]*layout {
 	for _, d := range documents {
 		add(d)
 	}
+	for _, d := range requestDocuments {
+		add(d)
+	}
 	for _, d := range eventDocuments {
 		add(d)
 	}

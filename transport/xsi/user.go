@@ -60,10 +60,9 @@ func (u User) Dial(ctx context.Context, d DialRequest) (*CallStartInfo, error) {
 	return u.begin(ctx, "/new", d.Address)
 }
 
-// BargeIn enters the call at an address. That it is asked like Dial, with the
-// address in the query, is inferred: only its name is certain.
+// BargeIn enters the call at an address (§3.5.4.36).
 func (u User) BargeIn(ctx context.Context, address string) (*CallStartInfo, error) {
-	return u.begin(ctx, "/BargeIn", address)
+	return u.begin(ctx, "/DirectedCallPickupBargeIn", address)
 }
 
 // Talk answers a call that has AllowAnswer, or retrieves one that has

@@ -71,7 +71,7 @@ func TestUser_Actions(t *testing.T) {
 		told("pause", "PUT "+call+"/PauseRecording", func(ctx context.Context, u User) error { return u.PauseRecording(ctx, id) }),
 		told("resume", "PUT "+call+"/ResumeRecording", func(ctx context.Context, u User) error { return u.ResumeRecording(ctx, id) }),
 		told("stop", "PUT "+call+"/StopRecording", func(ctx context.Context, u User) error { return u.StopRecording(ctx, id) }),
-		begun("barge in", "POST "+callsBase+"/BargeIn?address=300", func(ctx context.Context, u User) (*CallStartInfo, error) {
+		begun("barge in", "POST "+callsBase+"/DirectedCallPickupBargeIn?address=300", func(ctx context.Context, u User) (*CallStartInfo, error) {
 			return u.BargeIn(ctx, "300")
 		}),
 		{"confer", func(ctx context.Context, c *Client) (any, error) {

@@ -49,7 +49,7 @@ func (vs *views) agentFacts(device string, info *xsi.AgentStateInfo) []*fsmpb.Fa
 	}
 	var facts []*fsmpb.Fact
 	for _, t := range events {
-		facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: t, Via: device, Device: device, AgentId: device}}})
+		facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: t, Via: device, Device: device, AgentId: device, Reason: v.agent.GetReason()}}})
 	}
 	return facts
 }

@@ -55,6 +55,9 @@ type Options struct {
 	// events that come here are sent on to them.
 	State driver.State
 
+	// Keep stores collected digits outside the Raft log; nil: they are dropped.
+	Keep func(secret []byte) *fsmpb.SecretRef
+
 	Logger hclog.Logger
 	Trace  *trace.Source // keeps what is said; nil: nobody does
 	// Odd, if set, counts what was forgiven or skipped, by what it was.

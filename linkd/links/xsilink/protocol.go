@@ -50,6 +50,10 @@ type Settings struct {
 	// CallAuditRate is how many devices with live calls are audited per second; 0: 50. It has no
 	// default tag, because nodes of earlier releases reject a stored setting that they do not know.
 	CallAuditRate int `hcl:"call_audit_rate" range:"1..1000"`
+	// Prompts are the audio files that PlayMessage may play, as name=URL.
+	Prompts []string `hcl:"prompts" form:"audio"`
+	// Hoteling lets SetAgentState name another user as the agent at a device.
+	Hoteling bool `hcl:"hoteling"`
 }
 
 var defaultPackages = []xsi.Package{
@@ -81,6 +85,9 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),
 		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace,
+	}
+	if l.Relay != nil {
+		o.Keep = l.Relay.Keep
 	}
 	var err error
 	if l.TokenFile != "" {

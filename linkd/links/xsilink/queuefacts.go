@@ -43,7 +43,7 @@ func (w *waiting) tell(typ fsmpb.EventType, subject, cause string) *fsmpb.CallEv
 	switch typ {
 	case fsmpb.EventType_QUEUED, fsmpb.EventType_DELIVERED:
 		e.Calling, e.Called = w.party(w.call.RemoteParty), named(w.device)
-	case fsmpb.EventType_CALL_INFORMATION, fsmpb.EventType_STOP:
+	case fsmpb.EventType_CALL_INFORMATION, fsmpb.EventType_STOP, fsmpb.EventType_PLAY:
 	default:
 		w.v.drop(w.h.id)
 	}
@@ -122,12 +122,15 @@ var completions = map[string]string{
 }
 
 // treated tells that a treatment has ended. Digits that the caller dialled meanwhile
-// may be a secret and stay behind.
+// may be a secret, and stay out of the Raft log.
 func (w *waiting) treated(x *xsi.RoutePointEvent) []*fsmpb.Fact {
 	e := w.tell(fsmpb.EventType_STOP, w.device, "normal")
 	e.Message = treatments[x.Type]
 	if x.Result != nil && completions[x.Result.Completion] != "" {
 		e.Cause = completions[x.Result.Completion]
+	}
+	if x.Result != nil && x.Result.Digits != "" && w.o.Keep != nil {
+		e.Collected = w.o.Keep([]byte(x.Result.Digits))
 	}
 	return w.facts
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
@@ -86,6 +87,8 @@ func (r *request) refusal(err error) (category, value string) {
 		return "systemResourceAvailibility", "resourceOutOfService"
 	case status.Status == http.StatusNotFound && r.Request.Service == fsmpb.Service_MAKE_CALL:
 		return "operation", "invalidCallingDeviceID"
+	case status.Status == http.StatusNotFound && r.Request.SwitchRoute != "":
+		return "operation", fsm.LeftRoutePoint
 	case status.Status == http.StatusNotFound && r.First == nil:
 		return "operation", "invalidDeviceID"
 	case status.Status == http.StatusNotFound:
@@ -107,6 +110,8 @@ var refusals = map[fsmpb.Service][2]string{
 	fsmpb.Service_CONSULTATION_CALL:    {"operation", "invalidDestination"},
 	fsmpb.Service_SINGLE_STEP_TRANSFER: {"operation", "invalidDestination"},
 	fsmpb.Service_DEFLECT_CALL:         {"operation", "invalidDestination"},
+	fsmpb.Service_ROUTE_SELECT:         {"operation", "invalidDestination"},
+	fsmpb.Service_ROUTE_END:            {"operation", "generic"},
 	fsmpb.Service_SET_AGENT_STATE:      {"operation", "invalidAgentState"},
 	fsmpb.Service_SET_FORWARDING:       {"operation", "invalidForwardingDestination"},
 	fsmpb.Service_ANSWER_CALL:          {"stateIncompatibility", "noCallToAnswer"},
@@ -155,14 +160,19 @@ type act func(*request, context.Context) error
 // onCall are the requests about one call, onCalls those about an active call and a held one.
 var (
 	onCall = map[fsmpb.Service]act{
-		fsmpb.Service_ANSWER_CALL:          func(r *request, ctx context.Context) error { return r.user.Talk(ctx, r.first.id) },
-		fsmpb.Service_RETRIEVE_CALL:        (*request).talk,
-		fsmpb.Service_HOLD_CALL:            (*request).hold,
-		fsmpb.Service_CLEAR_CONNECTION:     (*request).clear,
-		fsmpb.Service_CLEAR_CALL:           (*request).clear,
-		fsmpb.Service_CONSULTATION_CALL:    func(r *request, ctx context.Context) error { return r.aside(ctx, (*request).dial) },
-		fsmpb.Service_SINGLE_STEP_TRANSFER: (*request).sendOn,
-		fsmpb.Service_DEFLECT_CALL:         (*request).sendOn,
+		fsmpb.Service_ANSWER_CALL:            func(r *request, ctx context.Context) error { return r.user.Talk(ctx, r.first.id) },
+		fsmpb.Service_RETRIEVE_CALL:          (*request).talk,
+		fsmpb.Service_HOLD_CALL:              (*request).hold,
+		fsmpb.Service_CLEAR_CONNECTION:       (*request).clear,
+		fsmpb.Service_CLEAR_CALL:             (*request).clear,
+		fsmpb.Service_CONSULTATION_CALL:      func(r *request, ctx context.Context) error { return r.aside(ctx, (*request).dial) },
+		fsmpb.Service_SINGLE_STEP_TRANSFER:   (*request).sendOn,
+		fsmpb.Service_DEFLECT_CALL:           (*request).sendOn,
+		fsmpb.Service_SINGLE_STEP_CONFERENCE: (*request).listen,
+		fsmpb.Service_RECORD_MESSAGE:         (*request).record,
+		fsmpb.Service_SUSPEND_RECORDING:      func(r *request, ctx context.Context) error { return r.user.PauseRecording(ctx, r.first.id) },
+		fsmpb.Service_RESUME_RECORDING:       func(r *request, ctx context.Context) error { return r.user.ResumeRecording(ctx, r.first.id) },
+		fsmpb.Service_STOP_RECORDING:         func(r *request, ctx context.Context) error { return r.user.StopRecording(ctx, r.first.id) },
 		fsmpb.Service_GENERATE_DIGITS: func(r *request, ctx context.Context) error {
 			return r.user.TransmitDTMF(ctx, r.first.id, string(r.Secret.Digits))
 		},
@@ -184,8 +194,13 @@ func (r *request) action(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
 	if a, refusal = r.feature(); a != nil || refusal != nil {
 		return a, refusal
 	}
+	if a, refusal = r.atRoutePoint(ctx); a != nil || refusal != nil {
+		return a, refusal
+	}
 	service := r.Request.Service
 	switch service {
+	case fsmpb.Service_ASSOCIATE_DATA:
+		return nil, r.result // the state keeps it
 	case fsmpb.Service_MAKE_CALL:
 		return (*request).dial, nil
 	case fsmpb.Service_CLEAR_CALL:
@@ -214,7 +229,7 @@ func (r *request) action(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
 	if a == nil {
 		return nil, refuse("operation", "serviceNotSupported")
 	}
-	return a, nil
+	return a, r.mayListen()
 }
 
 // by says whose request it is.
@@ -353,11 +368,14 @@ func (r *request) feature() (a act, refusal *fsmpb.Outcome) {
 		case !ok:
 			return nil, refuse("operation", "invalidAgentState")
 		case q.AgentId != "" && q.AgentId != q.Device:
+			if a := r.hotDesk(state); a != nil {
+				return a, nil
+			}
 			return nil, refuse("operation", "invalidAgentIdentifier") // an agent is the user
 		case q.Group != "":
 			return nil, refuse("operation", "invalidAgentGroup") // BroadWorks has one state for all queues
 		}
-		return func(r *request, ctx context.Context) error { return r.user.SetAgent(ctx, xsi.CallCenter{State: state}) }, nil
+		return func(r *request, ctx context.Context) error { return r.user.SetAgent(ctx, agentSetting(state, q)) }, nil
 	case fsmpb.Service_SET_DO_NOT_DISTURB:
 		return service(xsi.Service{Name: xsi.ServiceDoNotDisturb, Active: &q.On}), nil
 	case fsmpb.Service_SET_FORWARDING:

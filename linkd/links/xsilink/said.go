@@ -51,12 +51,12 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 
 // namesIn are the parts of a path behind which somebody's name stands, and what that is.
 var namesIn = map[string]trace.Kind{
-	"user": trace.Device, "calls": trace.Part, "ConsultTransfer": trace.Part, "channel": trace.Ref, "channelset": trace.Ref,
+	"user": trace.Device, "routepoint": trace.Device, "calls": trace.Part, "ConsultTransfer": trace.Part, "channel": trace.Ref, "channelset": trace.Ref,
 	"subscription": trace.Monitor, "ApplicationController": trace.Plain,
 }
 
 // actions stand behind calls and channel where no name does.
-var actions = []string{"new", "BargeIn", "Conference", "HookStatus", "eventresponse"}
+var actions = []string{"new", "DirectedCallPickupBargeIn", "SilentMonitor", "Conference", "HookStatus", "eventresponse"}
 
 // readLine reads a request's method and path, which an answer has behind its status.
 func readLine(line string) (name string, fields []trace.Field) {

@@ -82,13 +82,9 @@ func (vs *views) facts(device string, e *xsi.SubscriptionEvent) []*fsmpb.Fact {
 	case *xsi.QueueSnapshot:
 		return entries(vs, device, d.Entries, vs.entry)
 	case *xsi.RoutePointEvent:
-		w := vs.point(device, &d.Entry)
-		if treatments[d.Type] != "" {
-			return w.treated(d)
-		}
-		return w.happens(d.Type, 0, d.Redirect, d.TreatmentStarted)
+		return vs.routePointFacts(device, d)
 	case *xsi.RoutePointSnapshot:
-		return entries(vs, device, d.Entries, vs.point)
+		return append(entries(vs, device, d.Entries, vs.point), vs.routeRequests(device, d.Entries...)...)
 	case *xsi.RoutePointFailedEvent:
 		return []*fsmpb.Fact{feature(device, &fsmpb.FeatureEvent{Type: fsmpb.EventType_OUT_OF_SERVICE})}
 	case *xsi.RoutePointRecoveredEvent:

@@ -1,0 +1,172 @@
+package xsilink
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// Routing at route points. A dialogue is named by the callId of its queue entry.
+
+// Route implements driver.Conn. The route point's subscription brings its calls.
+func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
+	if !driver.Routes(c.o.State) {
+		c.Line.Route(device, done, aborted)
+		return
+	}
+	c.InTurn(func() {
+		up := &fsmpb.RouterUp{Device: device, Up: true}
+		if device != "" && c.o.kind(device) != routePoint {
+			up = &fsmpb.RouterUp{Device: device, Category: "operation", Value: "invalidDeviceID"}
+		}
+		c.Tell(driver.RouterFact(up))
+		done(up.Up, true)
+	})
+}
+
+// starts are the numbers of the treatments, by the events that start them.
+var starts = map[xsi.EventType]string{
+	"RoutePointBusyStartedEvent": "0", "RoutePointMOHStartedEvent": "1", "RoutePointRingbackStartedEvent": "2",
+	"RoutePointSilenceStartedEvent": "3", xsi.RoutePointTreatmentStarted: "4",
+}
+
+// routePointFacts maps an event about one call at a route point.
+func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.Fact {
+	w := vs.point(point, &e.Entry)
+	report := func(end *fsmpb.RouteEnded) {
+		end.SwitchRoute = strings.Clone(e.Entry.CallID)
+		w.facts = append(w.facts, &fsmpb.Fact{Body: &fsmpb.Fact_RouteEnded{RouteEnded: end}})
+	}
+	switch {
+	case treatments[e.Type] != "":
+		return w.treated(e)
+	case !driver.Routes(vs.o.State):
+	case starts[e.Type] != "":
+		w.tell(fsmpb.EventType_PLAY, point, "normal").Message = starts[e.Type]
+		return w.facts
+	case e.Type == xsi.RoutePointCallAdded:
+		return append(w.happens(e.Type, 0, nil, false), vs.routeRequests(point, e.Entry)...)
+	case e.Type == xsi.RoutePointCallAnsweredByAgent:
+		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(w.agent)})
+	case e.Type == xsi.RoutePointCallTransferred && e.Redirect != nil:
+		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(number(e.Redirect.Address))})
+	case e.Type == xsi.RoutePointCallBounced && e.Redirect == nil:
+		report(&fsmpb.RouteEnded{Reroute: true})
+	}
+	return w.happens(e.Type, 0, e.Redirect, e.TreatmentStarted)
+}
+
+// routeRequests asks for routes for the incoming calls that are not offered to an agent.
+func (vs *views) routeRequests(point string, entries ...xsi.RoutePointEntry) (facts []*fsmpb.Fact) {
+	for _, x := range entries {
+		if x.AnsweringUser == "" && !x.Outgoing && driver.Routes(vs.o.State) {
+			facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{
+				SwitchRoute: strings.Clone(x.CallID), Device: point, Call: &fsmpb.SwitchConn{Call: strings.Clone(x.ExtTrackingID), Device: point},
+				Calling: vs.party(x.RemoteParty), Current: named(point), Durable: true,
+			}}})
+		}
+	}
+	return facts
+}
+
+// atRoutePoint finds the action for a request about a call at a route point. Both are nil for any
+// other request.
+func (r *request) atRoutePoint(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
+	q, device := r.Request, r.First.GetDevice()
+	gone := refuse("operation", "invalidConnectionID")
+	var action xsi.Document
+	switch q.Service {
+	case fsmpb.Service_ROUTE_SELECT, fsmpb.Service_ROUTE_END:
+		device, gone = q.Device, refuse("operation", fsm.LeftRoutePoint)
+	case fsmpb.Service_DEFLECT_CALL:
+		if r.o.kind(device) != routePoint {
+			return nil, nil
+		}
+	case fsmpb.Service_STOP_PLAYING: // there is no such action, but a treatment replaces the one before
+		action = &xsi.RoutePointPlaySilence{Seconds: new(1)}
+	case fsmpb.Service_PLAY_MESSAGE:
+		t, ok := driver.FindTreatment(q, r.o.Prompts)
+		if !ok {
+			return nil, refuse("operation", "invalidMsgID")
+		}
+		action = play(t, int(q.Collect))
+	default:
+		return nil, nil
+	}
+	if r.o.kind(device) != routePoint {
+		return nil, gone
+	}
+	point := r.client.RoutePoint(r.userID(device))
+	entry, err := r.queued(ctx, point)
+	switch {
+	case errors.Is(err, xsi.ErrNotFound), err == nil && entry.AnsweringUser != "":
+		return nil, gone // a selection that is sent again ends here
+	case err != nil:
+		return nil, refuse("systemResourceAvailibility", "resourceBusy")
+	}
+	return func(r *request, ctx context.Context) error {
+		switch {
+		case action != nil:
+			return point.Act(ctx, entry.CallID, action)
+		case q.Service == fsmpb.Service_ROUTE_END:
+			return point.Fail(ctx, entry.CallID)
+		}
+		return r.distribute(ctx, point, entry.CallID)
+	}, nil
+}
+
+// queued asks the server for the request's call. A new leader's view may not have it yet, or may
+// lack an offer that its predecessor made.
+func (r *request) queued(ctx context.Context, point xsi.RoutePoint) (xsi.RoutePointEntry, error) {
+	r.looked = true
+	all, err := point.Queue(ctx)
+	if err != nil {
+		return xsi.RoutePointEntry{}, err
+	}
+	i := slices.IndexFunc(all, func(x xsi.RoutePointEntry) bool {
+		return x.CallID == r.Request.SwitchRoute || r.First != nil && x.ExtTrackingID == r.First.Call
+	})
+	if i < 0 {
+		return xsi.RoutePointEntry{}, xsi.ErrNotFound
+	}
+	return all[i], nil
+}
+
+// distribute offers a call to a station, so that it comes back if it is not answered. It transfers
+// a call to any other destination, and to a station that is not an agent of the route point.
+func (r *request) distribute(ctx context.Context, point xsi.RoutePoint, call string) error {
+	to := r.Request.Destination
+	if names, ok := r.o.State.(driver.Directory); ok && names.DN(to) != "" && r.o.kind(to) == person {
+		err := point.Act(ctx, call, &xsi.RoutePointDistribute{AgentID: r.userID(names.DN(to))})
+		if !refused(err) {
+			return err
+		}
+		if entry, unknown := r.queued(ctx, point); unknown != nil || entry.AnsweringUser != "" || r.still() != nil {
+			return err
+		}
+	}
+	return point.Act(ctx, call, &xsi.RoutePointBlindTransfer{Address: xsi.Address{URI: to}})
+}
+
+// play is the action for a treatment that collects some digits.
+func play(t driver.Treatment, digits int) xsi.Document {
+	sound := xsi.RoutePointPlayMusicOnHold{Seconds: new(int((t.Duration + time.Second - 1) / time.Second)), DigitMap: strings.Repeat("x", digits)}
+	switch t.Tone {
+	case "busy":
+		return &xsi.RoutePointPlayBusy{Seconds: sound.Seconds, Pattern: "Normal"}
+	case "music":
+		return &sound
+	case "ringback":
+		return (*xsi.RoutePointPlayRingBack)(&sound)
+	case "silence":
+		return (*xsi.RoutePointPlaySilence)(&sound)
+	}
+	return &xsi.RoutePointPlayTreatment{URL: t.Prompt, DigitMap: sound.DigitMap}
+}
