@@ -49,6 +49,7 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.DurationFlag{Name: "segment-gap", Destination: &o.CSTA.SegmentGap, Usage: "pause between two segments"},
 		&cli.DurationFlag{Name: "keepalive", Destination: &o.CSTA.Keepalive, Usage: "idle time before the switch sends SystemStatus; negative = never", Value: 30 * time.Second},
 		&cli.DurationFlag{Name: "reply-timeout", Destination: &o.CSTA.ReplyTimeout, Usage: "time limit for a router's RouteSelect", Value: 2 * time.Second},
+		&cli.DurationFlag{Name: "route-wait", Destination: &o.RouteWait, Usage: "how long a call waits for a router at an Asterisk or BroadWorks route point; 0 = it takes the default route at once"},
 		&cli.StringSliceFlag{Name: "ami-setup", Usage: "`NAME` of a way in which the Asterisk differs from a plain one; repeat for several: " + strings.Join(amiface.SetupNames(), ", ")},
 		&cli.StringFlag{Name: "xsi-domain", Destination: &o.Xsi.Domain, Usage: "domain part of user IDs", Value: "pbx.example"},
 		&cli.StringFlag{Name: "xsi-user-prefix", Destination: &o.Xsi.UserPrefix, Usage: "text before the number in user IDs, such as Desk_"},

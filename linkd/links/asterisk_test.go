@@ -163,7 +163,7 @@ func TestAsteriskRequests(t *testing.T) {
 		done(at(fsmpb.Service_SINGLE_STEP_TRANSFER, "1902", "connected", "1903"))
 		p.want(call.GetCall(), "1900 connected, 1903 alerting")
 		r.do(switchsim.Move{Action: "answer", Device: "1903"})
-		for _, s := range []fsmpb.Service{fsmpb.Service_HOLD_CALL, fsmpb.Service_CONSULTATION_CALL} {
+		for _, s := range []fsmpb.Service{fsmpb.Service_HOLD_CALL, fsmpb.Service_ESCAPE} {
 			if got := ask(at(s, "1903", "connected", "1904")); got.GetValue() != "serviceNotSupported" {
 				t.Errorf("%v: %v", s, got)
 			}

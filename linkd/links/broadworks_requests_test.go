@@ -210,7 +210,7 @@ func TestBroadWorksRefusals(t *testing.T) {
 		}{
 			{&fsmpb.Request{Service: fsmpb.Service_ANSWER_CALL, First: conn}, "stateIncompatibility/noCallToAnswer"},
 			{&fsmpb.Request{Service: fsmpb.Service_RETRIEVE_CALL, First: conn}, "stateIncompatibility/noHeldCall"},
-			{&fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, First: conn, Destination: "1902"}, "operation/serviceNotSupported"},
+			{&fsmpb.Request{Service: fsmpb.Service_ESCAPE, First: conn}, "operation/serviceNotSupported"},
 			{&fsmpb.Request{Service: fsmpb.Service_SET_AGENT_STATE, Device: "1900", Option: "ready"}, "operation/invalidAgentState"},
 			{makeCall("1900", "7777777"), "operation/invalidDestination"},
 			{&fsmpb.Request{Service: fsmpb.Service_CONSULTATION_CALL, First: conn, Destination: "7777777"}, "operation/invalidDestination"},

@@ -36,6 +36,7 @@ func New(opt Options) (*Switch, error) {
 		return nil, err
 	}
 	s := &Switch{Switch: host.New(opt.Place, opt.Options), opt: opt}
+	s.CSTA = cstaface.New(s.Switch, opt.CSTA) // first, because the others may take over its route points
 	if len(opt.Xsi.XSPs) > 0 {
 		s.xsi = xsiface.New(s.Switch, opt.Xsi)
 		s.Add(s.xsi)
@@ -44,7 +45,6 @@ func New(opt Options) (*Switch, error) {
 		s.ami = amiface.New(s.Switch, opt.AMI)
 		s.Add(s.ami)
 	}
-	s.CSTA = cstaface.New(s.Switch, opt.CSTA)
 	s.Add(s.CSTA)
 	return s, nil
 }

@@ -1,6 +1,7 @@
 package amiface
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,9 +21,14 @@ var actions = map[string]func(b *book, q map[string]string) error{
 				}
 			}
 		}
-		b.ids = append(b.ids, q["ChannelId"])
 		var err error = errChannel
-		if d := b.station(q["Channel"]); d != nil {
+		switch d := b.station(q["Channel"]); {
+		case q["Context"] == "holdline-record":
+			err = b.record(q)
+		case d != nil && q["Context"] == "holdline-listen":
+			err = b.listen(q, d.ID)
+		case d != nil:
+			b.ids = append(b.ids, q["ChannelId"])
 			_, err = b.m.Phones.MakeCall(d.ID, q["Exten"], false, model.Data{})
 		}
 		if err != nil {
@@ -31,8 +37,25 @@ var actions = map[string]func(b *book, q map[string]string) error{
 		}
 		return nil
 	},
+	"Atxfer":       (*book).atxfer,
+	"CancelAtxfer": (*book).cancelAtxfer,
+	"MixMonitorMute": func(b *book, q map[string]string) error {
+		if b.recorded(q["Channel"]) == nil {
+			return errChannel
+		}
+		return nil
+	},
 	"Hangup": func(b *book, q map[string]string) error {
+		if x := b.recorded(q["Channel"]); x != nil {
+			b.stopRecorder(x)
+			return nil
+		}
 		return b.on(q, func(c *model.Call, x *channel) error {
+			if x.consults != nil {
+				held, active := b.sides(x)
+				_, _, err := b.m.Phones.Merge(held, active, x.device, false)
+				return err
+			}
 			b.m.Calls.Drop(c, x.device, "normalClearing")
 			return nil
 		})
@@ -44,6 +67,9 @@ var actions = map[string]func(b *book, q map[string]string) error{
 	},
 	"Redirect": func(b *book, q map[string]string) error { // of who called, while it rings or waits
 		return b.on(q, func(c *model.Call, x *channel) error {
+			if q["Context"] == routeContext {
+				return b.command(x)
+			}
 			if !b.exists(q["Exten"]) { // Asterisk does not check: the caller's dialplan ends
 				b.m.Calls.Drop(c, x.device, "normalClearing")
 				return nil
@@ -58,6 +84,9 @@ var actions = map[string]func(b *book, q map[string]string) error{
 	},
 	"PlayDTMF": func(b *book, q map[string]string) error {
 		return b.on(q, func(c *model.Call, x *channel) error {
+			if q["Receive"] == "true" {
+				return b.press(x, q["Digit"])
+			}
 			b.m.Phones.SendDigits(c, x.device, q["Digit"])
 			return nil
 		})
@@ -102,13 +131,36 @@ func (b *book) exists(exten string) bool {
 	return model.IsOutside(exten) || slices.ContainsFunc(b.m.Devices, func(d *model.Device) bool { return d.ID == exten })
 }
 
-// variable is the value that Getvar returns. DIALPLAN_EXISTS is the only function.
-func (b *book) variable(name string) string {
+// setVariable is Setvar on a channel.
+func (b *book) setVariable(q map[string]string) error {
+	if x := b.recorded(q["Channel"]); x != nil {
+		b.set(x.recorder, q["Variable"], q["Value"])
+		return nil
+	}
+	return b.on(q, func(_ *model.Call, x *channel) error {
+		b.set(x, q["Variable"], q["Value"])
+		return nil
+	})
+}
+
+// functions are those whose value is the same on every channel.
+var functions = map[string]string{"CHANNEL(dtmf_features)": "T", "FEATURE(atxferthreeway)": "*3", "FEATURE(atxferswap)": "*4"}
+
+// variable is the value that Getvar returns.
+func (b *book) variable(q map[string]string) string {
+	name := q["Variable"]
+	value := functions[name]
+	_ = b.on(q, func(_ *model.Call, x *channel) error { // a global variable has no channel
+		if value = cmp.Or(value, x.variables[name]); name == "CONTEXT" {
+			value = x.context()
+		}
+		return nil
+	})
 	arguments, ok := strings.CutPrefix(name, "DIALPLAN_EXISTS(")
 	switch list := strings.Split(arguments, ","); {
 	case !ok || len(list) < 2:
-		return ""
-	case b.exists(strings.TrimSuffix(list[1], ")")):
+		return value
+	case strings.HasPrefix(list[0], "holdline-"), b.exists(strings.TrimSuffix(list[1], ")")):
 		return "1"
 	}
 	return "0"

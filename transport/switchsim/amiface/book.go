@@ -21,6 +21,8 @@ type book struct {
 	versions map[string]uint64 // of agents' states, by device
 	ids      []string          // that clients gave for calls that are about to be made
 	late     []func()          // Hangup events that wait for the end of the batch
+	visits   int               // to route points so far
+	spy      string            // the channel ID of the supervisor who is about to listen
 }
 
 // call is a call with its channels.
@@ -47,6 +49,10 @@ type channel struct {
 	held             bool
 	dialler          *channel
 	agent            string // the queue from which it has the call
+	variables        map[string]string
+	visit            *visit
+	consults         *consultation
+	recorder         *channel
 }
 
 var stateNumbers = map[string]int{"Down": 0, "Ring": 4, "Ringing": 5, "Up": 6, "Busy": 7, "Pre-ring": 9}
@@ -54,6 +60,13 @@ var stateNumbers = map[string]int{"Down": 0, "Ring": 4, "Ringing": 5, "Up": 6, "
 func (c *channel) lines(prefix string) string {
 	return fmt.Sprintf("%[1]sChannel: %[2]s\r\n%[1]sChannelState: %[3]d\r\n%[1]sChannelStateDesc: %[4]s\r\n%[1]sCallerIDNum: %[5]s\r\n%[1]sExten: %[6]s\r\n%[1]sUniqueid: %[7]s\r\n%[1]sLinkedid: %[8]s\r\n",
 		prefix, c.name, stateNumbers[c.state], c.state, c.number, c.exten, c.id, c.linked)
+}
+
+func (c *channel) variableLines() (headers []any) {
+	for _, name := range slices.Sorted(maps.Keys(c.variables)) {
+		headers = append(headers, "Variable", name+"="+c.variables[name])
+	}
+	return headers
 }
 
 func (b *book) call(id model.CallID) *call {
@@ -203,6 +216,7 @@ func (b *book) hangUp(c *call, cause int, asked bool, all ...*channel) {
 			b.dialEnds(x, "CANCEL")
 		}
 		b.agentLeaves(x)
+		b.stopRecorder(x)
 		c.channels = slices.DeleteFunc(c.channels, func(y *channel) bool { return y == x })
 		b.cancelApp(x, cause)
 		if hangup := func() { b.f.tell("Hangup", "", x, "Cause", cause) }; asked && x.state == "Up" && b.has(LateHangup) {
@@ -272,8 +286,11 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 						targets = append(targets, tech+"/"+b.dialString(y.device))
 					}
 				}
-				row("Status", "", x, "ConnectedLineNum", other, "BridgeID", x.bridge, "Application", app, "Data", strings.Join(targets, "&"), "DNID", x.exten,
-					"Variable", fmt.Sprintf("CHANNEL(onhold)=%d", held))
+				row("Status", append([]any{"", x, "ConnectedLineNum", other, "BridgeID", x.bridge, "Application", app, "Data", strings.Join(targets, "&"), "DNID", x.exten,
+					"Context", x.context(), "Variable", fmt.Sprintf("CHANNEL(onhold)=%d", held)}, x.variableLines()...)...)
+				if x.recorder != nil {
+					row("Status", append([]any{"", x.recorder, "Application", x.recorder.app}, x.recorder.variableLines()...)...)
+				}
 				if x.twin != nil {
 					row("Status", "", x.twin, "ConnectedLineNum", other, "Application", app)
 				}
@@ -376,7 +393,13 @@ func (c *call) truth() CallTruth {
 		case x.held:
 			state = model.Hold
 		}
+		if x.consults != nil && x.consults.bridges[c] != x.bridge {
+			state = model.Hold
+		}
 		t.Parts = append(t.Parts, model.Party{Device: x.device, State: state})
+		if x.visit != nil {
+			t.Parts = append(t.Parts, model.Party{Device: x.visit.point, State: model.Queued})
+		}
 	}
 	if c.queue != "" {
 		t.Parts = append(t.Parts, model.Party{Device: c.queue, State: model.Queued})

@@ -13,11 +13,14 @@ var heard = map[model.EventKind]func(*book, *call, *model.Event){
 	model.EvEstablished:    (*book).established, model.EvHeld: (*book).holds, model.EvRetrieved: (*book).holds,
 	model.EvQueued: (*book).queued, model.EvDiverted: (*book).diverted, model.EvFailed: (*book).fails,
 	model.EvConnectionCleared: (*book).cleared, model.EvTransferred: (*book).transferred, model.EvConferenced: (*book).conferenced,
+	model.EvDigitsGenerated: (*book).pressed,
 }
 
 func (b *book) hear(ev *model.Event) {
 	if f := heard[ev.Kind]; f != nil {
-		f(b, b.call(ev.Conn.Call), ev)
+		if c := b.call(ev.Conn.Call); !b.hearConsultation(c, ev) {
+			f(b, c, ev)
+		}
 		if c := b.calls[ev.Conn.Call]; c != nil && len(c.channels) == 0 {
 			delete(b.calls, c.id)
 		}
@@ -123,6 +126,11 @@ func (b *book) holds(c *call, ev *model.Event) {
 
 func (b *book) queued(c *call, ev *model.Event) {
 	from := b.caller(c, ev)
+	if from != nil && b.m.RouteWait() > 0 && b.m.Own(ev.Device, model.RoutePoint) != nil {
+		b.leaveQueue(c)
+		b.arrive(c, from, ev.Device)
+		return
+	}
 	if d := b.m.Own(ev.Device, model.Queue); d == nil || from == nil || c.queue == ev.Device {
 		return // a route point is a piece of dialplan
 	}
@@ -217,6 +225,11 @@ func (b *book) transferred(c *call, ev *model.Event) {
 	case far != nil && second.queue != "" && target == nil: // the caller takes the transferer's place in the queue
 		b.f.tell("AttendedTransfer", append(all, "DestType", "App", "DestApp", "Queue")...)
 		b.leave(one, far)
+	case far != nil && two.visit != nil: // or at the route point
+		b.f.tell("AttendedTransfer", append(all, "DestType", "App", "DestApp", "Wait")...)
+		b.leave(one, far)
+		far.visit, far.variables, two.visit = two.visit, two.variables, nil
+		b.wait(far, "stopped")
 	case far == nil || target == nil:
 		b.f.tell("AttendedTransfer", append(all, "DestType", "App")...)
 	case target.state != "Up":
@@ -260,6 +273,9 @@ func (b *book) merge(first, second *call, ev *model.Event) {
 	keep.queue, keep.channels, keep.ids = first.queue, all, slices.Concat(first.ids, second.ids)
 	b.calls[keep.id] = keep
 	for _, x := range all {
+		if x.visit != nil {
+			x.visit.call = keep
+		}
 		if x.state == "Up" {
 			x.linked = all[0].linked
 		}
@@ -271,6 +287,10 @@ func (b *book) merge(first, second *call, ev *model.Event) {
 
 // conferenced: all of them go into a room.
 func (b *book) conferenced(c *call, ev *model.Event) {
+	if b.spy != "" {
+		b.spies(c, ev)
+		return
+	}
 	if ev.Secondary.Call == 0 {
 		x := b.begin(c, ev.To, "Down", "s")
 		b.f.tell("DialBegin", "Dest", x, "DialString", b.dialString(ev.To))

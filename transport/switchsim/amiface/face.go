@@ -49,6 +49,9 @@ func New(s *host.Switch, opt Options) *Face {
 	f := &Face{s: s, opt: opt, rng: s.Rand(0x414d49)}
 	f.book = book{f: f, m: s.Model, calls: make(map[model.CallID]*call), tracking: make(map[string]string), versions: make(map[string]uint64)}
 	s.Model.Forgotten = func(id model.CallID) { delete(f.book.calls, id) }
+	if s.Model.RouteWait() > 0 {
+		s.Model.Router = func(*model.Call, string) bool { return true } // the dialplan holds the call
+	}
 	for i, l := range opt.Ports {
 		x := &port{}
 		x.Port = s.NewPort(i+1, l, opt.Relisten, func(l net.Listener) { f.accept(i+1, l) })

@@ -82,6 +82,9 @@ func (s *session) read() {
 		if line != "" {
 			k, v, _ := strings.Cut(line, ": ")
 			q[k] = v
+			if name, value, ok := strings.Cut(v, "="); ok && k == "Variable" {
+				q[k+" "+name] = value
+			}
 			continue
 		}
 		if len(q) > 0 {
@@ -116,7 +119,9 @@ func (s *session) take(q map[string]string) {
 	case q["Action"] == "Ping":
 		answer("Pong", nil)
 	case q["Action"] == "Getvar":
-		s.write(fmt.Sprintf("Response: Success\r\nActionID: %s\r\nVariable: %s\r\nValue: %s\r\n\r\n", id, q["Variable"], s.f.book.variable(q["Variable"])))
+		s.write(fmt.Sprintf("Response: Success\r\nActionID: %s\r\nVariable: %s\r\nValue: %s\r\n\r\n", id, q["Variable"], s.f.book.variable(q)))
+	case q["Action"] == "Setvar" && q["Channel"] != "":
+		answer("Variable Set", s.f.book.setVariable(q))
 	case q["Action"] == "Setvar":
 		s.f.verbose++
 		answer("Variable Set", nil)

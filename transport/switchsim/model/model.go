@@ -11,6 +11,9 @@ import (
 
 // Options say how big the switch is and how its people behave. The zero value of each field means its default.
 type Options struct {
+	// RouteWait is how long a call waits for a router at a route point of Asterisk or BroadWorks.
+	// 0: it takes the default route at once.
+	RouteWait time.Duration
 	// Seed decides everything that the simulated people do.
 	Seed uint64
 	// Agents is the number of stations with an agent, 1000, 1001, … Default 20, at most 800 below the manual range and

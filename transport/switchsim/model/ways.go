@@ -1,6 +1,9 @@
 package model
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 const maxHops = 5
 
@@ -151,3 +154,14 @@ func (m *Model) RouteDefault(c *Call, point string) {
 
 // Route sends a call from a route point to a destination.
 func (m *Model) Route(c *Call, point, to string) { m.Calls.redirect(c, point, to, "redirected") }
+
+// RouteWait is Options.RouteWait.
+func (m *Model) RouteWait() time.Duration { return m.opt.RouteWait }
+
+// Distribute offers a call at a route point to a station. It comes back if the station declines it.
+func (m *Model) Distribute(c *Call, point, station string) {
+	c.ACDQueue = point
+	m.Calls.divert(c, point, station, "distributed")
+	c.hops = 0
+	m.Calls.deliver(c, station, "distributed")
+}

@@ -360,6 +360,7 @@ func serveSetAgent(q *request, u *user) error {
 	if state == "" {
 		return q.bad("there is no agent state "+n.Value("agentACDState"), "Invalid state.")
 	}
+	u.code = n.Value("agentUnavailableCode")
 	if _, err := q.m.Agents.Request(q.m.Agents.Of(u.device), u.device, "", state); err != nil {
 		return forbidden("The agent can't get into that state.")
 	}

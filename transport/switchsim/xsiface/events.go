@@ -60,6 +60,7 @@ var userEvents = map[model.EventKind]func(*book, *user, *model.Event){
 var callEvents = map[model.EventKind]func(*book, *model.Event){
 	model.EvDelivered: (*book).delivered, model.EvEstablished: (*book).established, model.EvFailed: (*book).failed,
 	model.EvConnectionCleared: (*book).cleared, model.EvCallCleared: (*book).over, model.EvTransferred: (*book).transferred,
+	model.EvDigitsGenerated: (*book).pressed,
 }
 
 // hear turns one event of the model into what BroadWorks tells of it.
@@ -143,7 +144,7 @@ func (b *book) delivered(ev *model.Event) {
 	h.tracking, h.queue, h.waited, h.inQueue = e.tracking, q.device.ID, ev.At.Sub(e.added), len(q.entries)
 	b.tellCall(u, "CallReceivedEvent", h)
 	e.agent, e.agentCall = u, h.id
-	b.tellEntry(q, "ACDCallOfferedToAgentEvent", e, nil)
+	b.tellEntry(q, q.queueEvent("OfferedToAgent"), e, nil)
 }
 
 // farOf is the first other device in the call that is a party to talk to.
@@ -178,7 +179,7 @@ func (b *book) established(ev *model.Event) {
 			e.agent = by
 		}
 		q.removeEntry(e, ev.At)
-		b.tellEntry(q, "ACDCallAnsweredByAgentEvent", e, nil)
+		b.tellEntry(q, q.queueEvent("AnsweredByAgent"), e, nil)
 	}
 }
 

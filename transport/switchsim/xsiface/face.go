@@ -44,6 +44,9 @@ func New(s *host.Switch, opt Options) *Face {
 		hit: f.hit,
 	}
 	s.Model.Forgotten = f.forget
+	if s.Model.RouteWait() > 0 {
+		s.Model.Router = f.hold
+	}
 	for i, l := range opt.XSPs {
 		f.xsps = append(f.xsps, newXSP(f, i+1, l))
 	}

@@ -13,7 +13,10 @@ func (b *book) queued(u *user, ev *model.Event) {
 	position := func(w *writer) { w.number("position", int64(ev.NumberQueued)) }
 	if e := u.entry(ev.Conn.Call); e != nil {
 		e.bounced, e.agent, e.agentCall = true, nil, ""
-		b.tellEntry(u, "ACDCallBouncedEvent", e, position)
+		if u.device.Kind == model.RoutePoint {
+			position = nil
+		}
+		b.tellEntry(u, u.queueEvent("Bounced"), e, position)
 		return
 	}
 	e := &entry{
@@ -70,7 +73,15 @@ func (b *book) sentOn(u *user, e *entry, ev *model.Event) {
 	if u.device.Kind == model.RoutePoint {
 		reason = "route-point"
 	}
+	b.endTreatment(u, e, "Stopped-OutOfQueue")
 	u.removeEntry(e, ev.At)
+	if e.failure != "" {
+		b.tellEntry(u, "RoutePointCallFailedEvent", e, func(w *writer) {
+			w.text("failureReason", e.failure)
+			redirect(w, ev.NewDestination, reason, ev.At)
+		})
+		return
+	}
 	b.tellEntry(u, u.queueEvent("Transferred"), e, func(w *writer) { redirect(w, ev.NewDestination, reason, ev.At) })
 }
 

@@ -178,8 +178,16 @@ func (q *request) bad(reason, summary string) error {
 
 // schema is the order of the children of the documents that clients send, typed from the interface.
 var schema = map[string]string{
-	"Channel":       "channelId channelSetId priority weight expires applicationId",
-	"EventResponse": "eventID statusCode reason",
+	"RoutePointDistribute":      "agentId callingLineIdNumber callingLineIdName timeInQueue numberOfCallsInQueue longestWaitTime whisperMessageAudioUrl whisperMessageVideoUrl",
+	"RoutePointBlindTransfer":   "address",
+	"RoutePointPlayBusy":        "duration busyPattern playCollectId",
+	"RoutePointPlayMusicOnHold": "duration digitMap playCollectId",
+	"RoutePointPlayRingBack":    "duration digitMap playCollectId",
+	"RoutePointPlaySilence":     "duration digitMap playCollectId",
+	"RoutePointPlayTreatment":   "audioUrlList videoUrlList numberOfPlay digitMap",
+	"HotelingGuest":             "active enableAssociationLimit associationLimitHours hostUserId",
+	"Channel":                   "channelId channelSetId priority weight expires applicationId",
+	"EventResponse":             "eventID statusCode reason",
 	"Subscription": `subscriptionId sharedSubscriptionId subscriberId clientId targetIdType targetGrpParentId targetId targetSubId event
 		eventPackageList expires httpContact channelSetId applicationId`,
 	"Conference":             "state endpoint appearance muted conferenceType conferenceParticipantList",

@@ -42,6 +42,15 @@ var routes = []struct {
 	{actions, "PUT", "user/*/services/" + features, "", withUser(serveSetFeature)},
 	{actions, "GET", "user/*/services/" + features, "", withUser(serveFeature)},
 
+	{actions, "PUT", "user/*/services/HotelingGuest", "", withUser(serveHotelingGuest)},
+
+	{actions, "GET", "routepoint/*/calls", "routepointcalls", serveRoutePointQueue},
+	{actions, "PUT", "routepoint/*/calls/*/Distribute", "", withEntry(serveDistribute)},
+	{actions, "PUT", "routepoint/*/calls/*/BlindTransfer", "", withEntry(serveRouteTransfer)},
+	{actions, "PUT", "routepoint/*/calls/*/Fail", "", withEntry(serveFail)},
+	{actions, "PUT", "routepoint/*/calls/*/PlayBusy|PlayMusicOnHold|PlayRingback|PlaySilence|PlayTreatment", "", withEntry(servePlay)},
+
+	{actions, "POST", "user/*/calls/SilentMonitor|DirectedCallPickupBargeIn", "", withUser(serveListen)},
 	{actions, "POST", "user/*/calls/Conference", "", serveConfer},
 	{actions, "GET", "user/*/calls/Conference", "conference", withConference(serveConference)},
 	{actions, "DELETE", "user/*/calls/Conference", "endconference", withConference(serveEndConference)},

@@ -10,6 +10,8 @@ import (
 
 // A user is a device as BroadWorks sees it: a user, or the virtual user that is a queue or a route point.
 type user struct {
+	host       *user  // at whose phone it is a hoteling guest
+	code       string // why its agent is unavailable
 	device     *model.Device
 	server     int // of the application servers, from 0
 	halves     []*half
@@ -96,6 +98,13 @@ type entry struct {
 	bounced      bool
 	agent        *user // to whom it is offered
 	agentCall    string
+
+	// At a route point.
+	playing    *treatment
+	treatments int
+	inactive   *model.Timer
+	idle       func() // starts that timer
+	failure    string // why the failure policy takes the call
 }
 
 // in returns the user's halves of a call.
@@ -188,7 +197,7 @@ func newUsers(m *model.Model, domain string) users {
 		x.at[d.ID] = u
 		x.all = append(x.all, u)
 		switch a := d.Agent(); {
-		case d.Kind == model.Queue:
+		case d.Kind == model.Queue, d.Kind == model.RoutePoint && m.RouteWait() > 0:
 			x.queues = append(x.queues, u)
 		case a != nil:
 			for _, g := range a.Groups {

@@ -262,6 +262,9 @@ func (x *users) join(w *writer, queue string, joined bool) {
 func agentStateOf(w *writer, u *user) {
 	w.text("state", u.agent)
 	w.within("stateTimestamp", func() { w.moment("value", u.agentSince) })
+	if u.agent == "Unavailable" {
+		w.text("unavailableCode", u.code)
+	}
 }
 
 // feature writes how do not disturb or a forwarding is set, which an event of that kind tells.
