@@ -38,6 +38,7 @@ func dnCommand() *cli.Command {
 			},
 			dnImportCommand(),
 			dnExportCommand(),
+			dnDiscoverCommand(),
 			dnSetCommand(),
 			{
 				Name:      "delete",

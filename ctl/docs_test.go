@@ -80,6 +80,9 @@ func session(t *testing.T, line string) string {
 	if strings.Contains(line, "--endpoints 10.0.0.3") { // shows what happens without a cluster
 		line = strings.Replace(line, "10.0.0.3", closedPort(t), 1)
 	}
+	if strings.Contains(line, "--ami 10.0.0.5:5038") {
+		line = strings.Replace(line, "10.0.0.5:5038", simulatedAsterisk(t), 1)
+	}
 	r := run(t, []string{serve(t, f)}, strings.Fields(line)...)
 	text := r.err + r.out
 	if r.code != exitOK {
