@@ -12,7 +12,7 @@ import (
 )
 
 // Phone is a SIP phone on loopback, as small as will do: it knows its calls, and does what the tests
-// ask for. It sends no sound.
+// ask for. It sends no sound unless it is told to Talk.
 type Phone struct {
 	Number string     // by which others know it
 	Ring   func(*Leg) // called for each call that rings; may be nil
@@ -29,6 +29,7 @@ type Phone struct {
 	seq     int
 	news    chan struct{}
 	reading sync.WaitGroup
+	audio   *audio // nil: it neither talks nor listens
 }
 
 // Leg is a phone's part in one dialogue.
@@ -53,6 +54,9 @@ func newPhone(name string, asterisk int, fail func(string, ...any)) (*Phone, err
 
 func (p *Phone) close() {
 	p.conn.Close()
+	if p.audio != nil {
+		p.audio.conn.Close()
+	}
 	p.reading.Wait()
 }
 
@@ -103,10 +107,11 @@ func uri(party string) string {
 }
 
 func (p *Phone) sdp(direction string) string {
-	return fmt.Sprintf("v=0\r\no=- %d 1 IN IP4 127.0.0.1\r\ns=-\r\nc=IN IP4 127.0.0.1\r\nt=0 0\r\nm=audio %d RTP/AVP 0\r\na=rtpmap:0 PCMU/8000\r\na=%s\r\n", p.seq, 30000+p.port%10000, direction)
+	return fmt.Sprintf("v=0\r\no=- %d 1 IN IP4 127.0.0.1\r\ns=-\r\nc=IN IP4 127.0.0.1\r\nt=0 0\r\nm=audio %d RTP/AVP 0\r\na=rtpmap:0 PCMU/8000\r\na=%s\r\n", p.seq, p.mediaPort(), direction)
 }
 
 func (p *Phone) take(text string) {
+	p.noteMedia(text)
 	first, h := headers(text)
 	l := p.legs[h["call-id"]]
 	if strings.HasPrefix(first, "SIP/2.0 ") {
@@ -171,7 +176,11 @@ func content(body string) string {
 	if body == "" {
 		return "Content-Length: 0\r\n\r\n"
 	}
-	return fmt.Sprintf("Content-Type: application/sdp\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+	kind := "sdp"
+	if strings.HasPrefix(body, "Signal=") {
+		kind = "dtmf-relay"
+	}
+	return fmt.Sprintf("Content-Type: application/%s\r\nContent-Length: %d\r\n\r\n%s", kind, len(body), body)
 }
 
 // ask sends a request in the leg's dialogue.
