@@ -51,7 +51,15 @@ func newDesk(t *testing.T, from, address string, monitors ...string) *desk {
 		}
 	})
 	for _, device := range monitors {
-		d.do("MonitorStart", "<monitorObject><deviceObject>"+device+"</deviceObject></monitorObject>")
+		for limit := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) { // the link comes up after the nodes
+			response := d.next(d.send("MonitorStart", "<monitorObject><deviceObject>"+device+"</deviceObject></monitorObject>"))
+			if strings.Contains(response, "<MonitorStartResponse") {
+				break
+			}
+			if !strings.Contains(response, "networkOutOfService") || time.Now().After(limit) {
+				d.fail("MonitorStart: %s", response)
+			}
+		}
 	}
 	return d
 }
