@@ -143,6 +143,7 @@ func TestBroadWorksListsSomeChannels(t *testing.T) {
 		}
 		r.begin("n2")
 		r.await(20*time.Second, "the switch is driven", ready)
+		time.Sleep(10 * time.Second) // a spare that opens while leadership begins is reopened after 5 s
 		before, channels := r.epoch(), r.sim.Xsi().Counters.ChannelsOpened
 		time.Sleep(5 * time.Minute)
 		if now := r.sim.Xsi().Counters.ChannelsOpened; r.epoch() != before || now != channels {
