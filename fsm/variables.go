@@ -70,7 +70,7 @@ func (t calls) putData(c *Call, device string, want *fsmpb.CallData) bool {
 func (t calls) putVariables(id uint64, data *fsmpb.CallData, made bool) {
 	c, ok := t.get(id)
 	want, good := settable(&fsmpb.CallData{Variables: data.GetVariables(), Named: data.GetNamed()})
-	if ok && t.Emulates(c.Switch) { // nor of the rest
+	if ok && t.Emulates(c.Switch) { // such a switch does not carry the other call data either
 		want.Correlator, want.UserData, want.AccountCode = data.GetCorrelator(), data.GetUserData(), data.GetAccountCode()
 	}
 	if t.level < levelKept || !ok || !good || len(want.Variables)+len(want.Named.GetVariables())+len(want.Correlator)+len(want.UserData)+len(want.AccountCode) == 0 {
