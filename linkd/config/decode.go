@@ -198,11 +198,11 @@ func (d *decoder) attribute(a *attribute, f setting.Field, dn bool) {
 
 // set gives a field its value: the texts of a list, or one text.
 func (d *decoder) set(at place, f setting.Field, texts []string, dn bool) {
-	switch f.Value.Kind() {
-	case reflect.Slice:
+	switch {
+	case f.IsList():
 		d.fit(at, f, texts, dn)
 		f.SetList(texts)
-	case reflect.String:
+	case f.Value.Kind() == reflect.String:
 		d.fit(at, f, texts, dn)
 		f.Value.SetString(texts[0])
 	default:
@@ -237,7 +237,10 @@ func textsOf(val cty.Value, f setting.Field) (texts []string, ok bool) {
 	kind, is := f.Value.Kind(), val.Type()
 	switch {
 	case val.IsNull() || !val.IsWhollyKnown():
-	case kind == reflect.Slice && is.IsTupleType():
+	case f.IsList():
+		if !is.IsTupleType() {
+			return nil, false
+		}
 		for _, v := range val.AsValueSlice() {
 			if v.IsNull() || v.Type() != cty.String {
 				return nil, false

@@ -58,7 +58,7 @@ func table(t *testing.T, path string, settings []setting.Field, old string) stri
 	text := tableHead
 	for _, f := range settings {
 		name, values, def := "`"+f.Name+"`", f.Allowed(), "none"
-		if f.Value.Kind() == reflect.Slice {
+		if f.IsList() {
 			values = "list: " + values
 		}
 		if tag, ok := f.Tag.Lookup("default"); ok {

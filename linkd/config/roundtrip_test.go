@@ -21,8 +21,8 @@ func written(v reflect.Value) string {
 		case f.Block && kind == reflect.Pointer && !f.Value.IsNil():
 			fmt.Fprintf(&b, "%s {\n%s}\n", f.Name, written(f.Value.Elem()))
 		case f.Block || f.Label || f.Name == "" || f.Tag.Get("option") == "-" || !always && f.Value.IsZero():
-		case kind == reflect.Slice:
-			fmt.Fprintf(&b, "%s = [%s]\n", f.Name, strings.ReplaceAll(strings.Trim(fmt.Sprintf("%q", f.Value), "[]"), `" "`, `", "`))
+		case f.IsList():
+			fmt.Fprintf(&b, "%s = [%s]\n", f.Name, strings.ReplaceAll(strings.Trim(fmt.Sprintf("%q", f.Items()), "[]"), `" "`, `", "`))
 		case kind == reflect.String || f.IsDuration():
 			fmt.Fprintf(&b, "%s = %q\n", f.Name, fmt.Sprint(f.Value))
 		case kind == reflect.Bool:
@@ -37,7 +37,7 @@ func written(v reflect.Value) string {
 // change gives a setting another value than its default.
 func change(t *testing.T, f setting.Field) {
 	t.Helper()
-	if f.Value.Kind() == reflect.Slice {
+	if f.IsList() {
 		f.SetList(map[string][]string{
 			"text": {"Basic Call", "Do Not Disturb"}, "sound": {"a=custom/a", "b=b"}, "audio": {"a=http://m.example/a?b=c", "b=file:///b"}, "variable": {"A", "user.b"},
 		}[f.Tag.Get("form")])

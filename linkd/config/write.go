@@ -119,14 +119,14 @@ func literal(f setting.Field) string {
 		return quote(shortly(time.Duration(v.Int())))
 	case v.Kind() == reflect.Bool:
 		return strconv.FormatBool(v.Bool())
-	case v.Kind() == reflect.String:
-		return quote(v.String())
-	case v.Kind() == reflect.Slice:
-		texts := make([]string, v.Len())
+	case f.IsList():
+		texts := f.Items()
 		for i := range texts {
-			texts[i] = quote(v.Index(i).String())
+			texts[i] = quote(texts[i])
 		}
 		return "[" + strings.Join(texts, ", ") + "]"
+	case v.Kind() == reflect.String:
+		return quote(v.String())
 	}
 	return strconv.FormatInt(f.Value.Convert(reflect.TypeFor[int64]()).Int(), 10)
 }

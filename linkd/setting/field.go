@@ -62,7 +62,7 @@ func (f Field) Kind() string {
 		return `a duration like "500ms" or "30s"`
 	case f.Value.Kind() == reflect.Bool:
 		return "true or false"
-	case f.Value.Kind() == reflect.Slice:
+	case f.IsList():
 		return `a list of texts like ["a", "b"]`
 	case f.Value.Kind() == reflect.String:
 		return `a text like "a"`
@@ -147,6 +147,10 @@ func (f Field) Set(text string) error {
 
 // SetList changes a list, whose texts must fit.
 func (f Field) SetList(texts []string) {
+	if f.Value.Kind() == reflect.String {
+		f.Value.SetString(strings.Join(texts, ","))
+		return
+	}
 	f.Value.Set(reflect.MakeSlice(f.Value.Type(), len(texts), len(texts)))
 	for i, text := range texts {
 		f.Value.Index(i).SetString(text)

@@ -97,12 +97,8 @@ func (f Field) logged() string {
 			return strconv.FormatInt(v.Int()/int64(unit), 10)
 		}
 		return time.Duration(v.Int()).String()
-	case v.Kind() == reflect.Slice:
-		texts := make([]string, v.Len())
-		for i := range texts {
-			texts[i] = v.Index(i).String()
-		}
-		return strings.Join(texts, ",")
+	case f.IsList():
+		return strings.Join(f.Items(), ",")
 	case v.Kind() == reflect.String:
 		return f.translated(v.String(), "oneof", "words")
 	case v.Kind() == reflect.Bool:
@@ -113,7 +109,7 @@ func (f Field) logged() string {
 
 // setLogged is Set for a value as the log has it.
 func (f Field) setLogged(text string) error {
-	if f.Value.Kind() != reflect.Slice {
+	if !f.IsList() {
 		return f.Set(f.translated(text, "words", "oneof") + f.Tag.Get("unit"))
 	}
 	texts := strings.Split(text, ",")

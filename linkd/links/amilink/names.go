@@ -28,7 +28,7 @@ type directory struct {
 }
 
 func newDirectory(state driver.State, own *Settings) directory {
-	d := directory{wanted: state.Wanted, aliases: state.Aliases, kind: state.Kind, context: own.Context, variables: own.Variables, agentIDs: own.AgentIDs}
+	d := directory{wanted: state.Wanted, aliases: state.Aliases, kind: state.Kind, context: own.Context, variables: own.Variables.Items(), agentIDs: own.AgentIDs}
 	d.routes = func() bool { return driver.Routes(state) }
 	if names, ok := state.(driver.Directory); ok {
 		d.dn = names.DN

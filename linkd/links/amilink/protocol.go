@@ -39,9 +39,9 @@ type Settings struct {
 	MemberInterface      string `hcl:"member_interface" option:"ami_member_interface" form:"member"`
 	MemberStateInterface string `hcl:"member_state_interface" option:"ami_member_state_interface" form:"member"`
 	// Prompts are the sound files that PlayMessage may play, as name=file.
-	Prompts []string `hcl:"prompts" option:"ami_prompts" form:"sound"`
+	Prompts setting.List `hcl:"prompts" option:"ami_prompts" form:"sound"`
 	// Variables are the channel variables that are a call's attached data.
-	Variables []string `hcl:"variables" option:"ami_variables" form:"variable"`
+	Variables setting.List `hcl:"variables" option:"ami_variables" form:"variable"`
 	// AgentIDs makes a queue member's name its agent ID, instead of its DN.
 	AgentIDs bool `hcl:"agent_ids" option:"ami_agent_ids"`
 }

@@ -140,7 +140,7 @@ func (r *request) stopPlaying() error {
 }
 
 func (r *request) play() error {
-	t, ok := driver.FindTreatment(r.Request, r.own.Prompts)
+	t, ok := driver.FindTreatment(r.Request, r.own.Prompts.Items())
 	if !ok {
 		return refused("operation", "invalidMsgID")
 	}

@@ -15,7 +15,7 @@ import (
 
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	return strings.Join(append([]string{"CHANNEL(onhold)", stateVariable, recordingVariable, listeningVariable}, own.Variables...), ",")
+	return strings.Join(append([]string{"CHANNEL(onhold)", stateVariable, recordingVariable, listeningVariable}, own.Variables.Items()...), ",")
 }
 
 // variable is a variable's value in a row of the channel list.
@@ -128,7 +128,7 @@ func harmless(text string) bool {
 func (r *request) assignments() (list []ami.Header, skipped bool) {
 	for _, v := range r.Request.Data.GetNamed().GetVariables() {
 		switch {
-		case v.Element != 0 || !slices.Contains(r.own.Variables, v.Name):
+		case v.Element != 0 || !slices.Contains(r.own.Variables.Items(), v.Name):
 		case harmless(string(v.Value)):
 			list = append(list, ami.Header{Key: "__" + v.Name, Value: string(v.Value)})
 		default:
