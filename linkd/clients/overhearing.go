@@ -31,6 +31,11 @@ func (c *Conn) AtRoutePoint(x *fsmpb.Conn) bool {
 // listen is marked for the audit log.
 func (c *Conn) allowRequest(r *fsmpb.Request) error {
 	right, all := c.RightFor(r), objects(r)
+	if v, sw := c.View(), c.l.place.Switch; r.Service == fsmpb.Service_SET_AGENT_STATE && v.Emulates(sw) {
+		if guest, ok := v.Device(sw, r.AgentId); ok { // hot desking changes that user too
+			all = append(all, Object{Device: guest.Id})
+		}
+	}
 	if r.Audited = right == MayRecord || right == MayListen; !r.Audited {
 		return c.allow(right, all...)
 	}

@@ -40,7 +40,7 @@ func TestExampleRouterAndRights(t *testing.T) {
 		Settings: strings.Replace(own, "asterisk {\n", "asterisk {\nprompts = [\"welcome=hello\"]\nvariables = [\"TICKET\"]\n", 1),
 		Extra: `client "supervisor" {
   addresses = ["127.0.0.11"]
-  may       = ["monitor", "record", "listen"]
+  may       = ["monitor", "control", "record", "listen"]
   dns       = ["1901-1903"]
 }`}, []string{port.Addr().String()})
 	check(err)
@@ -68,6 +68,8 @@ func TestExampleRouterAndRights(t *testing.T) {
 	d.refused("securityViolation", "Stop", connection("connection", call, "1901"))
 	d.refused("securityViolation", "SingleStepConferenceCall", listen("1902"))
 	supervisor.refused("privilegeViolationSpecifiedDevice", "SingleStepConferenceCall", listen("1904"))
+	supervisor.refused("privilegeViolationSpecifiedDevice", "SetAgentState",
+		"<device>1902</device><requestedAgentState>loggedOn</requestedAgentState><agentID>1904</agentID>")
 	supervisor.do("RecordMessage", record)
 	supervisor.do("SingleStepConferenceCall", listen("1902"))
 	supervisor.next("<ConferencedEvent", "<addedParty>1902")
