@@ -3,8 +3,11 @@ package raftnet
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -77,6 +80,7 @@ func (p *Port) runCaller(address string, at *dialing) {
 			delete(p.dialed, address)
 		}
 	}
+	began := time.Now()
 	c, err := p.dial(p.ctx, kindPeer, address)
 	if err != nil {
 		forget()
@@ -87,11 +91,21 @@ func (p *Port) runCaller(address string, at *dialing) {
 		close(at.ready)
 		return
 	}
-	at.caller = &caller{out: newOutbox(c, p.cfg.IdleTimeout), waiting: make(map[uint64]chan answer)}
+	at.caller = &caller{out: newOutbox(c, p.cfg.IdleTimeout), setup: time.Since(began), sent: make(chan uint64, 1), waiting: make(map[uint64]chan answer)}
 	close(at.ready)
 	var wg sync.WaitGroup
-	wg.Go(func() { at.caller.out.run(p.cfg.IdleTimeout / 3) })
-	err = at.caller.read(p.cfg.IdleTimeout)
+	wg.Go(at.caller.out.run)
+	wg.Go(func() {
+		if err := p.watch(at.caller, address); err != nil {
+			p.cfg.Logger.Warn("replacing silent connections: a firewall may have dropped them", "to", c.peer.NodeID)
+			forget()
+			p.raft.closeDialed(c.peer.NodeID)
+			at.caller.out.fail(err)
+		}
+	})
+	if err = at.caller.read(p.cfg.IdleTimeout); errors.Is(err, os.ErrDeadlineExceeded) {
+		p.raft.closeDialed(c.peer.NodeID)
+	}
 	forget() // first, so that whoever hears of the end gets a new connection
 	at.caller.out.fail(err)
 	wg.Wait()
@@ -99,7 +113,10 @@ func (p *Port) runCaller(address string, at *dialing) {
 
 // caller is the calling half of a peer connection.
 type caller struct {
-	out *outbox
+	out    *outbox
+	setup  time.Duration // of its handshake: at least two round trips
+	frames atomic.Uint64 // received
+	sent   chan uint64   // one slot: frames, when a call was sent
 
 	mu      sync.Mutex
 	last    uint64
@@ -126,6 +143,10 @@ func (c *caller) call(ctx context.Context, method string, payload []byte) ([]byt
 	var limit time.Duration
 	if end, ok := ctx.Deadline(); ok {
 		limit = max(time.Until(end), time.Millisecond)
+	}
+	select {
+	case c.sent <- c.frames.Load():
+	default:
 	}
 	select {
 	case c.out.queue <- callFrame(id, limit, method, payload):
@@ -166,6 +187,7 @@ func (c *caller) read(idle time.Duration) error {
 		if err != nil {
 			return err
 		}
+		c.frames.Add(1)
 		var a answer
 		switch kind {
 		case framePong:

@@ -19,6 +19,16 @@ type conn struct {
 	net.Conn // TLS or plain
 	peer     Peer
 	forget   func() bool // has the port not close it any more
+	raw      net.Conn    // below TLS
+	contact  *contact    // of the peer; may be nil
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.contact.note()
+	}
+	return n, err
 }
 
 func (c *conn) Close() error {
@@ -97,7 +107,7 @@ func (p *Port) welcome(raw net.Conn) (why reason, err error) {
 	if !p.waiting.remove(raw) || p.ctx.Err() != nil {
 		return "", nil // pushed out and counted, or the port closes
 	}
-	c := &conn{Conn: talk, peer: who, forget: func() bool { return true }}
+	c := &conn{Conn: talk, peer: who, forget: func() bool { return true }, raw: raw, contact: p.contactOf(who.NodeID)}
 	switch kind {
 	case kindRaft:
 		p.raft.serve(c)
@@ -190,6 +200,7 @@ func (p *Port) connect(ctx context.Context, kind byte, address string, secured b
 	if err != nil {
 		return nil, err
 	}
+	keepOpen(raw)
 	if tcp, ok := raw.(interface{ SetLinger(seconds int) error }); ok && kind == kindTunnel {
 		_ = tcp.SetLinger(0) // it fails on a connection that is over, and so does the hello
 	}
@@ -243,7 +254,7 @@ func (p *Port) connect(ctx context.Context, kind byte, address string, secured b
 		return nil, errors.New("handshake took too long")
 	}
 	who.Address = address
-	return &conn{Conn: talk, peer: who, forget: forget}, nil
+	return &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}, nil
 }
 
 // Probe asks who answers at an address, on a new connection. A node that is

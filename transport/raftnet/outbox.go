@@ -31,22 +31,13 @@ func (o *outbox) fail(err error) {
 	})
 }
 
-// run writes until the connection ends. With a ping interval it sends a ping
-// after each such time.
-func (o *outbox) run(ping time.Duration) {
+// run writes until the connection ends.
+func (o *outbox) run() {
 	w := bufio.NewWriterSize(o.c, 32<<10)
-	var tick <-chan time.Time
-	if ping > 0 {
-		t := time.NewTicker(ping)
-		defer t.Stop()
-		tick = t.C
-	}
 	for {
 		var frame []byte
 		select {
 		case frame = <-o.queue:
-		case <-tick:
-			frame = newFrame(framePing, 0, 0)
 		case <-o.done:
 			return
 		}

@@ -71,8 +71,7 @@ func (c *Config) setDefaults() error {
 	}
 	if c.Dial == nil {
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			d := net.Dialer{KeepAliveConfig: keepAlive}
-			return d.DialContext(ctx, "tcp", address)
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
 	}
 	if c.IsPeer == nil {
@@ -96,6 +95,12 @@ func (c *Config) setDefaults() error {
 // keepAlive ends Raft streams of a host that is gone without a word: Raft's
 // transport reads the streams that it accepted without a deadline.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 3}
+
+func keepOpen(raw net.Conn) {
+	if tcp, ok := raw.(*net.TCPConn); ok {
+		tcp.SetKeepAliveConfig(keepAlive) // best effort
+	}
+}
 
 func orDefault[T int | int64 | time.Duration](v, def T) T {
 	if v <= 0 {
@@ -129,6 +134,9 @@ type Port struct {
 	handlers  sync.Map // handled, by method
 	callBytes *semaphore.Weighted
 
+	began    time.Time
+	contacts sync.Map // *contact by node ID
+
 	established atomic.Int64 // accepted connections past their handshake
 
 	mu      sync.Mutex
@@ -142,7 +150,7 @@ func New(cfg Config) (*Port, error) {
 	if err := cfg.setDefaults(); err != nil {
 		return nil, err
 	}
-	p := &Port{cfg: cfg, callBytes: semaphore.NewWeighted(cfg.MaxCallBytes), dialed: make(map[string]*dialing), notices: crowd.NewNotices(1024)}
+	p := &Port{cfg: cfg, began: time.Now(), callBytes: semaphore.NewWeighted(cfg.MaxCallBytes), dialed: make(map[string]*dialing), notices: crowd.NewNotices(1024)}
 	var err error
 	if p.ids, err = cfg.identify(); err != nil {
 		return nil, err
@@ -192,9 +200,7 @@ func (p *Port) accept() {
 			}
 		}
 		delay = 0
-		if tcp, ok := raw.(*net.TCPConn); ok {
-			tcp.SetKeepAliveConfig(keepAlive) // best effort
-		}
+		keepOpen(raw)
 		p.count(func(s *Stats) { s.Accepted++ })
 		if oldest := p.waiting.add(raw, p.cfg.MaxPending); oldest != nil {
 			oldest.Close()

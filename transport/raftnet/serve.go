@@ -35,7 +35,7 @@ func (p *Port) serve(c *conn) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	s := &server{port: p, peer: c.peer, out: newOutbox(c, p.cfg.IdleTimeout), running: make(map[uint64]context.CancelFunc)}
 	var writer sync.WaitGroup
-	writer.Go(func() { s.out.run(0) })
+	writer.Go(s.out.run)
 	err := s.read(ctx)
 	if errors.Is(err, errBadFrame) {
 		p.count(func(s *Stats) { s.BadFrames++ })

@@ -153,7 +153,7 @@ type stream struct {
 }
 
 func (s *stream) Read(b []byte) (int, error) {
-	n, err := s.Conn.Read(b)
+	n, err := s.conn.Read(b)
 	if err != nil && s.accepted && !errors.Is(err, os.ErrDeadlineExceeded) && s.ctx.Err() == nil {
 		s.told.Do(s.reportEnd)
 	}
