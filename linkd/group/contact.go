@@ -16,7 +16,7 @@ import (
 // ("isolated").
 var repeated = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to contact", "failed to pipeline appendEntries",
-	"failed to start pipeline replication to", "failed to make requestVote RPC",
+	"failed to start pipeline replication to", "pipelining replication", "aborting pipeline replication", "failed to make requestVote RPC",
 	"entering candidate state", "pre-vote campaign failed, waiting for election timeout", "Election timeout reached, restarting election",
 	"rejecting pre-vote request since we have a leader", "rejecting vote request since we have a leader",
 	"failed to decode incoming command", "failed to accept connection",

@@ -74,6 +74,7 @@ func New(o Options) *Group {
 	g.replica, g.late.group = replica.New(g.logClock, o.Fatal), g
 	g.proposer = proposer.New(proposer.Options{
 		Raft: timed{&g.late, g}, NowMS: g.replica.StampMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
+		Distant: func() bool { n := g.late.node.Load(); return n != nil && n.Distant() },
 	})
 	return g
 }

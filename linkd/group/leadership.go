@@ -86,7 +86,21 @@ func (g *Group) gained(ctx context.Context) error {
 	}
 	work.Go(func() error { return g.raiseLevel(ctx) })
 	work.Go(func() error { return g.keepLogTime(ctx) })
+	work.Go(func() error { g.announceCommits(ctx); return nil })
 	return work.Wait()
+}
+
+// announceCommits tells distant followers of each commit, until ctx ends.
+func (g *Group) announceCommits(ctx context.Context) {
+	for {
+		changed := g.replica.Changed()
+		g.late.node.Load().Committed()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // holds waits until all that earlier leaders committed is applied, and tells whether a

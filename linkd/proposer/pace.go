@@ -24,7 +24,7 @@ func patient(c *fsmpb.Command) bool {
 // holds mu.
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
-	if !p.pacing() {
+	if !p.pacing() || p.flying > 0 && !p.timed && p.o.Distant != nil && p.o.Distant() {
 		p.poke()
 	}
 }
@@ -32,24 +32,27 @@ func (p *Proposer) queued(it *item) {
 // pacing says that what waits goes when the next entry is due. The caller holds mu.
 func (p *Proposer) pacing() bool { return p.row >= unpaced && !p.urgent }
 
-// due says whether the next entry may begin; Run is poked when it may. The caller holds mu.
-func (p *Proposer) due() bool {
+// due says whether the next entry may begin; Run is poked when it may. If the majority is
+// distant, it does not wait for the one before. The caller holds mu.
+func (p *Proposer) due(distant bool) bool {
 	if !p.pacing() {
 		return true
 	}
-	if p.flying > 0 {
+	if p.flying > 0 && !distant {
 		return false
 	}
 	left := pace - time.Since(p.began)
-	if left > 0 {
+	if left > 0 && !p.timed {
 		time.AfterFunc(left, p.poke)
 	}
+	p.timed = left > 0
 	return left <= 0
 }
 
 // begun notes that an entry is on its way. The caller holds mu.
 func (p *Proposer) begun() {
 	p.flying++
+	p.timed = false
 	p.row++
 	p.began = time.Now()
 	p.urgent = p.waiting() > 0 // more than an entry holds

@@ -33,10 +33,13 @@ type Options struct {
 	Logger  hclog.Logger
 	// EntryBytes is the largest log entry, default 256 KiB.
 	EntryBytes int
+	// Distant reports whether commits take a round trip to another site. May be nil.
+	Distant func() bool
 }
 
 const (
 	inFlight       = 2                     // entries on their way to a majority at once
+	inFlightFar    = 16                    // the same if the majority is distant
 	retry          = 10 * time.Millisecond // before trying again without a leader
 	forwardTimeout = 5 * time.Second       // of one hand-over to the leader
 
@@ -64,6 +67,7 @@ type Proposer struct {
 
 	row    int       // entries since there was nothing to do
 	began  time.Time // the last of them
+	timed  bool      // Run will be poked when the next is due
 	urgent bool      // what waits can't wait for others
 
 	handed raft.ServerAddress      // to whom the last hand-over went
@@ -200,8 +204,10 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 	leading = p.o.Raft.State() == raft.Leader
 	if !leading {
 		limit = 1 // hand-overs could overtake each other
+	} else if p.flying > 0 && p.o.Distant != nil && p.o.Distant() {
+		limit = inFlightFar
 	}
-	if p.flying >= limit || p.paused || !p.due() {
+	if p.flying >= limit || p.paused || !p.due(limit == inFlightFar) {
 		return nil, leading
 	}
 	size := 0

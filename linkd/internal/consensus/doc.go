@@ -6,6 +6,7 @@
 //   - inbound.go: received entries are verified, and only matched entries are committed.
 //   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
 //   - followers.go: replication to a returning follower resumes without back-off.
+//   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.
 //   - compaction.go: the leader keeps the entries that a reachable follower still needs.
 //   - transfer.go: leadership moves only to a live voter that has the whole log (#696).
 //

@@ -4,6 +4,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
@@ -21,6 +22,29 @@ type followers struct {
 	mu   sync.Mutex
 	term uint64
 	all  map[raft.ServerID]follower
+	rtts map[raft.ServerID][]time.Duration // of the last heartbeats
+}
+
+// matched notes an append that a follower accepted.
+func (f *followers) matched(q *raft.AppendEntriesRequest, id raft.ServerID) {
+	match := q.PrevLogEntry + uint64(len(q.Entries))
+	f.update(q.Term, id, func(f *follower) { *f = follower{match: match, needs: match} })
+}
+
+func (f *followers) measured(id raft.ServerID, rtt time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.rtts == nil {
+		f.rtts = make(map[raft.ServerID][]time.Duration)
+	}
+	last := f.rtts[id]
+	f.rtts[id] = append(last[max(0, len(last)+1-rttSamples):], rtt)
+}
+
+func (f *followers) distant(id raft.ServerID) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.rtts[id]) == rttSamples && slices.Min(f.rtts[id]) >= distant
 }
 
 func (f *followers) update(term uint64, id raft.ServerID, change func(*follower)) {
@@ -48,14 +72,18 @@ func (f *followers) get(term uint64, id raft.ServerID) (state follower, known bo
 
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	if isHeartbeat(q) {
-		return t.Transport.AppendEntries(id, to, q, a)
+		began := time.Now()
+		err := t.Transport.AppendEntries(id, to, q, a)
+		if err == nil {
+			t.n.followers.measured(id, time.Since(began))
+		}
+		return err
 	}
 	err := t.n.appendUntilAnswered(id, to, q, a)
 	switch {
 	case err != nil:
 	case a.Success:
-		match := q.PrevLogEntry + uint64(len(q.Entries))
-		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{match: match, needs: match} })
+		t.n.followers.matched(q, id)
 	default:
 		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: min(q.PrevLogEntry, a.LastLog)} })
 	}

@@ -23,6 +23,7 @@ type Node struct {
 	installs  chan raft.RPC // snapshots that have arrived whole
 	heard     atomic.Pointer[time.Time]
 	followers followers
+	pipelines sync.Map // *pipeline keys
 	gate      gate
 
 	ctx     context.Context
@@ -83,12 +84,6 @@ func (t transport) Consumer() <-chan raft.RPC { return t.n.rpcs }
 
 // SetHeartbeatHandler discards Raft's handler: see Node.heartbeat.
 func (transport) SetHeartbeatHandler(func(raft.RPC)) {}
-
-// AppendEntriesPipeline refuses, because one failed append in Raft's pipeline can stop
-// replication to a follower for good while heartbeats continue.
-func (transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
-}
 
 func (t transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	if wire, ok := t.Transport.(raft.WithPreVote); ok {

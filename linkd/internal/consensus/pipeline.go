@@ -1,0 +1,181 @@
+package consensus
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// With one append in flight, an entry first waits for the previous response, and a follower learns
+// of a commit only with the next append. Across sites that doubles the latency. Distant followers
+// therefore get a pipeline, and a notice of each commit.
+//
+// Raft's own use of the transport's pipeline has two faults. After a rejected append it stops
+// reading responses, so a sender that waits for room blocks for good. And it takes a failed append
+// for a response, which extends the lease. This wrapper always reads the responses, hides failures,
+// and fails every later append, which returns Raft to one append at a time.
+
+const (
+	// Window is how many appends may be in flight to a follower. The transport's MaxRPCsInFlight
+	// must be larger.
+	Window = 32
+	// distant is the least round trip, over the last rttSamples heartbeats, that gets a pipeline.
+	// Nearer followers gain nothing, and sync less often without one.
+	distant    = 3 * time.Millisecond
+	rttSamples = 8
+)
+
+var errPipelineEnded = errors.New("the pipeline has ended")
+
+func (t transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
+	if !t.n.followers.distant(id) {
+		return nil, raft.ErrPipelineReplicationNotSupported
+	}
+	wire, err := t.Transport.AppendEntriesPipeline(id, to)
+	if err != nil {
+		return nil, raft.ErrPipelineReplicationNotSupported // the next append finds out why
+	}
+	return t.n.newPipeline(id, wire), nil
+}
+
+// pipeline is a raft.AppendPipeline to one follower.
+type pipeline struct {
+	n         *Node
+	id        raft.ServerID
+	wire      raft.AppendPipeline
+	room      chan struct{}          // one element per append in flight
+	responses chan raft.AppendFuture // for Raft
+	committed chan struct{}          // one slot: the commit index may have risen
+	ended     chan struct{}
+	end       func()
+	running   sync.WaitGroup
+
+	sending chan struct{}              // one slot: a lock that is held while waiting for room
+	tail    *raft.AppendEntriesRequest // an empty append after all that were sent; nil before the first
+	notices sync.Map                   // requests that Raft did not send
+}
+
+func (n *Node) newPipeline(id raft.ServerID, wire raft.AppendPipeline) *pipeline {
+	p := &pipeline{
+		n: n, id: id, wire: wire, room: make(chan struct{}, Window), responses: make(chan raft.AppendFuture, Window),
+		sending: make(chan struct{}, 1), committed: make(chan struct{}, 1), ended: make(chan struct{}),
+	}
+	p.end = sync.OnceFunc(func() { close(p.ended); _ = wire.Close() })
+	n.pipelines.Store(p, nil)
+	p.running.Go(p.receive)
+	p.running.Go(p.announce)
+	return p
+}
+
+func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.responses }
+
+func (p *pipeline) Close() error {
+	p.n.pipelines.Delete(p)
+	p.end()
+	p.running.Wait()
+	return nil
+}
+
+func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	p.sending <- struct{}{}
+	defer func() { <-p.sending }()
+	return p.send(q, a)
+}
+
+// send needs the sending lock.
+func (p *pipeline) send(q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	select {
+	case p.room <- struct{}{}:
+	case <-p.ended:
+		return nil, errPipelineEnded
+	}
+	tail := *q
+	if n := len(q.Entries); n > 0 {
+		tail.PrevLogEntry, tail.PrevLogTerm, tail.Entries = q.Entries[n-1].Index, q.Entries[n-1].Term, nil
+	}
+	p.tail = &tail
+	f, err := p.wire.AppendEntries(q, a)
+	if err != nil {
+		p.end()
+	}
+	return f, err
+}
+
+// receive passes responses to Raft until an append fails or is rejected.
+func (p *pipeline) receive() {
+	defer p.end()
+	for {
+		var f raft.AppendFuture
+		select {
+		case f = <-p.wire.Consumer():
+		case <-p.ended:
+			return
+		}
+		if f.Error() != nil {
+			return
+		}
+		q, accepted := f.Request(), f.Response().Success
+		if accepted {
+			p.n.followers.matched(q, p.id)
+		}
+		if _, ours := p.notices.LoadAndDelete(q); !ours {
+			select {
+			case p.responses <- f:
+			case <-p.ended:
+				return
+			}
+		}
+		if <-p.room; !accepted {
+			return
+		}
+	}
+}
+
+// announce sends commit notices. A notice is an ordinary empty append: it names the previous entry
+// and its term, so the follower commits only a log that matches the leader's.
+func (p *pipeline) announce() {
+	for {
+		select {
+		case <-p.committed:
+		case <-p.ended:
+			return
+		}
+		p.sending <- struct{}{}
+		// The term is checked after the index is read: a later leader's commit index says nothing
+		// about the entries that were sent in this term.
+		commit := p.n.Raft().CommitIndex()
+		if t := p.tail; t != nil && min(commit, t.PrevLogEntry) > t.LeaderCommitIndex && p.n.leads(t.Term) {
+			notice := *t
+			notice.LeaderCommitIndex = min(commit, t.PrevLogEntry)
+			p.notices.Store(&notice, nil)
+			_, _ = p.send(&notice, new(raft.AppendEntriesResponse)) // a failure ends the pipeline
+		}
+		<-p.sending
+	}
+}
+
+// Committed has the commit index sent to distant followers. Call it when entries were applied.
+func (n *Node) Committed() {
+	for p := range n.pipelines.Range {
+		select {
+		case p.(*pipeline).committed <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Distant reports whether a commit needs a distant follower, so that entries should not wait for
+// each other.
+func (n *Node) Distant() bool {
+	count := 0
+	for range n.pipelines.Range {
+		count++
+	}
+	if count == 0 {
+		return false
+	}
+	members := len(n.Raft().GetConfiguration().Configuration().Servers)
+	return members-count <= members/2
+}
