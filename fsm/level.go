@@ -44,6 +44,10 @@ const (
 	levelMonitorAll = 11 // the switch setting monitor_all
 	levelDrainTime  = 11 // a drained node has the time at which it was drained
 
+	// levelNodeLoss: the loss of a site's nodes does not end its clients' sign-ons early, or stop
+	// default routes to the DNs of a switch there that is still served.
+	levelNodeLoss = 11
+
 	// LevelClock: log time catches up with the wall clock after an outage.
 	LevelClock = 11
 

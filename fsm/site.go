@@ -120,8 +120,11 @@ func (s *State) CutOff(site string) bool {
 	return !hasAny(s.Nodes(), func(n *Node) bool { return s.SiteOfNode(n.Id) == site && !n.CutOff })
 }
 
-// lost tells whether a site has nodes and none can be reached. Switches may stand where no node is.
+// lost tells whether a site has nodes and neither they nor a switch there can be reached. Switches may stand where no node is.
 func (s *State) lost(site string) bool {
+	if s.level >= levelNodeLoss && hasAny(s.Switches(), func(sw *Switch) bool { return sw.Site == site && sw.LinkUp }) {
+		return false
+	}
 	return s.CutOff(site) && hasAny(s.Nodes(), func(n *Node) bool { return s.SiteOfNode(n.Id) == site })
 }
 
@@ -251,7 +254,9 @@ func (t devices) serve(sw, id string) {
 		}
 	}
 	service := fsmpb.ServiceState_SERVICE_OUT
-	if newest != nil && !t.CutOff(newest.Site) {
+	// A client has signOnGrace to move to another node. Its sign-on ends by itself after that.
+	graced := t.level >= levelNodeLoss && d.ServiceFrom == fsmpb.ServiceFrom_FROM_CLIENT && t.island == nil
+	if newest != nil && (graced || !t.CutOff(newest.Site)) {
 		service = fsmpb.ServiceState_IN_SERVICE
 	}
 	if d.SignedOnAt == newest.GetSite() && d.Service == service {
