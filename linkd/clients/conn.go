@@ -177,7 +177,7 @@ func probe(nc net.Conn, every time.Duration, misses int) {
 // label is the known reason in an error.
 func label(err error) string {
 	for _, known := range []error{ErrGone, ErrBad, errShutdown, errEvicted, ErrIdle, errNoAnswer, ErrSlow,
-		ErrSuperseded, errWanted, ErrSessionEnd, ErrStopped, ErrTimer, ErrOffline, ErrStranger, ErrChanged} {
+		ErrSuperseded, errWanted, errUnserved, ErrSessionEnd, ErrStopped, ErrTimer, ErrOffline, ErrStranger, ErrChanged} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}
@@ -354,6 +354,7 @@ func (c *Conn) settle(now time.Time) {
 	}
 	c.Session.drainQueue()
 	c.Session.wanted()
+	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
 }
 
@@ -410,6 +411,7 @@ func (c *Conn) nextDeadline() time.Time {
 		sooner(h.until)
 	}
 	sooner(c.Switch.passes())
+	sooner(c.Session.unserved.due)
 	if c.lostMore != "" {
 		sooner(c.lostTold.Add(lostEvery))
 	}

@@ -43,6 +43,8 @@ type Request struct {
 	Name   string // for people
 	Work   bool   // it asks something of the switch
 	Asked  any    // whatever the dialect needs for the answer
+
+	device string // of a MonitorStart
 }
 
 // Command is how a request goes into the log.

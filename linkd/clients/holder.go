@@ -24,6 +24,8 @@ import (
 const (
 	answerLimit = 3 * time.Second
 	endedLimit  = 100 * time.Millisecond // if its node's Raft port is refused
+	// excludedEvery is how often the holder's node is checked for silence.
+	excludedEvery = 50 * time.Millisecond
 )
 
 // Manner is how a client treats others of its name and seat that hold a session.
@@ -138,6 +140,7 @@ type vital struct {
 // time is over are gone.
 func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession) error {
 	soon, limit := time.After(endedLimit), time.After(answerLimit)
+	look := time.After(0)
 	for {
 		changed, v := l.d.Replica.Changed(), l.d.Replica.View()
 		held := fsm.Holders(v, open)
@@ -149,6 +152,11 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession) error {
 			continue
 		case <-soon:
 			if slices.ContainsFunc(held, func(s *fsm.Session) bool { return l.d.Nodes.Vital(ctx, s.Node) != crash.Ended }) {
+				continue
+			}
+		case <-look: // a node that the majority does without cannot answer for its clients
+			if l.d.Excluded == nil || v.Index() < open.Since || slices.ContainsFunc(held, func(s *fsm.Session) bool { return !l.d.Excluded(ctx, s.Node) }) {
+				look = time.After(excludedEvery)
 				continue
 			}
 		case <-limit:

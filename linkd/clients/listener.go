@@ -46,6 +46,10 @@ type Deps struct {
 	Vault   *vault.Vault // has the secret values of relayed messages; may be nil
 	Trace   *trace.Ring  // keeps what is said; may be nil
 	Logger  hclog.Logger
+	// Excluded reports whether the majority goes on without a silent node. May be nil.
+	Excluded func(ctx context.Context, node string) bool
+	// Crossings is the same for all listeners of the process. May be nil.
+	Crossings *Crossings
 }
 
 // Listener serves the clients of one switch at one address.

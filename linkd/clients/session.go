@@ -64,6 +64,7 @@ type Session struct {
 	requests int                // of these, that ask something of the switch
 	queries  int                // snapshots and the like that wait for the switch
 	monitors monitors
+	unserved unserved
 	told     fsm.Position // everything up to here was sent
 }
 
@@ -143,8 +144,9 @@ func (s *Session) Admit(r Right, reads bool) error {
 // Submit puts a request into the log, after those before it, if the client may make it. The
 // first one opens and attaches the session.
 func (s *Session) Submit(m Command) {
+	s.monitoring(&m)
 	if err := s.c.judge(m.Ask); err != nil {
-		s.c.dialect.Refuse(m.Request, err)
+		s.refuse(m.Request, err)
 		return
 	}
 	s.submit(m)
@@ -167,7 +169,7 @@ func (s *Session) Need(r Request) { s.submit(Command{Request: r}) }
 func (s *Session) submit(m Command) {
 	if s.state == unattached {
 		if !s.c.Switch.Serving() && s.c.l.d.Role.LeaderKnown() {
-			s.c.dialect.Refuse(m.Request, errNotServing)
+			s.refuse(m.Request, errNotServing)
 			return
 		}
 		s.Attach()
@@ -344,7 +346,7 @@ func (s *Session) notAttached(err error) {
 	}
 	for _, m := range s.queue {
 		s.settled(m.Request)
-		s.c.dialect.Refuse(m.Request, err)
+		s.refuse(m.Request, err)
 	}
 	s.queue = nil
 	if s.Resume != 0 {
@@ -415,6 +417,7 @@ func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
 	}
 	delete(s.pending, k.Ordinal)
 	s.settled(m)
+	s.refused(m, k)
 	s.c.dialect.Answer(m, k)
 	if s.Late && m.Work {
 		s.c.answers++
@@ -456,6 +459,9 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 		return
 	}
 	s.c.tellService(m, k, r)
+	if !k.Resumed {
+		s.c.repairCrossing(m)
+	}
 	switch {
 	case !k.Resumed || s.c.l.o.Resume == Snapshot:
 		s.c.startReplay(s.c.View(), nil, s.toldBefore, fsm.PositionOf(r.Position))

@@ -1,0 +1,213 @@
+package clients
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Sessions do not cross between the cluster's log and an island's, so nothing records what a
+// returning client last received. It may take no snapshots either. Each node therefore remembers
+// the calls that existed at a crossing. For a while, a new monitor receives ConnectionCleared for
+// those that its device has left, the device's present connections and service, and messagesLost.
+// A client that had them right receives events that change nothing.
+
+const (
+	// crossingLife is how long after a crossing new monitors are repaired: the default session life.
+	crossingLife = 3 * time.Minute
+	// maxCrossed bounds the calls that are remembered per device. The oldest are dropped.
+	maxCrossed = 64
+)
+
+// Crossings remembers what clients may believe of switches that have an island. There is one per
+// process, shared by the listeners of the cluster and of the island. The zero value is ready.
+type Crossings struct {
+	mu       sync.Mutex
+	switches map[string]*crossing
+}
+
+type crossing struct {
+	at    time.Time
+	open  bool                // the island's node is cut off, so more is to come
+	calls map[string][]uint64 // by device
+	out   map[string]bool     // devices that were out of service
+}
+
+func (c *crossing) add(device string, call uint64) {
+	if known := c.calls[device]; !slices.Contains(known, call) {
+		c.calls[device] = append(known[max(0, len(known)+1-maxCrossed):], call)
+	}
+}
+
+// Cross notes a state that a node leaves or enters when its island forms or ends.
+func (x *Crossings) Cross(v *fsm.State, node string) {
+	for sw := range v.AloneOn(node) {
+		x.note(sw.Name, v, v, false)
+	}
+}
+
+// Watch notes the crossings that the cluster's log shows, until ctx ends.
+func (x *Crossings) Watch(ctx context.Context, r Replica) {
+	for before := r.View(); ; {
+		changed, now := r.Changed(), r.View()
+		for sw := range now.Switches() {
+			was, known := before.Node(sw.Island)
+			is, _ := now.Node(sw.Island)
+			// The node's process may have been an island if it was cut off, or has been replaced.
+			if sw.Island != "" && known && (was.CutOff != is.GetCutOff() || was.BootId != is.GetBootId() ||
+				was.IslandTakenIn != is.GetIslandTakenIn() || before.Arriving(sw.Name) != now.Arriving(sw.Name)) {
+				x.note(sw.Name, before, now, is.GetCutOff())
+			}
+		}
+		before = now
+		if !hasIsland(now) { // most clusters: do not wake for every entry
+			changed = nil
+		}
+		select {
+		case <-changed:
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func hasIsland(v *fsm.State) bool {
+	for sw := range v.Switches() {
+		if sw.Island != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// note remembers a switch's calls in two states, and those that came and went in between.
+func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	c := x.recent(sw)
+	if c == nil {
+		c = &crossing{calls: make(map[string][]uint64), out: make(map[string]bool)}
+		if x.switches == nil {
+			x.switches = make(map[string]*crossing)
+		}
+		x.switches[sw] = c
+	}
+	c.at, c.open = time.Now(), open
+	for _, v := range []*fsm.State{before, now} {
+		for d := range v.Devices(sw) {
+			for _, call := range d.Calls {
+				c.add(d.Id, call)
+			}
+			if d.Service == fsmpb.ServiceState_SERVICE_OUT {
+				c.out[d.Id] = true
+			}
+		}
+	}
+	_ = now.Feed().After(before.Feed().Last(), func(r *fsm.Record) bool { // it fails after a Raft snapshot: nothing more is known
+		if r.Switch == sw {
+			for _, h := range r.GetCall().GetHeard() {
+				c.add(h.Device, r.GetCall().Call)
+			}
+		}
+		return true
+	})
+}
+
+// recent returns a switch's crossing if it still counts. The caller holds the lock.
+func (x *Crossings) recent(sw string) *crossing {
+	maps.DeleteFunc(x.switches, func(_ string, c *crossing) bool { return !c.open && time.Since(c.at) > crossingLife })
+	return x.switches[sw]
+}
+
+// of returns what a client may believe of a device; ok is false without a recent crossing.
+func (x *Crossings) of(sw, device string) (calls []uint64, out, ok bool) {
+	if x == nil {
+		return nil, false, false
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	c := x.recent(sw)
+	if c == nil {
+		return nil, false, false
+	}
+	return slices.Clone(c.calls[device]), c.out[device], true
+}
+
+// entering is the event that puts a connection into each state.
+var entering = map[fsmpb.ConnectionState]fsmpb.EventType{
+	fsmpb.ConnectionState_NULL:         fsmpb.EventType_CONNECTION_CLEARED,
+	fsmpb.ConnectionState_INITIATED:    fsmpb.EventType_SERVICE_INITIATED,
+	fsmpb.ConnectionState_ALERTING:     fsmpb.EventType_DELIVERED,
+	fsmpb.ConnectionState_CONNECTED:    fsmpb.EventType_ESTABLISHED,
+	fsmpb.ConnectionState_HOLD:         fsmpb.EventType_HELD,
+	fsmpb.ConnectionState_QUEUED_STATE: fsmpb.EventType_QUEUED,
+	fsmpb.ConnectionState_FAIL:         fsmpb.EventType_FAILED,
+}
+
+// repairCrossing corrects what the client of a new monitor may believe from before a crossing.
+func (c *Conn) repairCrossing(m *Monitor) {
+	sw := c.l.place.Switch
+	believed, wasOut, ok := c.l.d.Crossings.of(sw, m.Device)
+	if !ok || m.Device == "" {
+		return
+	}
+	c.Present(func(v *fsm.State) {
+		d, _ := v.Device(sw, m.Device)
+		send := func(r *fsm.Record) {
+			r.Position, r.TimeMs, r.Switch = v.Feed().Last().Proto(), v.TimeMS(), sw
+			c.hear(r, func(o *Monitor) bool { return o == m })
+		}
+		believed = slices.DeleteFunc(believed, func(id uint64) bool { return slices.Contains(d.GetCalls(), id) })
+		for _, id := range append(believed, d.GetCalls()...) {
+			for _, k := range c.connectionEvents(v, id, m) {
+				send(&fsm.Record{Kind: &fsmpb.Record_Call{Call: k}})
+			}
+		}
+		// tellService has reported a DN that lacks a sign-on.
+		service := &fsmpb.FeatureChange{Type: fsmpb.EventType_BACK_IN_SERVICE, Device: m.Device, Site: v.SiteOf(d), Reconstructed: true}
+		out, signsOn := d.GetService() == fsmpb.ServiceState_SERVICE_OUT, d.GetServiceFrom() != fsmpb.ServiceFrom_FROM_SWITCH
+		if out {
+			service.Type = fsmpb.EventType_OUT_OF_SERVICE
+		}
+		if signsOn && d.Service == fsmpb.ServiceState_IN_SERVICE || !signsOn && (out || wasOut) {
+			send(&fsm.Record{Kind: &fsmpb.Record_Feature{Feature: service}})
+		}
+		c.messagesLost("an island formed or healed")
+	})
+}
+
+// connectionEvents are the events that give a monitor its device's present state in a call.
+func (c *Conn) connectionEvents(v *fsm.State, id uint64, m *Monitor) (events []*fsmpb.CallChange) {
+	call, _ := v.Call(id)
+	states := []fsmpb.ConnectionState{fsmpb.ConnectionState_NULL}
+	for _, x := range call.GetConnections() {
+		if x.Device == m.Device {
+			states[0] = x.State
+		}
+	}
+	if states[0] == fsmpb.ConnectionState_HOLD { // a call cannot begin held
+		states = slices.Insert(states, 0, fsmpb.ConnectionState_CONNECTED)
+	}
+	d, _ := v.Device(c.l.place.Switch, m.Device)
+	for _, state := range states {
+		typ, ok := entering[state]
+		if !ok {
+			continue
+		}
+		k := &fsmpb.CallChange{
+			Type: typ, Call: id, Device: m.Device, State: state, Subject: &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: m.Device},
+			Heard: []*fsmpb.Hearer{{Device: m.Device, State: state}}, Sites: []string{v.SiteOf(d)}, Reconstructed: true,
+		}
+		if state != fsmpb.ConnectionState_NULL {
+			k.Calling, k.Called, k.LastRedirection, k.Linkage, k.Sites = fsm.CallingOf(call), call.Called, call.LastRedirection, call.Linkage, v.SitesOf(call)
+		}
+		events = append(events, k)
+	}
+	return events
+}

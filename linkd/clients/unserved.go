@@ -1,0 +1,77 @@
+package clients
+
+import (
+	"errors"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Serve or disconnect. A T-Server starts its monitors once per connection. If one is refused for a
+// passing reason, such as a lost link or leader, the client would stay connected at normal without
+// it. So the connection ends once the node serves again, unless the client has retried by then.
+
+// retryGrace is how long a client has to repeat a refused MonitorStart after service is back.
+const retryGrace = 2 * time.Second
+
+// maxUnserved bounds the refused devices that a connection remembers.
+const maxUnserved = 1 << 16
+
+var errUnserved = errors.New("monitors were refused during an outage")
+
+// unserved are the devices whose last MonitorStart was refused for a passing reason.
+type unserved struct {
+	devices map[string]bool
+	due     time.Time // when the connection ends; zero while the node does not serve
+}
+
+// monitoring notes a MonitorStart for a device in its request.
+func (s *Session) monitoring(m *Command) {
+	if m.device = m.Ask.GetStartMonitor().GetDevice(); m.device != "" {
+		delete(s.unserved.devices, m.device)
+	}
+}
+
+// Shed notes that Admit rejected a MonitorStart for a device.
+func (s *Session) Shed(device string, why error) {
+	if errors.Is(why, errBusy) {
+		s.refused(Request{device: device}, &fsmpb.Reply{Value: errBusy.Value})
+	}
+}
+
+// refuse answers a request that never got into the log.
+func (s *Session) refuse(r Request, why error) {
+	var refusal *fsm.Refusal
+	if errors.As(why, &refusal) {
+		s.refused(r, &fsmpb.Reply{Value: refusal.Value})
+	} else if !errors.Is(why, ErrHeld) {
+		s.refused(r, &fsmpb.Reply{Value: errNotServing.Value})
+	}
+	s.c.dialect.Refuse(r, why)
+}
+
+// refused notes the outcome of a request.
+func (s *Session) refused(r Request, k *fsmpb.Reply) {
+	u := &s.unserved
+	if r.device == "" || k.Value != errNotServing.Value && k.Value != errBusy.Value || len(u.devices) >= maxUnserved {
+		return
+	}
+	if u.devices == nil {
+		u.devices = make(map[string]bool)
+	}
+	u.devices[r.device] = true
+}
+
+// disconnectUnserved ends the connection when that is due. serving says that a new one would be served.
+func (s *Session) disconnectUnserved(now time.Time, serving bool) {
+	switch u := &s.unserved; {
+	case len(u.devices) == 0 || !serving:
+		u.due = time.Time{}
+	case u.due.IsZero():
+		u.due = now.Add(retryGrace)
+	case !now.Before(u.due):
+		s.c.Log.Warn("disconnecting a client so that it restarts the monitors that were refused", "client", s.c.client.Name, "devices", len(u.devices))
+		s.c.End(errUnserved)
+	}
+}
