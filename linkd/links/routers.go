@@ -8,31 +8,40 @@ import (
 
 // routers are the driven link's registrations as the router of route points.
 type routers struct {
-	a    *activeLink
-	jobs jobs
+	a        *activeLink
+	jobs     jobs
+	defaults defaultRoutes
 }
 
-// step registers at the switch for each route point that a client routes,
-// and cancels the others. The empty route point is every one.
+// step registers at the switch for each route point that a client routes or that has a
+// default route, and cancels the others. The empty route point is every one.
 func (r *routers) step(v *fsm.State) {
-	wanted := make(map[string]bool)
+	wanted, pending := make(map[string]bool), make(map[string]bool)
 	for g := range v.Registrations() {
 		if g.Switch == r.a.sw {
-			wanted[g.Device] = true
+			wanted[g.Device], pending[g.Device] = true, pending[g.Device] || g.Pending
+		}
+	}
+	if !wanted[""] {
+		for _, point := range r.defaults.of(r.a, v) {
+			wanted[point] = true
 		}
 	}
 	l, _ := v.Link(r.a.link.name)
 	for device := range wanted {
+		_, routed := pending[device]
 		switch j := r.jobs.of(device); {
 		case j.open || j.up || l.GetLastOrdinal() < j.fact:
-		case time.Until(j.again) > 0:
+		case time.Until(j.again) > 0 && (time.Until(j.again) <= jobRetry || !routed):
 			r.a.wakeAt(j.again)
 		default:
-			r.register(device, j)
+			r.register(device, j, routed)
 		}
 	}
 	for device, j := range r.jobs {
-		if !wanted[device] && j.up && !j.open {
+		// A client waits for the switch's response to a registration of its own.
+		again := pending[device] && l.GetLastOrdinal() >= j.fact
+		if (!wanted[device] || again) && j.up && !j.open {
 			j.open = true
 			r.a.conn.Unroute(device, func() {
 				r.a.post(func() { j.open, j.up = false, false })
@@ -41,13 +50,14 @@ func (r *routers) step(v *fsm.State) {
 	}
 }
 
-func (r *routers) register(device string, j *job) {
+// register retries ever more seldom, unless a client routes the device.
+func (r *routers) register(device string, j *job, routed bool) {
 	j.open = true
 	r.a.conn.Route(device, func(up, answered bool) {
 		last := r.a.sink.Last()
 		r.a.post(func() {
-			j.open, j.up, j.fact = false, up, last
-			if !up {
+			j.up = up
+			if j.finish(up, last); !up && routed {
 				j.again = time.Now().Add(jobRetry)
 			}
 		})
