@@ -16,12 +16,14 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/alarms"
+	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/deadlines"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/health"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/names"
 	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/logbook"
@@ -49,28 +51,30 @@ const (
 
 // Daemon is one linkd process: a node with its listeners and links.
 type Daemon struct {
-	c        *config.Config
-	host     host.Host
-	known    []string // where other nodes were
-	log      hclog.Logger
-	book     *logbook.Book
-	trace    *trace.Ring
-	registry *prometheus.Registry
-	store    *store.Store
-	node     *node.Node
-	vault    *vault.Vault
-	shift    atomic.Pointer[shift]
-	driving  chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
-	writing  *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
-	service  *operator.Service
-	alarms   *alarms.Alarms
-	failover *failover.Recorder
-	reload   Reload
-	faults   Faults
-	probes   probes
-	compared comparison                          // of the node's file with what the cluster has
-	shown    *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
-	inbox    *api.Inbox                          // of the operators' API, for the other nodes
+	c         *config.Config
+	host      host.Host
+	known     []string // where other nodes were
+	log       hclog.Logger
+	book      *logbook.Book
+	trace     *trace.Ring
+	registry  *prometheus.Registry
+	store     *store.Store
+	node      *node.Node
+	vault     *vault.Vault
+	shift     atomic.Pointer[shift]
+	driving   chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
+	writing   *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
+	service   *operator.Service
+	alarms    *alarms.Alarms
+	failover  *failover.Recorder
+	reload    Reload
+	faults    Faults
+	probes    probes
+	names     names.Cache
+	crossings clients.Crossings
+	compared  comparison                          // of the node's file with what the cluster has
+	shown     *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
+	inbox     *api.Inbox                          // of the operators' API, for the other nodes
 
 	damage  string                  // why the data can't be read
 	again   context.CancelCauseFunc // ends this run, with errAnew
@@ -142,7 +146,7 @@ const all = math.MaxInt64
 func newDaemon(c *config.Config, log hclog.Logger, book *logbook.Book, said *trace.Ring, faults Faults) *Daemon {
 	return &Daemon{
 		c: c, host: host.System(), log: log, book: book, trace: said, faults: faults,
-		failed: make(chan error, 1), driving: make(chan struct{}, 1), writing: semaphore.NewWeighted(all),
+		names: names.Cache{Lookup: net.DefaultResolver.LookupHost}, failed: make(chan error, 1), driving: make(chan struct{}, 1), writing: semaphore.NewWeighted(all),
 	}
 }
 
@@ -234,6 +238,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
+	defer d.names.Start(d.dialled)()
 	d.openVault()
 	d.shift.Store(d.newShift(d.node.Group, d.failover))
 	others := newOthers(d.tunnel)
@@ -286,6 +291,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
 	running.Go(func() { d.register(work) })
+	running.Go(func() { d.crossings.Watch(work, n.Replica()) })
 	running.Go(func() { d.serveSwitches(work, p, &running, failed) })
 	desk := signon.New(served{d}, d.c.Node.Site, d.log.Named("signon"))
 	running.Go(func() { desk.Run(work) })
@@ -373,7 +379,7 @@ func (d *Daemon) fail(err error) {
 func (d *Daemon) nodeOptions(p *ports) node.Options {
 	c := d.c
 	o := node.Options{
-		ID: c.Node.ID, Site: c.Node.Site, Listener: p.raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.host.Dial,
+		ID: c.Node.ID, Site: c.Node.Site, Listener: p.raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.dialer(),
 		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.sick, SpoilState: d.faults.SpoilState,
 		Unfit: d.unfit, Renounce: d.renounce,
 		Standing: func() int {

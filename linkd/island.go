@@ -64,6 +64,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 		if from == nil {
 			return
 		}
+		d.crossings.Cross(from, d.c.Node.ID)
 		i, err := d.begin(ctx, from, behind)
 		back := func() {}
 		if err == nil {
@@ -154,6 +155,7 @@ func (d *Daemon) serveAlone(ctx context.Context, i *island.Island, p *ports, run
 		resign()
 		leads.Wait()
 		end()
+		d.crossings.Cross(i.Replica().View(), d.c.Node.ID)
 		heard, cancel := d.whileHeard(ctx)
 		err := d.writing.Acquire(heard, all)
 		if err == nil {

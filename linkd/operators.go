@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
@@ -146,7 +147,11 @@ func (d *Daemon) tunnel(ctx context.Context, raftAddress string) (net.Conn, erro
 type others struct{ client, direct *http.Client }
 
 func newOthers(tunnel func(ctx context.Context, raftAddress string) (net.Conn, error)) *others {
-	return &others{api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return tunnel(ctx, address) }), api.Plain(nil)}
+	o := &others{api.Plain(func(ctx context.Context, _, address string) (net.Conn, error) { return tunnel(ctx, address) }), api.Plain(nil)}
+	if t, ok := o.client.Transport.(*http.Transport); ok { // requests would keep a dead connection in use
+		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: 4 * time.Second}
+	}
+	return o
 }
 
 func (o *others) operator(n *fsm.Node) apipbconnect.OperatorClient {

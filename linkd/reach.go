@@ -2,6 +2,7 @@ package linkd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -10,11 +11,16 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/transport/raftnet"
 )
 
 // methodReach asks a node which switches it has a working link to: their names, one
 // a line.
 const methodReach = "reach"
+
+// methodSurvey carries the leader's surveys: see links.Manager.Surveyed.
+const methodSurvey = "survey"
 
 // offerReach lets other nodes use this one's ways to the switches.
 func (d *Daemon) offerReach() {
@@ -24,6 +30,9 @@ func (d *Daemon) offerReach() {
 			return d.inbox.Connect(ctx, from)
 		}
 		return d.shift.Load().links.DialFor(ctx, from, name)
+	})
+	port.Handle(methodSurvey, func(ctx context.Context, _ string, request []byte) ([]byte, error) {
+		return d.shift.Load().links.Surveyed(ctx, request)
 	})
 	port.Handle(methodReach, func(context.Context, string, []byte) ([]byte, error) {
 		return []byte(strings.Join(d.shift.Load().links.Reachable(), "\n")), nil
@@ -58,6 +67,22 @@ func (d *Daemon) reach(ctx context.Context, node string) ([]string, error) {
 		return nil, err
 	}
 	return strings.Fields(string(answer)), nil
+}
+
+func (d *Daemon) survey(ctx context.Context, node string, request []byte) ([]byte, error) {
+	address, err := d.raftAddress(node)
+	if err != nil {
+		return nil, err
+	}
+	response, err := d.node.Port().Call(ctx, address, methodSurvey, request)
+	if refused := new(raftnet.Error); errors.As(err, &refused) && refused.Code == raftnet.CodeUnknownMethod {
+		return nil, links.ErrNoSurvey
+	}
+	return response, err
+}
+
+func (d *Daemon) votes(node string) bool {
+	return slices.ContainsFunc(d.node.Configuration().Servers, func(s raft.Server) bool { return string(s.ID) == node && s.Suffrage == raft.Voter })
 }
 
 // handOver gives leadership to another node.

@@ -42,7 +42,7 @@ func failoverCommand() *cli.Command {
 			&cli.Float64Flag{Name: "rate", Value: 1000, Usage: "events or writes per second, 100 to 10000"},
 			&cli.IntFlag{Name: "devices", Value: 200, Usage: "devices that a T-Server monitors, 1 to 10000; most have a call at any time"},
 			&cli.DurationFlag{Name: "restart", Value: 100 * time.Millisecond, Usage: "pause of the strict T-Server after a round in which no link was normal"},
-			&cli.StringFlag{Name: "timing", Usage: "Holdline's timing `PROFILE` (default: linkd's own, metro)"},
+			&cli.StringFlag{Name: "timing", Usage: "Holdline's timing `PROFILE` (default: linkd's own, standard)"},
 			&cli.StringFlag{Name: "timing-silent", Value: "lan", Usage: "Holdline's timing `PROFILE` for the silent-host scenario"},
 			&cli.IntFlag{Name: "requests-per-second", Usage: "requests_per_second of the switch (default: linkd's own)"},
 			&cli.IntFlag{Name: "resync-rate", Usage: "resync_rate of the switch (default: linkd's own)"},
@@ -91,7 +91,7 @@ func runFailover(c *cli.Context) error {
 	}
 	r := failover.Report{Kills: o.Kills, Rate: o.Rate, Devices: o.Devices, Timing: map[string]string{}}
 	for _, s := range o.Scenarios {
-		r.Timing[string(s)] = cmp.Or(o.Timing, "metro")
+		r.Timing[string(s)] = cmp.Or(o.Timing, "standard")
 	}
 	if r.Machine, err = machine.Look(w.data); err != nil {
 		return err

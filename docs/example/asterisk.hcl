@@ -15,6 +15,7 @@ cluster {
 csta_listener "cti" {
   address = ":1040"
   switch  = "pbx"
+  serve   = "any"
 }
 
 client "tserver1" {

@@ -15,6 +15,7 @@ cluster {
 csta_listener "tservers" {
   address = ":1040"
   switch  = "bw"
+  serve   = "any"
 }
 
 client "tserver1" {

@@ -25,6 +25,7 @@ cluster {
 csta_listener "tservers" {
   address = ":1040"
   switch  = "pbx"
+  serve   = "any"
 }
 
 # Only these clients are served. The blocks from here on seed a new cluster;

@@ -66,7 +66,7 @@ type Node struct {
 	// HTTPListen is the address of health and metrics.
 	HTTPListen string `hcl:"http_listen" form:"listen" default:":7600"`
 	// Timing is how soon a silent leader is given up; the same on every node.
-	Timing string `hcl:"timing" oneof:"lan|metro|wan" default:"metro"`
+	Timing string `hcl:"timing" oneof:"lan|standard|metro|wan" default:"standard"`
 	// LogLevel is the least severe level that is logged.
 	LogLevel string `hcl:"log_level" oneof:"trace|debug|info|warn|error" default:"info"`
 	// LogFormat is how log lines are written.
@@ -94,7 +94,11 @@ type Cluster struct {
 	// SecretFile holds what all nodes know and nobody else, as linkctl secret new prints
 	// it. Without it the secret is in the environment, see SecretVariable.
 	SecretFile string `hcl:"secret_file" form:"text"`
-	Peers      []Peer `hcl:"peer,block"`
+	// Placement says whether leadership moves to the node that is nearest to the switches.
+	Placement string `hcl:"placement" oneof:"nearest|stay" default:"nearest"`
+	// PreferredSite leads whenever one of its nodes can serve as well as any other.
+	PreferredSite string `hcl:"preferred_site" form:"name"`
+	Peers         []Peer `hcl:"peer,block"`
 }
 
 // Peer is one node of the cluster.

@@ -38,7 +38,7 @@ func TestFullFile(t *testing.T) {
 			Timing: "lan", LogLevel: "debug", LogFormat: "text",
 		},
 		TLS: &TLS{Cert: "/etc/holdline/n1.pem", Key: "/etc/holdline/n1.key", CA: "/etc/holdline/ca.pem"},
-		Cluster: Cluster{Peers: []Peer{
+		Cluster: Cluster{Placement: "nearest", Peers: []Peer{
 			{ID: "n1", Address: "n1.example:7500"},
 			{ID: "n2", Address: "n2.example:7500"},
 			{ID: "n3", Address: "n3.example:7500"},
@@ -144,7 +144,7 @@ switch "s" {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := c.Node; n.RaftAdvertise != "h:7400" || n.Timing != "metro" || n.RaftListen != ":7400" || n.LogFormat != "json" {
+	if n := c.Node; n.RaftAdvertise != "h:7400" || n.Timing != "standard" || n.RaftListen != ":7400" || n.LogFormat != "json" {
 		t.Errorf("node %+v", n)
 	}
 	l, s := c.Listeners[0], c.Switches[0]
@@ -262,7 +262,7 @@ func TestNodeErrors(t *testing.T) {
 		{"several, in the file's order", "node {\n  timing = \"fast\"\n  idd = 1\n}\ncluster {}",
 			"x.hcl:1:1: node has no id: add id = <1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit>\n" +
 				"x.hcl:1:1: node has no data_dir: add data_dir = <any text>\n" +
-				"x.hcl:2:12: timing is \"fast\", but must be \"lan\", \"metro\" or \"wan\"\n" +
+				"x.hcl:2:12: timing is \"fast\", but must be \"lan\", \"standard\", \"metro\" or \"wan\"\n" +
 				"x.hcl:3:3: node has no setting \"idd\": did you mean id? Allowed: id, site, data_dir, log_store, raft_listen, raft_advertise, insecure, api_listen, api_socket, http_listen, timing, log_level, log_format"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

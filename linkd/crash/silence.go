@@ -31,14 +31,13 @@ func (w *Watch) listen(ctx context.Context) {
 	if w.o.Patience <= 0 {
 		return
 	}
-	tick := time.NewTicker(w.o.Patience / 8)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
+	for ctx.Err() == nil {
+		// Wake when the time is over. Then ask often, because the others' is over a moment later.
+		left := w.o.Patience - time.Since(w.o.Raft.LastContact())
+		if left <= -w.o.Patience/8 {
+			left = w.o.Patience / 8
 		}
+		clock.Sleep(ctx, max(left, w.o.Patience/64))
 		if u, ok := w.unheard(); ok {
 			w.inquire(ctx, u)
 		}

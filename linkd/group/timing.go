@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Timing is how fast silence is noticed. The lease is at most half the
-// heartbeat, so that an old leader has stepped down well before a new one acts.
+// Timing is how fast silence is noticed. The lease is well below the
+// heartbeat, so that an old leader has stepped down before a new one acts.
 type Timing struct {
 	Heartbeat, Election, Lease time.Duration
 	Commit                     time.Duration // idle push of the commit index
@@ -16,21 +16,22 @@ type Timing struct {
 }
 
 // Timings are the profiles for silent loss: a crashed process is noticed sooner (package
-// crash), so that only a host that is gone waits for these. Metro, the default, is calm:
+// crash), so that only a host that is gone waits for these. Standard, the default, is calm:
 // virtual machines stand still for some 0.4 s now and then, and a leader that goes on
 // after that is better than another one. A route request, which waits for 3 s, is still
 // answered after the loss of a host.
 var timings = map[string]Timing{
-	"lan":   {150 * time.Millisecond, 150 * time.Millisecond, 75 * time.Millisecond, 25 * time.Millisecond, time.Second},
-	"metro": {1500 * time.Millisecond, 1500 * time.Millisecond, 750 * time.Millisecond, 50 * time.Millisecond, 2 * time.Second},
-	"wan":   {2500 * time.Millisecond, 2500 * time.Millisecond, 1200 * time.Millisecond, 100 * time.Millisecond, 10 * time.Second},
+	"lan":      {150 * time.Millisecond, 150 * time.Millisecond, 75 * time.Millisecond, 25 * time.Millisecond, time.Second},
+	"standard": {time.Second, 1500 * time.Millisecond, 750 * time.Millisecond, 50 * time.Millisecond, 2 * time.Second},
+	"metro":    {1500 * time.Millisecond, 1500 * time.Millisecond, 750 * time.Millisecond, 50 * time.Millisecond, 2 * time.Second},
+	"wan":      {2500 * time.Millisecond, 2500 * time.Millisecond, 1200 * time.Millisecond, 100 * time.Millisecond, 10 * time.Second},
 }
 
-// TimingProfile finds a profile: lan, metro or wan.
+// TimingProfile finds a profile: lan, standard, metro or wan.
 func TimingProfile(name string) (Timing, error) {
 	t, ok := timings[name]
 	if !ok {
-		return Timing{}, fmt.Errorf("timing profile %q: use lan, metro or wan", name)
+		return Timing{}, fmt.Errorf("timing profile %q: use lan, standard, metro or wan", name)
 	}
 	return t, nil
 }

@@ -33,6 +33,7 @@ type activeLink struct {
 	log      hclog.Logger
 
 	sink    *factSink
+	standby *hotStandby   // that the connection was taken from; may be nil
 	reading bool          // the connection's facts go to sink
 	before  *factSink     // has the connection's facts so far, if this node drove it in an earlier term; else nil
 	resumed chan struct{} // closed when this node leads again and drives the connection on

@@ -200,12 +200,12 @@ func (l *link) acquire(s *switchLeader) *activeLink {
 		l.draining = nil
 	}
 	if h := l.standby; h != nil {
-		a.sink, a.reading = h.sink, true
-		h.cancel() // what it asked for is answered to nobody
+		a.sink, a.standby, a.reading = h.sink, h, true
+		h.cancel() // its responses wait in the mailbox, in case it resumes
 		l.standby = nil
 	} else {
 		a.sink = newFactSink(s.m, l.name, a.settings)
 	}
-	l.driven = true
+	l.driven, l.vitals.sink = true, a.sink
 	return a
 }

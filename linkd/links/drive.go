@@ -33,7 +33,10 @@ func (s *switchLeader) drive(ctx context.Context, a *activeLink) {
 	a.requests.takeBack()
 	s.left = l
 	s.requested.CompareAndSwap(l, nil) // if it comes back, it is a link like any other
-	if a.epoch == 0 {                  // never claimed
+	if a.epoch == 0 && ctx.Err() != nil && a.standByAgain() {
+		return
+	}
+	if a.epoch == 0 { // never claimed
 		a.sink.close()
 		l.close(a.conn, nil)
 		a.log.Info("link not taken over", "reason", err)

@@ -45,9 +45,32 @@ func newHotStandby(ctx context.Context, l *link, conn driver.Conn, s Settings) *
 	h.sink.hot = true
 	h.sink.startMirror(l)
 	conn.Lead(h.sink)
+	h.start(ctx)
+	return h
+}
+
+func (h *hotStandby) start(ctx context.Context) {
 	ctx, h.cancel = context.WithCancel(ctx)
 	h.work.Go(func() { h.run(ctx) })
-	return h
+}
+
+// standByAgain returns a connection that was not claimed to its hot standby, with the events that
+// it has buffered. It reports whether that was possible.
+func (a *activeLink) standByAgain() bool {
+	h, l := a.standby, a.link
+	if h == nil {
+		return false
+	}
+	h.work.Wait()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.conn != a.conn || a.conn.Err() != nil {
+		return false
+	}
+	l.standby, l.driven = h, false
+	h.start(a.m.run)
+	l.poke()
+	return true
 }
 
 // end stops it and forgets what it kept.
@@ -148,6 +171,9 @@ func (h *hotStandby) stepMonitors(v *fsm.State) {
 func (h *hotStandby) noteComplete(hears bool) {
 	h.l.mu.Lock()
 	defer h.l.mu.Unlock()
+	if v := h.l.vitals; h.l.standby == h && hears && v.standing.IsZero() {
+		v.standing = time.Now()
+	}
 	if h.complete.IsZero() {
 		if h.complete = time.Now(); !hears {
 			h.complete = h.complete.Add(-mirror.Quiet)

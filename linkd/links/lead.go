@@ -22,7 +22,12 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 	defer m.setLeaders(nil)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { m.followReach(ctx) })
+	if (m.o.Survey != nil || m.o.Reach != nil) && m.o.Replica.View().Island() == nil {
+		p := newPlacer(m, term)
+		m.placer.Store(p)
+		defer m.placer.Store(nil)
+		wg.Go(func() { p.run(ctx) })
+	}
 	for {
 		changed := m.o.Replica.Changed()
 		v := m.o.Replica.View()

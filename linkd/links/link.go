@@ -53,10 +53,12 @@ type link struct {
 	fault    error       // why the connection was closed by this node, if the link failed
 	draining *activeLink // not nil: the connection can be taken back
 	standby  *hotStandby // not nil: the connection stands by hot
+	vitals   *vitals     // of conn
 	trace    *trace.Source
 
 	tried    bool // an attempt failed since it was last wanted
 	failures int
+	refused  bool     // the last attempt had a wrong password
 	rush     bool     // try again at once
 	abort    func()   // ends the attempt that is under way; nil: there is none
 	info     LinkInfo // what only this node knows of it
@@ -257,6 +259,7 @@ func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration
 	l.failures++
 	l.tried, l.info.LastError, l.info.Failed = true, err.Error(), time.Now()
 	l.info.Losses++
+	l.refused = errors.Is(err, driver.ErrDenied)
 	l.mu.Unlock()
 	l.set(Down, 0)
 	base, most := retryMin, s.ReconnectMax
@@ -284,12 +287,20 @@ func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration
 	return d
 }
 
+// denied reports whether the link waits out deniedWait.
+func (l *link) denied() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.refused
+}
+
 // hold keeps a connection until it is lost (the error says why) or isn't wanted
 // any more (nil).
 func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error {
 	l.set(StandingBy, 0) // before the leader can acquire it
 	l.mu.Lock()
 	l.conn, l.address, l.driven, l.draining, l.tried, l.fault, l.rush = conn, opened.Address, false, nil, false, nil, false
+	l.vitals = &vitals{answered: time.Now()}
 	l.mu.Unlock()
 	l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
 	defer func() {
@@ -306,12 +317,18 @@ func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error
 	var over time.Time // when it makes way for one as the state wants it; zero: it is one
 	for {
 		news := conn.StatusChanged()
+		var leadership <-chan struct{}
+		if l.status().Via != "" {
+			leadership = l.m.change()
+		}
 		l.standBy(ctx, conn)
 		l.noteStatus(conn)
 		c := l.config.Load()
 		l.mu.Lock()
 		stale := !l.driven && !l.m.next(l) && !c.sameConnection(opened) // a driven one is left first
-		unwanted := l.gone || !l.driven && (!l.wanted || l.astray(c) != nil)
+		// A follower's standby is worth having only if it has a path of its own.
+		borrowed := l.info.Via != "" && !l.m.leads()
+		unwanted := l.gone || !l.driven && (!l.wanted || borrowed || l.astray(c) != nil)
 		l.mu.Unlock()
 		if !stale {
 			over = time.Time{}
@@ -335,6 +352,7 @@ func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error
 			}
 			return conn.Err()
 		case <-news:
+		case <-leadership:
 		case <-l.turn:
 		case <-ctx.Done():
 			return nil
@@ -362,6 +380,7 @@ func (l *link) standBy(ctx context.Context, conn driver.Conn) {
 	defer l.mu.Unlock()
 	if l.m.current.Load() && s.Standby == Hot && !conn.Redelivers() && l.hot && !l.driven && l.standby == nil {
 		l.standby = newHotStandby(ctx, l, conn, s)
+		l.vitals.sink = l.standby.sink
 	}
 }
 

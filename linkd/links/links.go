@@ -15,6 +15,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/placement"
 	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/proposer"
@@ -84,6 +85,17 @@ type Options struct {
 	// leadership to it. Both may be nil: then leadership stays where it is.
 	Reach    func(ctx context.Context, node string) ([]string, error)
 	HandOver func(ctx context.Context, node string) error
+	// Survey passes a request to another node's Manager.Surveyed, and returns the response. May be
+	// nil: then only Reach is used, and a dead link is found by its keepalive.
+	Survey func(ctx context.Context, node string, request []byte) ([]byte, error)
+	// Votes reports whether a node is a voter. May be nil: all are.
+	Votes func(node string) bool
+	// Unheard reports whether the last leader has been silent for its heartbeat timeout. May be nil.
+	Unheard func(node string) bool
+	// Nearest moves leadership to the node that is nearest to the switches, and PreferredSite,
+	// which comes first, to a node of that site.
+	Nearest       bool
+	PreferredSite string
 	// SkipResync plants a fault: snapshots are never asked for, so that what
 	// changed while nobody listened stays wrong. A drill must find it.
 	SkipResync bool
@@ -95,8 +107,10 @@ type Manager struct {
 	log      hclog.Logger
 	metrics  *metrics
 	relays   relays
-	draining atomic.Int32 // connections that are read on after leadership was lost
-	current  atomic.Bool  // the state is of now, not an old one that is being brought up to date
+	policy   placement.Policy       // the placer's
+	placer   atomic.Pointer[placer] // nil: this node does not lead
+	draining atomic.Int32           // connections that are read on after leadership was lost
+	current  atomic.Bool            // the state is of now, not an old one that is being brought up to date
 
 	// A link's lock comes before this one.
 	mu      sync.Mutex
@@ -115,7 +129,8 @@ func New(o Options) *Manager {
 	m := &Manager{
 		run: none, looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),
-		links: make(map[string]*link), changed: make(chan struct{}),
+		policy: placement.Policy{Nearest: o.Nearest, Site: o.PreferredSite},
+		links:  make(map[string]*link), changed: make(chan struct{}),
 	}
 	if o.Metrics != nil {
 		if err := o.Metrics.Register(gauges{m}); err != nil {

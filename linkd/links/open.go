@@ -35,15 +35,15 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 	if err == nil || !errors.Is(err, errNotReached) || !relays {
 		return conn, err
 	}
-	for n := range l.m.o.Replica.View().Nodes() {
-		if n.Id == l.m.o.NodeID || ctx.Err() != nil || l.m.o.Ended(n.Id) {
-			continue
+	for _, node := range l.m.tunnelNodes(c.Switch) {
+		if ctx.Err() != nil {
+			break
 		}
 		way := l.name + " " + c.Address // it may not know yet that the link has moved
-		conn, far := l.openBy(ctx, c, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, n.Id, way) })
+		conn, far := l.openBy(ctx, c, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
 		if far == nil {
-			l.m.log.Warn("the switch can't be reached from here: the link is relayed", "link", l.name, "through", n.Id, "reason", err)
-			l.via(n.Id)
+			l.m.log.Warn("the switch can't be reached from here: the link is relayed", "link", l.name, "through", node, "reason", err)
+			l.via(node)
 			return conn, nil
 		}
 	}

@@ -84,8 +84,8 @@ func TestRelay(t *testing.T) {
 	})
 }
 
-// Where nobody relays, leadership moves to the node that has links, once it was held
-// for a time; where no node has one it stays.
+// Where nobody relays, leadership moves to the node that has links, once the leader has had
+// time to connect; where no node has one it stays.
 func TestLeadershipMovesToTheLinks(t *testing.T) {
 	for name, c := range map[string]struct {
 		cut  []string
@@ -109,7 +109,7 @@ func TestLeadershipMovesToTheLinks(t *testing.T) {
 					n.start()
 				}
 				r.nodes["a"].lead()
-				time.Sleep(reachHold - time.Second)
+				time.Sleep(2 * time.Second)
 				synctest.Wait()
 				if len(*moves) > 0 {
 					t.Errorf("moved too early: %v", *moves)

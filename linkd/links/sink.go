@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -23,20 +24,24 @@ type factSink struct {
 	ctx    context.Context // ends when the facts are of no use any more
 	cancel context.CancelFunc
 
-	mu        sync.Mutex
-	mirror    *mirror.Mirror // nil: nobody else reads the switch
-	unwatch   func()         // ends what the mirror is told
-	kept      []*fsmpb.Fact  // without a mirror
-	opened    chan struct{}  // closed when all that was kept is on its way
-	overflow  chan struct{}  // closed when more than limit facts are kept
-	epoch     uint64
-	stream    proposer.Stream // nil before the claim
-	waiters   waiters
-	lastEvent time.Time // or when the sink was made
+	mu       sync.Mutex
+	mirror   *mirror.Mirror // nil: nobody else reads the switch
+	unwatch  func()         // ends what the mirror is told
+	kept     []*fsmpb.Fact  // without a mirror
+	opened   chan struct{}  // closed when all that was kept is on its way
+	overflow chan struct{}  // closed when more than limit facts are kept
+	epoch    uint64
+	stream   proposer.Stream // nil before the claim
+	waiters  waiters
+
+	// These are read under the link's lock, which must not wait for mu.
+	began     time.Time
+	lastEvent atomic.Int64 // nanoseconds after began; 0: none
+	sending   atomic.Int32 // calls of Fact that wait for the Raft log
 }
 
 func newFactSink(m *Manager, link string, s Settings) *factSink {
-	f := &factSink{m: m, link: link, limit: s.HandoverEvents, unwatch: func() {}, opened: make(chan struct{}), overflow: make(chan struct{}), lastEvent: time.Now()}
+	f := &factSink{m: m, link: link, limit: s.HandoverEvents, unwatch: func() {}, opened: make(chan struct{}), overflow: make(chan struct{}), began: time.Now()}
 	f.ctx, f.cancel = context.WithCancel(m.run)
 	return f
 }
@@ -46,6 +51,8 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 	if s.keep(f) {
 		return
 	}
+	s.sending.Add(1)
+	defer s.sending.Add(-1)
 	select {
 	case <-s.opened:
 	case <-s.ctx.Done():
@@ -67,7 +74,7 @@ func (s *factSink) keep(f *fsmpb.Fact) bool {
 	defer s.mu.Unlock()
 	device, _ := mirror.FlowOf(f)
 	if device != "" {
-		s.lastEvent = time.Now()
+		s.noteEvent(time.Now())
 	}
 	if s.stream != nil {
 		return false
@@ -100,7 +107,7 @@ func (s *factSink) FactUnread(u driver.Unread) bool {
 	if s.mirror == nil || s.stream != nil || s.mirror.Full() || !s.mirror.ArriveUnread(u) {
 		return false
 	}
-	s.lastEvent = u.At
+	s.noteEvent(u.At)
 	return true
 }
 
@@ -165,10 +172,21 @@ func (s *factSink) beforeClaim(f func(*mirror.Mirror)) {
 
 // quiet is for how long the connection has brought no event.
 func (s *factSink) quiet() time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return time.Since(s.lastEvent)
+	return time.Since(s.began) - time.Duration(s.lastEvent.Load())
 }
+
+func (s *factSink) noteEvent(at time.Time) { s.lastEvent.Store(max(int64(at.Sub(s.began)), 1)) }
+
+// eventAt is when the last event arrived; zero: none has.
+func (s *factSink) eventAt() time.Time {
+	if after := s.lastEvent.Load(); after != 0 {
+		return s.began.Add(time.Duration(after))
+	}
+	return time.Time{}
+}
+
+// backlog reports whether the connection is not being read because the sink is full.
+func (s *factSink) backlog() bool { return s.sending.Load() > 0 }
 
 // open starts the epoch: first says what stands before everything kept. all says
 // that the old epoch's connection was read until now.

@@ -49,6 +49,9 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 			}
 		}
 	}
+	if err := a.consult(ctx, all); err != nil {
+		return err
+	}
 	claim, err := a.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
@@ -63,6 +66,24 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	a.fence()
 	a.log.Info("link claimed", "epoch", a.epoch, "term", a.leader.term, "before", sw.Epoch, "of", reader)
 	return nil
+}
+
+// consult lets the placement policy move leadership before a claim that could lose events, which
+// another node's hot standby may have. After the claim they would belong to an old epoch. all says
+// that the old epoch's connection was read to its end.
+func (a *activeLink) consult(ctx context.Context, all bool) error {
+	p, v := a.m.placer.Load(), a.m.o.Replica.View()
+	sw, _ := v.Switch(a.sw)
+	old, _ := v.Link(sw.GetLink())
+	own, _ := a.link.path(false)
+	handedOver := all && old.GetUp()
+	if p == nil || sw.GetEpoch() == 0 || handedOver || a.before != nil || a.settings.Standby != Hot || a.conn.Redelivers() || own.Standby >= mirror.Quiet {
+		return nil
+	}
+	if err := p.consult(ctx); err != nil {
+		return err
+	}
+	return a.conn.Err()
 }
 
 // resume prepares to drive on a connection that this node drove in an earlier
@@ -109,6 +130,13 @@ const lifeGap = 50 * time.Millisecond
 // overlap starts the monitors while the old leader still reads, if it does, and
 // returns when it is time to claim. all says that the old one was read until then.
 func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err error) {
+	// The claim makes the old leader close its link, so this one must be known to work.
+	if err := a.link.confirm(ctx, a.conn, a.settings.ConnectTimeout); err != nil {
+		return false, err
+	}
+	if a.m.o.Unheard != nil && a.m.o.Unheard(old.Node) {
+		return false, nil
+	}
 	life := crash.Alive // of the old leader's node, as long as nothing else is known
 	asking, stop := context.WithCancel(ctx)
 	var asked sync.WaitGroup

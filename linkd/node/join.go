@@ -145,7 +145,7 @@ func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, 
 		return nil, &raftnet.Error{Code: code, Text: err.Error()}
 	}
 	if a.Blank {
-		n.lost.Store(a.ID, time.Now())
+		n.lost.Store(a.ID, emptyDisk{a.Disk, time.Now()})
 	}
 	leader, _ := n.Late().LeaderWithID()
 	if leader == "" || a.Passed {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
+	"github.com/holdline/holdline/linkd/internal/consensus"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 	"google.golang.org/protobuf/proto"
@@ -99,7 +100,7 @@ type Node struct {
 	members *Members
 	place   *place
 	clocks  sync.Map // offClock by node
-	lost    sync.Map // when a node asked to join with an empty disk, by its name
+	lost    sync.Map // emptyDisk, by the ID of the node that asked to join with it
 	seen    ages
 	rival   atomic.Pointer[string] // that leads another cluster
 }
@@ -179,6 +180,7 @@ func (n *Node) Start(ctx context.Context) error {
 		MaxPool: crash.MaxPool,
 		Timeout: n.o.Timing.RPC,
 
+		MaxRPCsInFlight:       consensus.Window + 2,
 		ServerAddressProvider: n,
 		Logger:                group.Terse{Logger: n.log.Named("raft-net")},
 	}), func() { n.o.Failover.Sign(failover.Asked, failover.Planned, time.Now()) })
@@ -204,6 +206,7 @@ func (n *Node) Start(ctx context.Context) error {
 	n.running.Go(func() { watch.Run(ctx) })
 	n.running.Go(func() { n.follow(ctx, watch) })
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
+	n.port.Handle(methodSilent, n.answerSilent)
 	n.port.Handle(methodHash, n.answerHash)
 	n.running.Go(func() { n.place.belong(ctx) })
 	n.running.Go(func() { n.place.getOn(ctx) })

@@ -152,6 +152,12 @@ func (n *Members) findRival(ctx context.Context) {
 	n.rival.Store(nil)
 }
 
+// emptyDisk is a disk without data that has asked to join.
+type emptyDisk struct {
+	name string
+	seen time.Time
+}
+
 // Orphaned names those who came back with empty disks, if they are so many that there will never
 // be a leader again.
 func (n *Node) Orphaned() (ids []string) {
@@ -161,7 +167,9 @@ func (n *Node) Orphaned() (ids []string) {
 			continue
 		}
 		votes++
-		if at, ok := n.lost.Load(string(m.ID)); ok && time.Since(at.(time.Time)) < silence {
+		// A founding member's disk is empty at first too, but it is the one that the cluster knows.
+		_, disk := raftnet.SplitDisk(string(m.Address))
+		if e, ok := n.lost.Load(string(m.ID)); ok && e.(emptyDisk).name != disk && time.Since(e.(emptyDisk).seen) < silence {
 			ids = append(ids, string(m.ID))
 		}
 	}

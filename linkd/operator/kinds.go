@@ -46,6 +46,7 @@ const (
 	LimitReached
 	SiteCutOff
 	AlarmsWait
+	DNSFailing
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -85,6 +86,7 @@ var kinds = [...]struct{ name, cause string }{
 	LimitReached:       {"limit_reached", "resourceAtOrNearingCapacity"},
 	SiteCutOff:         {"site_cut_off", "communicationsSubsystemFailure"},
 	AlarmsWait:         {"alarms_wait", "communicationsSubsystemFailure"},
+	DNSFailing:         {"dns_failing", "underlyingResourceUnavailable"},
 }
 
 // How a finding, or the cluster, is. Degraded: it serves, and something that should be there

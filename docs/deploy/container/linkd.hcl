@@ -21,6 +21,7 @@ cluster {
 csta_listener "tservers" {
   address = ":1040"
   switch  = "pbx"
+  serve   = "any"
 }
 
 client "tserver" {

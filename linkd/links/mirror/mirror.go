@@ -401,6 +401,20 @@ func (m *Mirror) WaitsSince(at time.Time) bool {
 	return false
 }
 
+// Oldest returns when the oldest event arrived that a claim would commit; zero if there is none.
+func (m *Mirror) Oldest() (at time.Time) {
+	m.readAll(time.Now())
+	m.passOverAll()
+	for _, calls := range m.flows {
+		for _, s := range calls {
+			if s.aligned && len(s.waiting) > 0 && (at.IsZero() || s.waiting[0].at.Before(at)) {
+				at = s.waiting[0].at
+			}
+		}
+	}
+	return at
+}
+
 // Unheard counts the devices of which ours brought something before at that the other
 // connection doesn't: it has brought nothing at all since.
 func (m *Mirror) Unheard(at time.Time) (n int) {

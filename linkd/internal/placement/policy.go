@@ -1,0 +1,299 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
+)
+
+const (
+	// settle is how long a standby must have run before an event to be trusted with it.
+	settle = time.Second
+	// aligned is the age from which the leader's own standby is not compared with others.
+	aligned = 5 * time.Second
+	// connectWait is how long the leader may try to connect after another node has succeeded.
+	connectWait = 5 * time.Second
+
+	// A move for contact or proximity needs the same successor for this long.
+	contactWait   = 2 * time.Second
+	proximityWait = 30 * time.Second
+	// Far is the least round trip between two nodes, and the least gain, that is worth a move.
+	// It is compared with minima, which scheduling noise does not raise.
+	Far = 4 * time.Millisecond
+	// weightTime smooths a switch's share of the traffic.
+	weightTime = time.Minute
+
+	// Each node's budget of moves. Being drained costs nothing, since the move cannot be undone.
+	faultBurst     = 4
+	faultEvery     = 10 * time.Second
+	proximityEvery = 10 * time.Minute
+)
+
+// Reason is the criterion that decided a move.
+type Reason string
+
+// The reasons.
+const (
+	Reach     Reason = "it reaches more switches"
+	Cover     Reason = "its hot standby has the missing events"
+	Drained   Reason = "this node is drained"
+	Contact   Reason = "it reaches more members"
+	Preferred Reason = "it is at the preferred site"
+	Proximity Reason = "it is nearer to the switches"
+)
+
+// Switch is a switch with an enabled link, as the leader sees it.
+type Switch struct {
+	Name  string
+	Calls int
+	// Served: the leader drives it, or is taking it over from a node that still reads it.
+	Served bool
+	// Down is how long it has not been served.
+	Down time.Duration
+	// Inherited: its last link was another term's, so there is a gap whether or not it has events yet.
+	Inherited bool
+}
+
+// Member is a node as the leader sees it.
+type Member struct {
+	ID, Site string
+	Voter    bool
+	Drained  bool
+	Report   Report        // nil: it has not responded, directly or through another
+	RTT      time.Duration // shortest recent round trip from the leader
+	// Through lists the members that reach it although the leader does not.
+	Through []string
+}
+
+// direct reports whether the leader reaches the member.
+func (m *Member) direct() bool { return m.Report != nil && len(m.Through) == 0 }
+
+// Cluster is the outcome of a survey.
+type Cluster struct {
+	Leader   Member
+	Others   []Member
+	Switches []Switch
+	Tunnels  bool // a leader can use another node's path to a switch
+}
+
+// Move is a decision. Next differs from To if the leader cannot reach To: that node then
+// decides again.
+type Move struct {
+	To, Next string
+	Reason   Reason
+	// Optional moves must not be made unless To reaches every member that the leader does.
+	Optional bool
+}
+
+// Policy is one node's memory between decisions. It outlives the node's terms.
+type Policy struct {
+	// Nearest enables moves for proximity. Site, if not empty, is preferred to proximity.
+	Nearest bool
+	Site    string
+
+	faults, comfort *rate.Limiter
+	last            time.Time            // of the last decision
+	weights         map[string]float64   // by switch
+	beaten          map[string]time.Time // since when another node has had a link that the leader lacks
+	favourite       Move                 // of the optional moves
+	since           time.Time            // when it became that
+}
+
+// Begin starts a term.
+func (p *Policy) Begin() {
+	if p.faults == nil {
+		p.faults, p.comfort = rate.NewLimiter(rate.Every(faultEvery), faultBurst), rate.NewLimiter(rate.Every(proximityEvery), 1)
+	}
+	p.weights, p.beaten, p.favourite = nil, nil, Move{}
+}
+
+// Spend takes a move from the budget, and reports whether it may be made.
+func (p *Policy) Spend(now time.Time, m Move) bool {
+	p.favourite = Move{}
+	switch m.Reason {
+	case Drained:
+		return true
+	case Preferred, Proximity:
+		return p.comfort.AllowN(now, 1)
+	}
+	return p.faults.AllowN(now, 1)
+}
+
+// Decide returns the move that is due, if any.
+func (p *Policy) Decide(now time.Time, c *Cluster) (Move, bool) {
+	p.observe(now, c)
+	if m, ok := p.urgent(now, c); ok {
+		return m, true
+	}
+	m, wait := p.optional(c)
+	if m != p.favourite {
+		p.favourite, p.since = m, now
+	}
+	return m, m.To != "" && now.Sub(p.since) >= wait
+}
+
+func (p *Policy) observe(now time.Time, c *Cluster) {
+	share := min(float64(now.Sub(p.last))/float64(weightTime), 1)
+	weights, beaten := make(map[string]float64), make(map[string]time.Time)
+	for _, sw := range c.Switches {
+		weights[sw.Name] = float64(1 + sw.Calls)
+		if was, ok := p.weights[sw.Name]; ok {
+			weights[sw.Name] = was + share*(weights[sw.Name]-was)
+		}
+		if !sw.Served && !has(&c.Leader, sw) && slices.ContainsFunc(c.Others, func(m Member) bool { return has(&m, sw) }) {
+			beaten[sw.Name] = cmp.Or(p.beaten[sw.Name], now)
+		}
+	}
+	p.last, p.weights, p.beaten = now, weights, beaten
+}
+
+func has(m *Member, sw Switch) bool { _, ok := m.Report[sw.Name]; return ok }
+
+// worth counts the switches, and their calls, that a leader would serve, and serve without a gap.
+type worth struct{ reach, cover int }
+
+func (w worth) compare(o worth) int {
+	return cmp.Or(cmp.Compare(w.reach, o.reach), cmp.Compare(w.cover, o.cover))
+}
+
+func (w *worth) add(sw Switch, reach, cover bool) {
+	if reach {
+		w.reach += 1 + sw.Calls
+	}
+	if reach && cover {
+		w.cover += 1 + sw.Calls
+	}
+}
+
+// ownWorth is the leader's. It has the benefit of the doubt while it may still connect.
+func (p *Policy) ownWorth(now time.Time, c *Cluster) (w worth) {
+	for _, sw := range c.Switches {
+		since, beaten := p.beaten[sw.Name]
+		var missing time.Duration
+		others := false
+		for _, m := range c.Others {
+			missing, others = max(missing, m.Report[sw.Name].Uncommitted), others || has(&m, sw)
+		}
+		own := c.Leader.Report[sw.Name].Standby
+		w.add(sw, sw.Served || has(&c.Leader, sw) || others && (!beaten || now.Sub(since) < connectWait && !c.Leader.Drained),
+			sw.Served || missing == 0 && !sw.Inherited || own >= max(sw.Down, min(missing, sw.Down+aligned))+settle)
+	}
+	return w
+}
+
+// worthOf is that of another member, if it were to lead.
+func worthOf(m *Member, c *Cluster) (w worth) {
+	for _, sw := range c.Switches {
+		path, reaches := m.Report[sw.Name]
+		own, ours := c.Leader.Report[sw.Name]
+		tunnel := c.Tunnels && m.direct() && (ours && !own.Tunnelled || sw.Served)
+		w.add(sw, reaches || tunnel, sw.Served && m.direct() || path.Standby >= max(sw.Down, path.Uncommitted)+settle)
+	}
+	return w
+}
+
+// successors are the members that could lead.
+func successors(c *Cluster) (all []*Member) {
+	for i := range c.Others {
+		if m := &c.Others[i]; m.Voter && !m.Drained && m.Report != nil && next(m, c) != "" {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// next is the voter that leadership goes to on its way to m; empty: there is none.
+func next(m *Member, c *Cluster) string {
+	if m.direct() {
+		return m.ID
+	}
+	for _, o := range c.Others {
+		if o.Voter && o.direct() && slices.Contains(m.Through, o.ID) {
+			return o.ID
+		}
+	}
+	return ""
+}
+
+// urgent applies the criteria that decide whether clients are served and lose nothing.
+func (p *Policy) urgent(now time.Time, c *Cluster) (Move, bool) {
+	all := successors(c)
+	if c.Leader.Drained { // an intermediate node could be drained too, and hand it back
+		all = slices.DeleteFunc(all, func(m *Member) bool { return !m.direct() })
+	}
+	if len(all) == 0 {
+		return Move{}, false
+	}
+	best := slices.MaxFunc(all, func(a, b *Member) int {
+		return cmp.Or(worthOf(a, c).compare(worthOf(b, c)), cmp.Compare(len(b.Through), len(a.Through)),
+			cmp.Compare(len(a.Report), len(b.Report)), cmp.Compare(p.distance(b, c), p.distance(a, c)), cmp.Compare(b.ID, a.ID))
+	})
+	m := Move{To: best.ID, Next: next(best, c)}
+	switch own, theirs := p.ownWorth(now, c), worthOf(best, c); {
+	case c.Leader.Drained:
+		m.Reason = Drained
+		return m, theirs.compare(own) >= 0
+	case theirs.reach > own.reach:
+		m.Reason = Reach
+	case theirs.compare(own) > 0:
+		m.Reason = Cover
+	}
+	return m, m.Reason != ""
+}
+
+// optional applies the other criteria, and returns how long the result must last.
+func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
+	own := p.ownWorth(p.last, c)
+	all := slices.DeleteFunc(successors(c), func(m *Member) bool { return !m.direct() || worthOf(m, c).compare(own) < 0 })
+	to := func(m *Member, why Reason) Move { return Move{To: m.ID, Next: m.ID, Reason: why, Optional: true} }
+	for _, m := range all {
+		if slices.ContainsFunc(c.Others, func(o Member) bool { return !o.Drained && slices.Contains(o.Through, m.ID) }) {
+			return to(m, Contact), contactWait
+		}
+	}
+	// A successor that needed a tunnel where the leader does not would be one more point of failure.
+	all = slices.DeleteFunc(all, func(m *Member) bool { return len(m.Report) == 0 && len(c.Leader.Report) > 0 })
+	if p.Site != "" {
+		if i := slices.IndexFunc(all, func(m *Member) bool { return m.Site == p.Site }); i >= 0 && c.Leader.Site != p.Site {
+			return to(all[i], Preferred), proximityWait
+		}
+		if c.Leader.Site == p.Site {
+			return Move{}, 0
+		}
+	}
+	if all = slices.DeleteFunc(all, func(m *Member) bool { return m.RTT < Far }); !p.Nearest || len(all) == 0 {
+		return Move{}, 0
+	}
+	best := slices.MinFunc(all, func(a, b *Member) int { return cmp.Compare(p.distance(a, c), p.distance(b, c)) })
+	if now := p.distance(&c.Leader, c); now < Never && now-p.distance(best, c) >= max(Far, now/4) {
+		return to(best, Proximity), proximityWait
+	}
+	return Move{}, 0
+}
+
+// distance is a node's mean round trip to the served switches, weighted by their traffic; Never
+// if one has not been measured.
+func (p *Policy) distance(m *Member, c *Cluster) time.Duration {
+	var sum, weights float64
+	for _, sw := range c.Switches {
+		path, ok := m.Report[sw.Name]
+		if !ok {
+			path = c.Leader.Report[sw.Name]
+		}
+		switch {
+		case !sw.Served:
+			continue
+		case path.RTT == 0:
+			return Never
+		case !ok:
+			path.RTT += m.RTT
+		}
+		sum, weights = sum+p.weights[sw.Name]*float64(path.RTT), weights+p.weights[sw.Name]
+	}
+	if weights == 0 {
+		return Never
+	}
+	return time.Duration(sum / weights)
+}

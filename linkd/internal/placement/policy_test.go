@@ -1,0 +1,111 @@
+package placement
+
+import (
+	"testing"
+	"time"
+)
+
+const ms = time.Millisecond
+
+func standby(rtt time.Duration) Report { return Report{"pbx": {Standby: time.Hour, RTT: rtt}} }
+
+// healthy is three sites 30 ms apart, with n1 leading beside the switch.
+func healthy() *Cluster {
+	return &Cluster{
+		Leader: Member{ID: "n1", Site: "east", Voter: true, Report: standby(ms)},
+		Others: []Member{
+			{ID: "n2", Site: "west", Voter: true, Report: standby(30 * ms), RTT: 30 * ms},
+			{ID: "n3", Site: "north", Voter: true, Report: standby(31 * ms), RTT: 30 * ms},
+		},
+		Switches: []Switch{{Name: "pbx", Served: true}}, Tunnels: true,
+	}
+}
+
+func TestDecide(t *testing.T) {
+	lost := func(c *Cluster) { c.Leader.Report, c.Switches[0].Served = Report{}, false }
+	holds := Report{"pbx": {Standby: time.Hour, Uncommitted: time.Second}}
+	far := func(c *Cluster) { c.Leader.Report, c.Others[1].Report = standby(30*ms), standby(ms) }
+	for name, test := range map[string]struct {
+		change func(*Cluster, *Policy)
+		want   Move
+		after  time.Duration
+	}{
+		"all is well": {change: func(*Cluster, *Policy) {}},
+		"a standby has the missing events": {
+			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[1].Report = holds; c.Others[0].Report = Report{} },
+			want:   Move{"n3", "n3", Cover, false},
+		},
+		"through a witness": {
+			change: func(c *Cluster, _ *Policy) {
+				lost(c)
+				c.Others[0].Report, c.Others[0].Through, c.Others[1].Report, c.Others[1].Drained = holds, []string{"n3"}, Report{}, true
+			},
+			want: Move{"n2", "n3", Cover, false},
+		},
+		"no events are missing, so the leader may reconnect": {
+			change: func(c *Cluster, _ *Policy) { lost(c) }, want: Move{"n2", "n2", Reach, false}, after: connectWait,
+		},
+		"nobody reaches the switch": {
+			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = Report{}, Report{} },
+		},
+		"standbys that began after the loss": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0] = Switch{Name: "pbx", Down: 2 * time.Hour, Inherited: true}
+				c.Leader.Report = Report{"pbx": {}}
+			},
+		},
+		"a new leader without a standby": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0], c.Leader.Report = Switch{Name: "pbx", Inherited: true}, Report{"pbx": {}}
+			},
+			want: Move{"n2", "n2", Cover, false},
+		},
+		"drained": {change: func(c *Cluster, _ *Policy) { c.Leader.Drained = true }, want: Move{"n2", "n2", Drained, false}},
+		"drained, but the only one with the events": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0], c.Leader.Drained = Switch{Name: "pbx", Inherited: true}, true
+				c.Others[0].Report, c.Others[1].Report = Report{"pbx": {}}, nil
+			},
+		},
+		"a follower reaches more members": {
+			change: func(c *Cluster, _ *Policy) { c.Others[0].Through = []string{"n3"} }, want: Move{"n3", "n3", Contact, true}, after: contactWait,
+		},
+		"nearer":                 {change: func(c *Cluster, _ *Policy) { far(c) }, want: Move{"n3", "n3", Proximity, true}, after: proximityWait},
+		"nearer, but turned off": {change: func(c *Cluster, p *Policy) { far(c); p.Nearest = false }},
+		"nearer, but no voter":   {change: func(c *Cluster, _ *Policy) { far(c); c.Others[1].Voter = false }},
+		"noise on one host":      {change: func(c *Cluster, _ *Policy) { far(c); c.Others[0].RTT, c.Others[1].RTT = ms, ms }},
+		"preferred site":         {change: func(_ *Cluster, p *Policy) { p.Site = "west" }, want: Move{"n2", "n2", Preferred, true}, after: proximityWait},
+		"at the preferred site":  {change: func(c *Cluster, p *Policy) { far(c); p.Site = "east" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, p, began := healthy(), &Policy{Nearest: true}, time.Unix(1e9, 0)
+			test.change(c, p)
+			p.Begin()
+			for after := time.Duration(0); after < time.Hour; after += time.Second {
+				if m, due := p.Decide(began.Add(after), c); due {
+					if m != test.want || after != test.after {
+						t.Errorf("%+v after %s; want %+v after %s", m, after, test.want, test.after)
+					}
+					return
+				}
+			}
+			if test.want.To != "" {
+				t.Errorf("no move; want %+v", test.want)
+			}
+		})
+	}
+}
+
+func TestBudgetOutlivesTerms(t *testing.T) {
+	for reason, want := range map[Reason]int{Cover: faultBurst, Proximity: 1, Drained: 100} {
+		p, moves := new(Policy), 0
+		for range 100 {
+			if p.Begin(); p.Spend(time.Unix(1e9, 0), Move{Reason: reason}) {
+				moves++
+			}
+		}
+		if moves != want {
+			t.Errorf("%d moves at once because %s; want %d", moves, reason, want)
+		}
+	}
+}

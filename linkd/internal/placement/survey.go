@@ -1,0 +1,41 @@
+package placement
+
+import "time"
+
+// Nodes exchange these types as JSON. All times are ages, so clocks need not agree.
+
+// Survey is the leader's request to a member.
+type Survey struct {
+	// For names another member, to which the recipient forwards the request.
+	For string `json:",omitempty"`
+	// Switches has the latest that any node has received from each switch.
+	Switches map[string]Activity `json:",omitempty"`
+	// Probe lists the switches whose links the recipient should probe.
+	Probe []string `json:",omitempty"`
+	// Needed lists the switches without an active link. Only their reports have Uncommitted.
+	Needed []string `json:",omitempty"`
+}
+
+// Never is the age of something that has not happened.
+const Never = 1000 * time.Hour
+
+// Activity is how long ago a switch last sent something.
+type Activity struct {
+	Event time.Duration
+	Heard time.Duration // an event, or the response to a probe
+}
+
+// Report is a member's response: its working links, by switch.
+type Report map[string]Path
+
+// Path describes a node's links to one switch.
+type Path struct {
+	Activity
+	Tunnelled bool `json:",omitempty"` // through another node
+	// Standby is how long a hot standby has had its monitors; 0: there is none.
+	Standby time.Duration `json:",omitempty"`
+	// Uncommitted is the age of the standby's oldest event that the Raft log lacks.
+	Uncommitted time.Duration `json:",omitempty"`
+	// RTT is the shortest recent round trip; 0: not measured.
+	RTT time.Duration `json:",omitempty"`
+}

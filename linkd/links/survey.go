@@ -1,0 +1,127 @@
+package links
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/placement"
+)
+
+// ErrNoSurvey is the error of Options.Survey for a node whose release has no surveys.
+var ErrNoSurvey = errors.New("the node does not know surveys")
+
+// Surveyed handles a request that the leader sent with Options.Survey.
+func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) {
+	var s placement.Survey
+	if err := json.Unmarshal(request, &s); err != nil {
+		return nil, fmt.Errorf("read a survey: %w", err)
+	}
+	if s.For == "" {
+		return json.Marshal(m.surveyed(s))
+	}
+	node := s.For
+	s.For = ""
+	r, err := m.survey(ctx, node, s)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(r)
+}
+
+// surveyed checks this node's links against a survey, and reports those that work.
+func (m *Manager) surveyed(s placement.Survey) placement.Report {
+	if m.o.Replica.View().Island() != nil {
+		return placement.Report{} // its links are not the cluster's
+	}
+	for _, l := range m.all() {
+		sw := l.config.Load().Switch
+		if others, ok := s.Switches[sw]; ok {
+			l.compare(others)
+		}
+		if slices.Contains(s.Probe, sw) {
+			l.probe()
+		}
+	}
+	return m.paths(s.Needed)
+}
+
+// paths reports the best of this node's working links to each switch.
+func (m *Manager) paths(needed []string) placement.Report {
+	r := placement.Report{}
+	for _, l := range m.all() {
+		sw := l.config.Load().Switch
+		p, ok := l.path(slices.Contains(needed, sw))
+		if !ok {
+			continue
+		}
+		if o, known := r[sw]; known {
+			p.Activity, p.Tunnelled = latest(p.Activity, o.Activity), p.Tunnelled && o.Tunnelled
+			p.Standby, p.Uncommitted = max(p.Standby, o.Standby), max(p.Uncommitted, o.Uncommitted)
+			if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {
+				p.RTT = o.RTT
+			}
+		}
+		r[sw] = p
+	}
+	return r
+}
+
+func latest(a, b placement.Activity) placement.Activity {
+	return placement.Activity{Event: min(a.Event, b.Event), Heard: min(a.Heard, b.Heard)}
+}
+
+// survey requests another node's report. An older release reports only which switches it reaches.
+func (m *Manager) survey(ctx context.Context, node string, s placement.Survey) (placement.Report, error) {
+	r := placement.Report{}
+	if m.o.Survey != nil {
+		request, err := json.Marshal(s)
+		if err != nil {
+			return nil, err
+		}
+		switch response, err := m.o.Survey(ctx, node, request); {
+		case err == nil:
+			return r, json.Unmarshal(response, &r)
+		case !errors.Is(err, ErrNoSurvey):
+			return nil, err
+		}
+	}
+	if m.o.Reach == nil || s.For != "" {
+		return nil, ErrNoSurvey
+	}
+	switches, err := m.o.Reach(ctx, node)
+	for _, sw := range switches {
+		r[sw] = placement.Path{Activity: placement.Activity{Event: placement.Never, Heard: placement.Never}}
+	}
+	return r, err
+}
+
+// Reachable lists the switches to which this node has a link that works, and can be the cluster's.
+func (m *Manager) Reachable() (switches []string) {
+	for sw, p := range m.surveyed(placement.Survey{}) {
+		if !p.Tunnelled {
+			switches = append(switches, sw)
+		}
+	}
+	slices.Sort(switches)
+	return switches
+}
+
+// aged returns a report as it reads after some time without news.
+func aged(r placement.Report, by time.Duration) placement.Report {
+	out := make(placement.Report, len(r))
+	for sw, p := range r {
+		p.Event, p.Heard = p.Event+by, p.Heard+by
+		if p.Standby > 0 {
+			p.Standby += by
+		}
+		if p.Uncommitted > 0 {
+			p.Uncommitted += by
+		}
+		out[sw] = p
+	}
+	return out
+}
