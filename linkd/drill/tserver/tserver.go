@@ -29,6 +29,8 @@ type Options struct {
 	Journal bool
 	// Gaps says that events may follow a gap unannounced, so that only states are checked.
 	Gaps bool
+	// NoSnapshots takes one snapshot per device, at the start, and relies on events from then on.
+	NoSnapshots bool
 	// Tap, if set, gets every event as it was received, and the number of the connection.
 	Tap func(device string, connection int, event []byte)
 	// Patience is how long a link may say nothing before it is asked, and then before it is
@@ -217,6 +219,7 @@ func (t *TServer) monitorStarted(l *link, device string, e *element) {
 			m.synced, snapshot = false, true
 		}
 		snapshot = snapshot || !m.synced // a lost link never answered
+		snapshot = snapshot && (m.xref == "" || !t.o.NoSnapshots)
 		m.xref, m.up = xref, true
 		t.byXref[xref] = m
 		t.ready = len(t.byXref) == len(t.monitors)
@@ -232,7 +235,7 @@ func (t *TServer) messagesLost(l *link) {
 	t.update(func() {
 		t.report.Lost++
 		for device, m := range t.monitors {
-			if m.synced = false; m.up {
+			if m.synced = false; m.up && !t.o.NoSnapshots {
 				again = append(again, device)
 			}
 		}

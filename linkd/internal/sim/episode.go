@@ -14,7 +14,9 @@ const (
 	settleLimit = 90 * time.Second
 	// alignTime is how long a hot standby follows the switch before it can fill a gap.
 	alignTime = 8 * time.Second
-	step      = 100 * time.Millisecond
+	// termsPerCut bounds the elections that one cut and its repair may cause.
+	termsPerCut = 6
+	step        = 100 * time.Millisecond
 )
 
 // episode injects the faults, repairs them, and checks the outcome.
@@ -23,6 +25,9 @@ func (w *world) episode(e Episode) {
 	target := func(node int) *machine { return w.machines[(first+node)%len(w.machines)] }
 	harmed := e.harmed(len(w.machines))
 	quorum := len(harmed) <= len(w.machines)/2
+	if f := e[0]; f.Kind == Cut {
+		quorum = target(f.Node).servable(f.Variant)
+	}
 	var faults sync.WaitGroup
 	for _, f := range e {
 		faults.Go(func() { w.inject(f, target(f.Node)) })
@@ -104,7 +109,7 @@ func (w *world) incomplete() string {
 			return m.id + " does not follow the leader"
 		case !slices.ContainsFunc(n.Configuration().Servers, func(s raft.Server) bool { return string(s.ID) == m.id && s.Suffrage == raft.Voter }):
 			return m.id + " has no vote"
-		case n.Drained(m.id):
+		case n.Drained(m.id) && (m != w.witness() || m == leader):
 			return m.id + " is drained"
 		}
 	}

@@ -28,6 +28,8 @@ const (
 	OneWay    Kind = "one-way"    // to or from the other nodes
 	Partial   Kind = "partial"    // from one other node
 	SwitchCut Kind = "switch-cut" // from the switch
+	Cut       Kind = "cut"        // any paths among three nodes and the switch: see Cuts
+	Firewall  Kind = "firewall"   // open connections of all nodes but this one carry nothing more
 	Latency   Kind = "latency"    // 5 to 55 ms each way
 	Silence   Kind = "silence"    // open connections to the other nodes carry nothing more
 	SlowDisk  Kind = "slow-disk"  // 20 ms to 4 s a write
@@ -52,8 +54,8 @@ type kind struct {
 	harmless bool // the node stays healthy
 	destroys bool // the node's data may be lost
 	minority bool // it is injected only while a quorum is unharmed
-	// lossy kinds can lose events although a quorum is unharmed, and are not in Kinds.
-	lossy bool
+	// apart kinds need an episode or options of their own, and are not in Kinds.
+	apart bool
 }
 
 const (
@@ -70,8 +72,10 @@ var kinds = map[Kind]kind{
 	Partition: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, m.peers()...) }), gap: timedOut},
 	Isolation: {inject: cutting(func(m *machine, _ int) []route { return m.allRoutes() }), gap: timedOut},
 	OneWay:    {inject: cutting(oneWay), gap: timedOut},
-	Partial:   {inject: cutting(func(m *machine, v int) []route { return both(m.ip, m.peers()[v%len(m.peers())]) }), gap: timedOut, lossy: true},
-	SwitchCut: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, switchIP) }), gap: timedOut, lossy: true},
+	Partial:   {inject: cutting(func(m *machine, v int) []route { return both(m.ip, m.peers()[v%len(m.peers())]) }), gap: timedOut},
+	SwitchCut: {inject: cutting(func(m *machine, _ int) []route { return both(m.ip, switchIP) }), gap: timedOut},
+	Cut:       {inject: cutPaths, gap: timedOut, apart: true},
+	Firewall:  {inject: firewall, gap: timedOut, apart: true},
 	Latency:   {inject: latency, gap: time.Second},
 	Silence:   {inject: silence, gap: timedOut},
 	SlowDisk:  {inject: slowDisk, gap: timedOut},
@@ -83,13 +87,13 @@ var kinds = map[Kind]kind{
 	ClockStep: {inject: clockStep, gap: planned, minority: true},
 	Drain:     {inject: drain, gap: planned, harmless: true},
 	Transfer:  {inject: transfer, gap: planned, harmless: true},
-	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, lossy: true},
+	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 }
 
 // Kinds lists the kinds that the cluster is expected to survive.
 func Kinds() []Kind {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(kinds)), func(k Kind) bool { return kinds[k].lossy })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(kinds)), func(k Kind) bool { return kinds[k].apart })
 }
 
 func crash(ctx context.Context, m *machine, _ int) {
@@ -160,6 +164,18 @@ func cutting(routes func(*machine, int) []route) func(context.Context, *machine,
 
 func silence(ctx context.Context, m *machine, _ int) {
 	defer m.w.net.silence(both(m.ip, m.peers()...)...)()
+	<-ctx.Done()
+}
+
+// firewall stands between the node's site, which has the switch and the client, and the others.
+func firewall(ctx context.Context, m *machine, _ int) {
+	var routes []route
+	for _, other := range m.w.machines {
+		if other != m {
+			routes = append(routes, other.allRoutes()...)
+		}
+	}
+	defer m.w.net.silence(routes...)()
 	<-ctx.Done()
 }
 
@@ -242,31 +258,32 @@ func clockStep(ctx context.Context, m *machine, variant int) {
 	<-ctx.Done()
 }
 
-func drain(ctx context.Context, m *machine, _ int) {
-	set := func(ctx context.Context, drained bool) (done bool) {
-		leader := m.w.leader()
-		if leader == nil || leader.running() == nil {
-			return false
-		}
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		_, err := leader.running().Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: m.id, Drained: drained}}})
-		m.w.note("drain %s: %t: %v", m.id, drained, err)
-		return err == nil
+func (m *machine) setDrained(ctx context.Context, drained bool) (done bool) {
+	leader := m.w.leader()
+	if leader == nil || leader.running() == nil {
+		return false
 	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_, err := leader.running().Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: m.id, Drained: drained}}})
+	m.w.note("drain %s: %t: %v", m.id, drained, err)
+	return err == nil
+}
+
+func drain(ctx context.Context, m *machine, _ int) {
 	// An operator does not drain the last nodes that can serve.
 	if !m.w.draining.CompareAndSwap(false, true) {
 		m.w.missed(Drain)
 		return
 	}
 	defer m.w.draining.Store(false)
-	if !set(ctx, true) {
+	if !m.setDrained(ctx, true) {
 		m.w.missed(Drain)
 	}
 	<-ctx.Done()
 	undo, cancel := context.WithTimeout(context.Background(), settleLimit)
 	defer cancel()
-	for !set(undo, false) && undo.Err() == nil {
+	for !m.setDrained(undo, false) && undo.Err() == nil {
 		clock.Sleep(undo, 200*time.Millisecond)
 	}
 }

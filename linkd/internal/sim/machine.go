@@ -176,7 +176,9 @@ func (l logger) Info(text string, args ...any) {
 	case "link associated":
 		l.m.linked.Store(int64(now))
 	case "entering leader state":
-		l.m.w.elected(l.m)
+		if !strings.Contains(l.Name(), "island") { // which has terms of its own
+			l.m.w.elected(l.m)
+		}
 	case "link claimed":
 		if l.m.w.oracle.unplanned.Swap(false) && now-time.Duration(l.m.linked.Load()) < alignTime {
 			l.m.w.oracle.unaligned.Store(true)

@@ -36,6 +36,9 @@ type oracle struct {
 	// unaligned: in this episode, the first link claimed after one had just been opened.
 	unaligned atomic.Bool
 
+	// islands: in this episode, the island's node was cut off.
+	islands atomic.Bool
+
 	leaders sync.Map // *machine by term
 
 	mu        sync.Mutex
@@ -63,6 +66,9 @@ func (w *world) watch(ctx context.Context) {
 	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
 		for _, m := range w.machines {
 			if n := m.running(); n != nil {
+				if island, _ := n.Replica().View().Node("n1"); w.o.Island && (island.GetCutOff() || m.id == "n1" && n.Role().Isolated()) {
+					w.oracle.islands.Store(true)
+				}
 				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
 			}
 		}
@@ -155,10 +161,15 @@ func (w *world) check(want *expectation) {
 	gap := o.longest
 	o.longest = 0
 	o.mu.Unlock()
-	if exact := want != nil && want.quorum; w.o.Relay {
-		w.checkStreams(exact)
+	// An island may form although a quorum goes on. The relay reports every gap, whatever its cause.
+	exact := want != nil && want.quorum && !(o.islands.Swap(false) && report.Lost > o.report.Lost)
+	if w.o.Relay {
+		w.checkStreams(exact && !w.o.Island)
+	}
+	if !w.o.Relay || want == nil || want.episode[0].Kind == Cut || w.o.Island {
+		w.checkEvents(exact || want != nil && w.o.Relay && report.Lost == o.report.Lost)
 	} else {
-		w.checkEvents(exact)
+		w.checkEvents(false)
 	}
 	if want != nil {
 		w.checkRequests()
@@ -168,10 +179,15 @@ func (w *world) check(want *expectation) {
 			}
 		}
 		for _, fault := range report.Faults[len(o.report.Faults):] {
-			w.fail("protocol violation: %s", fault)
+			if !w.crossed(fault) {
+				w.fail("protocol violation: %s", fault)
+			}
 		}
 		if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
 			w.fail("log time is off by %s", off)
+		}
+		if want.episode[0].Kind == Cut && term-o.term > termsPerCut {
+			w.fail("leadership went back and forth: %d terms", term-o.term)
 		}
 		allowed, worst := want.episode.allowedGap()
 		if want.quorum && gap > allowed {

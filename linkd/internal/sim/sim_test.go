@@ -73,6 +73,9 @@ func TestRandomFaults(t *testing.T) {
 		if seed%5 == 0 {
 			o.Nodes = 5
 		}
+		if seed%3 == 0 { // far enough for the replication pipeline
+			o.Delay = 5 * time.Millisecond
+		}
 		o.Episodes = Generate(seed, o.Nodes, 8, from)
 		r := mustHold(t, o)
 		for kind, n := range r.Injected {

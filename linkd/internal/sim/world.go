@@ -39,6 +39,12 @@ type Options struct {
 	Dir      string // for the data directories; a RAM disk is fastest
 	// Settings are added to the switch block of the nodes' configuration.
 	Settings string
+	// Delay is added to each way between two nodes, and between the switch and all nodes but n1.
+	Delay time.Duration
+	// Witness drains the last node and takes its path to the switch away.
+	Witness bool
+	// Island names n1 as the switch's island. The client then takes no snapshots after its first.
+	Island bool
 	// Relay turns the relay on, adds a second link, and compares events element by element.
 	Relay bool
 	// Gaps says that the settings cannot prevent lost events, so that only states are compared.
@@ -104,6 +110,11 @@ func Run(o Options) Result {
 }
 
 func (w *world) play() {
+	if m := w.witness(); m != nil {
+		for began := time.Now(); time.Since(began) < settleLimit && (w.leader() == nil || !m.setDrained(context.Background(), true)); {
+			time.Sleep(time.Second)
+		}
+	}
 	w.settle(nil)
 	for i, e := range w.o.Episodes {
 		if w.failed() {
@@ -140,6 +151,7 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		m.disk = &disk{dir: filepath.Join(w.o.Dir, m.id), written: map[uint64]entry{}}
 		w.machines, links = append(w.machines, m), append(links, m.ip+":1040")
 	}
+	w.layOut()
 	for _, m := range w.machines {
 		if m.config, err = config.Parse(m.id+".hcl", []byte(w.file(m))); err != nil {
 			return err
@@ -154,12 +166,30 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		tap = w.streams.Client("client", w.devices)
 	}
 	w.client = tserver.New(tserver.Options{
-		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Gaps: w.o.Gaps, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
+		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Gaps: w.o.Gaps || w.o.Island, NoSnapshots: w.o.Island, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { w.client.Run(ctx) })
 	running.Go(func() { w.sendRequests(ctx) })
 	running.Go(func() { w.watch(ctx) })
 	return nil
+}
+
+// layOut applies the options that describe sites.
+func (w *world) layOut() {
+	for i, m := range w.machines {
+		for _, peer := range m.peers() {
+			w.net.slow(w.o.Delay, route{m.ip, peer})
+		}
+		if i > 0 {
+			w.net.slow(w.o.Delay, both(m.ip, switchIP)...)
+		}
+	}
+	if m := w.witness(); m != nil {
+		w.net.cut(both(m.ip, switchIP)...)
+	}
+	if w.o.Island {
+		w.o.Settings += "\nisland = \"n1\""
+	}
 }
 
 // file is a node's configuration.

@@ -1,0 +1,79 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+var layouts = map[string]Options{
+	"plain":          {},
+	"witness":        {Witness: true},
+	"island":         {Island: true},
+	"witness+island": {Witness: true, Island: true},
+}
+
+// cutEpisodes puts each variant into an episode of its own. Transfers in between vary the leader.
+func cutEpisodes(rnd *rand.Rand, variants []int) (all []Episode) {
+	for _, v := range variants {
+		if rnd.IntN(3) == 0 {
+			all = append(all, Episode{{Transfer, rnd.IntN(3), 0, 100, 0}})
+		}
+		all = append(all, Episode{{Cut, 0, rnd.IntN(1000), 500 + rnd.IntN([]int{3000, 20000, 20000}[rnd.IntN(3)]), v}})
+	}
+	return all
+}
+
+// TestEveryCut draws SIM_CUTS cuts for each layout, in rounds that contain every combination once.
+// Seeds alternate between one site and three, and between the model's events and the relay.
+func TestEveryCut(t *testing.T) {
+	const perRun = 4
+	if os.Getenv("SIM_CUTS") == "" {
+		t.Skip("make simulate-cuts runs it")
+	}
+	for name, o := range layouts {
+		if only := os.Getenv("SIM_LAYOUT"); only != "" && only != name {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			var total Result
+			var gap time.Duration
+			first, cuts := setting(t, "SIM_SEED", 0), setting(t, "SIM_CUTS", perRun)
+			for seed := first; seed < first+(cuts+perRun-1)/perRun; seed++ {
+				round, part := seed/(Cuts/perRun), seed%(Cuts/perRun)
+				variants := rand.New(rand.NewPCG(uint64(round), 3)).Perm(Cuts)[part*perRun:][:perRun]
+				o.Seed, o.Strict, o.Relay, o.Delay = uint64(seed), true, round%2 == 1, time.Duration((seed+round/2)%2)*15*time.Millisecond
+				o.Episodes = cutEpisodes(rand.New(rand.NewPCG(o.Seed, 4)), variants)
+				r := mustHold(t, o)
+				total.Events, total.Failovers, gap = total.Events+r.Events, total.Failovers+r.Failovers, max(gap, r.LongestGap[Cut])
+			}
+			if t.Logf("%d cuts, %d new terms, %d events compared, longest gap %s", cuts, total.Failovers, total.Events, gap); total.Events == 0 {
+				t.Error("nothing was compared")
+			}
+		})
+	}
+}
+
+func TestLeadershipPlacement(t *testing.T) {
+	const bridge = 1<<0 | 1<<3 // the leader loses the next node and the switch
+	for name, c := range map[string]struct {
+		o    Options
+		want string
+	}{
+		"the leader loses its path to the switch": {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "hot standby has the missing events"},
+		"through a witness":                       {Options{Witness: true, Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "next=n3"},
+		"to the node that reaches both others":    {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, 1}}}}, "reaches more members"},
+		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "nearer to the switches"},
+		"an island forms and heals":               {Options{Island: true, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
+		"a firewall forgets its connections":      {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Firewall, 0, 0, 15000, 0}}}}, "replacing silent connections"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.o.Seed, c.o.Strict = 1, true
+			if r := mustHold(t, c.o); !strings.Contains(strings.Join(r.History[r.LastEpisode:], "\n"), c.want) {
+				t.Errorf("no node logged %q", c.want)
+			}
+		})
+	}
+}
