@@ -133,9 +133,8 @@ var catalogue = map[string]func() Message{
 	"PrivateEvent":                            func() Message { return new(PrivateEvent) },
 }
 
-// newMessage returns an empty message for a root element, nil if it is not
-// known.
-func newMessage(root string) Message {
+// New returns an empty message with the given root element; nil if this package has no struct for it.
+func New(root string) Message {
 	if make := catalogue[root]; make != nil {
 		return make()
 	}

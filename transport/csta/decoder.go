@@ -54,7 +54,7 @@ func (d *Decoder) message() Message {
 		root = "TransferedEvent"
 		d.info.Leniencies |= LenientSpelling
 	}
-	m := newMessage(root)
+	m := New(root)
 	if made := mediaCatalogue[root]; m == nil && d.media && made != nil {
 		m = made()
 	}

@@ -181,7 +181,7 @@ func FuzzRoundTrip(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, which, seed uint64) {
 		r := filler{rand.New(rand.NewPCG(which, seed))}
-		m := newMessage(names[which%uint64(len(names))])
+		m := New(names[which%uint64(len(names))])
 		r.fill(reflect.ValueOf(m).Elem())
 		out, err := Append(nil, m, Ed6)
 		var missing *MissingError
@@ -207,7 +207,7 @@ func TestRoundTrip_Coverage(t *testing.T) {
 		sent := 0
 		for seed := range uint64(50) {
 			r := filler{rand.New(rand.NewPCG(1, seed))}
-			m := newMessage(name)
+			m := New(name)
 			r.fill(reflect.ValueOf(m).Elem())
 			if Check(m, Ed6) == nil {
 				sent++

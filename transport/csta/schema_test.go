@@ -248,8 +248,8 @@ func TestSchema_EveryMessage(t *testing.T) {
 		}
 	}
 	for name := range catalogue {
-		if got := newMessage(name).Name(); got != name {
-			t.Errorf("newMessage(%q) is a %s", name, got)
+		if got := New(name).Name(); got != name {
+			t.Errorf("New(%q) is a %s", name, got)
 		}
 		if !seen[name] {
 			t.Errorf("%s is not in testdata/schema.txt", name)
