@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
@@ -27,6 +28,7 @@ func (d *decoder) checkShared(c *Config) {
 	for _, s := range c.Switches {
 		switches[s.Name] = true
 	}
+	d.checkListeners(c, (*cstaserver.Options).Check)
 	for i := range c.Switches {
 		d.checkSwitch(&c.Switches[i], switches)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/setting"
 )
@@ -45,6 +46,15 @@ func (c *Config) Recommendations() (lines []string) {
 		}
 	}
 	return lines
+}
+
+// checkListeners reports what one of the checks of the CSTA listeners finds.
+func (d *decoder) checkListeners(c *Config, check func(*cstaserver.Options) (field any, err error)) {
+	for i := range c.Listeners {
+		if field, err := check(&c.Listeners[i]); err != nil {
+			d.errorf(d.at[field], "%v", err)
+		}
+	}
 }
 
 // checkCSTA reports what one of the checks of a switch's CSTA settings finds.

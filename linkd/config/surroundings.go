@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -37,6 +38,7 @@ func (d *decoder) surroundings(c *Config) {
 			d.errorf(d.at[&p.Address], "the other nodes look for %q at %s, and it listens on port %s: set raft_listen, if no gateway changes the port", p.ID, p.Address, listens)
 		}
 	}
+	d.checkListeners(c, (*cstaserver.Options).CheckFiles)
 	var names []string
 	for i := range c.Switches {
 		s := &c.Switches[i]

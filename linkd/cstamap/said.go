@@ -8,12 +8,20 @@ import (
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // Said reads frames for people: what switches and clients said, and were told.
 var Said = &trace.Protocol{Cut: cutFrame, Read: readFrame}
 
 func cutFrame(octets []byte) (frame []byte, invoke uint32, rest []byte) {
+	if message, rest := cstaber.Split(octets); message != nil {
+		id, ok := cstaber.InvokeID(message)
+		if !ok {
+			id = 0
+		}
+		return octets[:len(octets)-len(rest)], uint32(id), rest
+	}
 	if len(octets) < csta.HeaderLen {
 		return octets, 0, nil
 	}
@@ -26,7 +34,14 @@ func cutFrame(octets []byte) (frame []byte, invoke uint32, rest []byte) {
 }
 
 func readFrame(frame []byte) trace.Message {
-	m := elements.Read(frame[min(csta.HeaderLen, len(frame)):])
+	body := frame[min(csta.HeaderLen, len(frame)):]
+	if message, _ := cstaber.Split(frame); message != nil {
+		var err error
+		if body, err = new(cstaber.Decoder).Outline(message); err != nil {
+			return trace.Message{Name: "malformed BER"}
+		}
+	}
+	m := elements.Read(body)
 	m.Answer = strings.HasSuffix(m.Name, "Response") || strings.HasSuffix(m.Name, "ErrorCode")
 	for i := range m.Fields {
 		switch f := &m.Fields[i]; {

@@ -4,11 +4,12 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // Begin implements clients.Dialect.
 func (c *conn) Begin() {
-	if !c.o.StatusFirst {
+	if !c.o.StatusFirst || c.ber != nil {
 		return
 	}
 	c.Hold(func() {
@@ -28,6 +29,9 @@ func (c *conn) Begin() {
 // such. After one that makes clients leave nothing counts as delivered until the client
 // answers a later one: TCP acknowledges also what it closes the connection on.
 func (c *conn) Status(status string) {
+	if c.unassociated() {
+		return
+	}
 	for _, r := range c.registrations() {
 		if !r.hears(csta.SystemStatusValue(status), c.o.Filter) {
 			continue
@@ -41,6 +45,9 @@ func (c *conn) Status(status string) {
 		}
 	}
 }
+
+// unassociated reports whether the client speaks BER and has no association, outside which nothing is sent.
+func (c *conn) unassociated() bool { return c.ber != nil && (!c.associated || c.released) }
 
 // answered notes the client's answer to one of our requests.
 func (c *conn) answered(invoke uint16) {
@@ -60,6 +67,9 @@ func (c *conn) introduce() {
 // Ping implements clients.Dialect: SystemStatus wants an answer, whatever status the client
 // wants to hear of.
 func (c *conn) Ping() {
+	if c.unassociated() {
+		return
+	}
 	if c.Switch.Told == "" {
 		c.Switch.Told, _ = c.Switch.Normal()
 	}
@@ -68,6 +78,9 @@ func (c *conn) Ping() {
 
 // Goodbye implements clients.Dialect.
 func (c *conn) Goodbye(why error) {
+	if c.ber != nil && !c.released {
+		defer c.send(0, new(cstaber.Abort))
+	}
 	if !c.begun && !c.Switch.Quiet {
 		return
 	}

@@ -9,13 +9,15 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // New makes a listener whose clients speak CSTA. The events are those of all of the node's
 // listeners.
 func New(o Options, d clients.Deps, events *Events) (*clients.Listener, error) {
-	return clients.New("csta", o.Place, o.Serve, o.Options, d, said, func(c *clients.Conn) clients.Dialect { return newConn(c, &o, events) })
+	return clients.New("csta", o.Place, o.Serve, o.Options, d, said(&o), func(c *clients.Conn) clients.Dialect { return newConn(c, &o, events) })
 }
 
 // conn is CSTA's side of a client's connection.
@@ -34,6 +36,9 @@ type conn struct {
 	invoke  uint16 // of our last request
 	minted  uint64 // sysStatRegisterIDs and serviceCrossRefIDs
 
+	associated bool // with ACSE; only for BER
+	released   bool // that association has had its last message
+
 	register    []register
 	application application
 	relay       relaying
@@ -43,6 +48,10 @@ func newConn(k *clients.Conn, o *Options, events *Events) *conn {
 	c := &conn{Conn: k, reader: reader{k: k}, o: o, events: events}
 	c.application.c = c
 	c.speak(o.Edition)
+	if c.ber = relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs); c.ber != nil {
+		c.relay.writer.BER = c.ber
+		c.speak(csta.Ed6) // it has all that ECMA-285 has
+	}
 	return c
 }
 
@@ -61,11 +70,15 @@ type inbound struct {
 type reader struct {
 	k       *clients.Conn
 	body    []byte
-	decoder csta.Decoder
+	decoder relay.Decoder
+	ber     *cstaber.Endpoint // nil: the client speaks XML
 }
 
 // Read implements clients.Dialect.
 func (r *reader) Read(from *bufio.Reader) (any, error) {
+	if r.ber != nil {
+		return r.readBER(from)
+	}
 	f, err := csta.ReadFrame(from, r.body[:0], csta.MaxFrame)
 	if err != nil {
 		return nil, r.failure(err)
@@ -90,7 +103,7 @@ func (r *reader) failure(err error) error {
 			csta.FrameFormat: "format indicator", csta.FrameShort: "short length", csta.FrameLong: "long frame",
 			csta.FrameInvokeID: "invoke ID", csta.FrameNotXML: "not XML",
 		}[bad.Reason]
-		r.k.Bad(reason, err)
+		r.k.Bad(reason, relay.ExplainFrame(err))
 		return fmt.Errorf("%w: %w", clients.ErrBad, err)
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		r.k.Bad("half a frame", err)

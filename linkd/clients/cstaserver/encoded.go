@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -19,13 +20,30 @@ const (
 	eventCosts = 256     // octets, more than an event takes beside its XML
 )
 
+// Events keeps BER as two further editions: with devices named by digits, and by numbers.
+const (
+	berDigits = csta.Ed6 + 1 + iota
+	berNumbers
+)
+
+// editionOf gives the edition under which a connection's events are kept.
+func editionOf(ed csta.Edition, ber *cstaber.Endpoint) csta.Edition {
+	switch {
+	case ber == nil:
+		return ed
+	case ber.DeviceNumbers:
+		return berNumbers
+	}
+	return berDigits
+}
+
 // Events has the newest events as they go out, for all clients of a node: an
 // event is encoded once for each edition, when the first client hears it, and
 // copied for the others. A client that lags so far that its events are no longer
 // kept encodes them for itself and takes nothing from the others.
 type Events struct {
 	mu       sync.RWMutex // held while an event is encoded, never while one is sent
-	editions [csta.Ed6 - csta.Ed3 + 1]map[*fsm.Record]*encoded
+	editions [berNumbers - csta.Ed3 + 1]map[*fsm.Record]*encoded
 	encoder  csta.Encoder
 	kept     []*encoded // the one that was encoded first in front
 	octets   int
@@ -38,6 +56,7 @@ type encoded struct {
 	edition csta.Edition
 	name    string         // of the event
 	xml     *csta.EventXML // nil: CSTA has no event for it, or it can't be sent
+	ber     *cstaber.Event // in place of xml
 	err     error          // why it can't be sent, or not with all that it carries
 }
 
@@ -92,10 +111,23 @@ func (s *Events) drop() {
 
 // size is what an event takes, in octets.
 func (e *encoded) size() int {
-	if e.xml == nil {
-		return eventCosts
+	switch {
+	case e.ber != nil:
+		return eventCosts + e.ber.Len()
+	case e.xml != nil:
+		return eventCosts + e.xml.Len("", "")
 	}
-	return eventCosts + e.xml.Len("", "")
+	return eventCosts
+}
+
+func (e *encoded) sendable() bool { return e.xml != nil || e.ber != nil }
+
+// appendFrame appends one monitor's copy of a sendable event.
+func (e *encoded) appendFrame(dst []byte, ber *cstaber.Endpoint, monitor string, state csta.LocalConnectionState, own bool) ([]byte, error) {
+	if ber != nil {
+		return ber.AppendEvent(dst, e.ber, monitor, state)
+	}
+	return e.xml.AppendFrame(dst, monitor, state, own)
 }
 
 // Tell implements clients.Dialect.
@@ -106,13 +138,13 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 	if k := r.GetCall(); k.GetCollected() != nil {
 		return c.tellCollected(k, to)
 	}
-	xml := c.encode(r)
-	if xml == nil {
+	e := c.encode(r)
+	if !e.sendable() {
 		return 0
 	}
 	for _, h := range to {
 		own := h.Monitor.Device != "" && h.Monitor.Device == r.GetCall().GetServicesOf()
-		out, err := xml.AppendFrame(c.Out, h.Monitor.ID, cstamap.LocalState(h.State), own)
+		out, err := e.appendFrame(c.Out, c.ber, h.Monitor.ID, cstamap.LocalState(h.State), own)
 		if err != nil {
 			c.Log.Error("event not sent", "position", fsm.PositionOf(r.Position), "monitor", h.Monitor.Xref, "error", err)
 			continue
@@ -123,23 +155,22 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 	return n
 }
 
-// encode gives a record as XML, which was made for whoever heard it first; nil
-// if CSTA has no event for it.
-func (c *conn) encode(r *fsm.Record) *csta.EventXML {
-	e, first := c.events.of(r, c.edition)
+// encode gives a record as an event, which was encoded for the first client that received it.
+func (c *conn) encode(r *fsm.Record) *encoded {
+	e, first := c.events.of(r, editionOf(c.edition, c.ber))
 	if !first {
-		return e.xml
+		return e
 	}
 	c.Count.Encoded.Inc()
 	switch {
 	case e.err == nil:
-	case e.xml == nil:
+	case !e.sendable():
 		c.Log.Error("event not sent", "position", fsm.PositionOf(r.Position), "event", e.name, "error", e.err)
 	default:
 		c.Count.Cut.Inc()
 		c.Log.Warn("event sent without all that it carries", "position", fsm.PositionOf(r.Position), "event", e.name, "error", e.err)
 	}
-	return e.xml
+	return e
 }
 
 // encode gives a record as an event. A call's event leaves out what makes it too
@@ -149,33 +180,40 @@ func encode(enc *csta.Encoder, r *fsm.Record, ed csta.Edition) *encoded {
 	if k := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt()); k != nil {
 		e.call(enc, k)
 	} else if k := r.GetRelayed().GetAgent(); k != nil {
-		e.xml, e.err = e.message(enc, cstamap.Event(&fsm.Record{Kind: &fsmpb.Record_Agent{Agent: k}}))
+		e.err = e.message(enc, cstamap.Event(&fsm.Record{Kind: &fsmpb.Record_Agent{Agent: k}}))
 	} else {
-		e.xml, e.err = e.message(enc, cstamap.Event(r))
+		e.err = e.message(enc, cstamap.Event(r))
 	}
 	return e
 }
 
-func (e *encoded) message(enc *csta.Encoder, m csta.Message) (*csta.EventXML, error) {
+func (e *encoded) message(enc *csta.Encoder, m csta.Message) (err error) {
 	if m == nil {
-		return nil, nil
+		return nil
 	}
-	e.name = m.Name()
-	return enc.EventXML(csta.Declaration, m, e.edition)
+	if e.name = m.Name(); e.edition >= berDigits {
+		e.ber, err = cstaber.NewEvent(m, e.edition == berNumbers)
+	} else {
+		e.xml, err = enc.EventXML(csta.Declaration, m, e.edition)
+	}
+	return err
 }
 
 // call tries until the event can be sent. The first error is the one to tell: it
 // says what was wrong with the event as it was.
 func (e *encoded) call(enc *csta.Encoder, change *fsmpb.CallChange) {
 	for try := 0; ; try++ {
-		xml, err := e.message(enc, cstamap.CallEvent(change))
-		if err == nil && xml != nil && csta.HeaderLen+xml.Len(longestXref, csta.StateConnected) > csta.MaxSend {
+		err := e.message(enc, cstamap.CallEvent(change))
+		if xml := e.xml; xml != nil && csta.HeaderLen+xml.Len(longestXref, csta.StateConnected) > csta.MaxSend {
 			err = &csta.FrameError{Reason: csta.FrameLong, Length: csta.HeaderLen + xml.Len(longestXref, csta.StateConnected)}
 		}
+		if e.ber != nil && e.ber.Len() > csta.MaxSend {
+			err = cstaber.ErrTooLong
+		}
 		if err == nil {
-			e.xml = xml
 			return
 		}
+		e.xml, e.ber = nil, nil
 		if try == 0 {
 			e.err = err
 			change = proto.CloneOf(change)

@@ -98,7 +98,7 @@ func TestLongEvents(t *testing.T) {
 				x.change.Type = fsmpb.EventType_CONFERENCED
 			}
 			r := &fsmpb.Record{Kind: &fsmpb.Record_Call{Call: x.change}}
-			e := c.encode(r)
+			e := c.encode(r).xml
 			if e == nil {
 				t.Fatal("no event")
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // Invoke IDs of our own requests. Some clients look an incoming message up by
@@ -23,7 +24,7 @@ func (c *conn) send(invoke uint16, m csta.Message) {
 		return
 	}
 	var long *csta.FrameError
-	if errors.As(err, &long) {
+	if errors.As(err, &long) || errors.Is(err, cstaber.ErrTooLong) {
 		c.fail(invoke, refuse(csta.ErrorSystemResource, csta.ResourceResourceLimitExceeded))
 	} else {
 		c.fail(invoke, refuse(csta.ErrorOperation, csta.OpGeneric))
@@ -31,8 +32,13 @@ func (c *conn) send(invoke uint16, m csta.Message) {
 }
 
 // put appends a message's frame.
-func (c *conn) put(invoke uint16, m csta.Message) error {
-	buf, err := c.encoder.AppendMessage(c.Out, invoke, csta.Declaration, m, c.edition)
+func (c *conn) put(invoke uint16, m csta.Message) (err error) {
+	var buf []byte
+	if c.ber != nil {
+		buf, err = c.ber.Append(c.Out, invoke, m)
+	} else {
+		buf, err = c.encoder.AppendMessage(c.Out, invoke, csta.Declaration, m, c.edition)
+	}
 	if err != nil {
 		c.Log.Error("message not sent", "message", m.Name(), "error", err)
 		return err

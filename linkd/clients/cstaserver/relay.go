@@ -2,6 +2,7 @@ package cstaserver
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 var _ clients.Relayer = (*conn)(nil)
@@ -19,6 +21,7 @@ var _ clients.Relayer = (*conn)(nil)
 // relaying is what a connection keeps for a relayed switch.
 type relaying struct {
 	cutter relay.Cutter
+	writer relay.Writer
 	// waiting are the switch's requests that the client may respond to, by our invoke ID.
 	waiting map[uint16]*fsmpb.RelayedMessage
 	// registrations are the client's at the switch, as "element=value".
@@ -98,7 +101,7 @@ func (c *conn) cut(in inbound) (*fsmpb.Relay, []byte, *csta.ErrorCode) {
 		}
 		q.Monitor = own[i].Device
 	}
-	return q, m.Text, nil
+	return q, m.Text, c.convertible(in, m.Text, q)
 }
 
 // Bounds of what a relayed request puts into the Raft log.
@@ -186,31 +189,33 @@ func (c *conn) lastReported(r clients.Request) bool {
 			}
 			infos = append(infos, info)
 		}
-		response, segments, err := csta.AnswerSnapshotDevice(infos, "holdline-"+c.mint(), c.edition)
+		response, segments, err := csta.AnswerSnapshotDevice(infos, c.ownServiceRef(), c.edition)
 		sendSnapshot(c, uint16(r.Invoke), response, segments, err, "device", string(device))
 	})
 	return true
 }
 
 // putVerbatim appends a message of the switch.
-func (c *conn) putVerbatim(invoke uint16, v *fsmpb.Verbatim, values relay.Values) bool {
+func (c *conn) putVerbatim(invoke uint16, v *fsmpb.Verbatim, values relay.Values) error {
 	values.Edition, values.IDs, values.Secrets = c.edition, v.Ids, c.Secrets(v)
-	out, err := relay.AppendFrame(c.Out, invoke, csta.Declaration, v.Text, &values)
-	if err != nil {
+	out, err := c.relay.writer.Append(c.Out, invoke, csta.Declaration, v.Text, &values)
+	if err != nil && !errors.Is(err, cstaber.ErrNotCarried) {
 		c.Log.Error("relayed message not sent", "error", err)
 	}
 	c.Out = out
-	return err == nil
+	return err
 }
 
 // relayEvent sends one monitor's copy of an event to the client's monitors on that device.
 func (c *conn) relayEvent(e *fsmpb.RelayedEvent, to []clients.Hearer) (n int) {
 	for _, h := range to {
-		switch {
-		case e.Type == fsmpb.EventType_EVENT_UNKNOWN && !passesOther(h.Monitor, e.Name, c.o.Filter):
-		case c.putVerbatim(csta.EventInvokeID, e.Verbatim, relay.Values{Monitor: h.Monitor.ID}):
+		if e.Type == fsmpb.EventType_EVENT_UNKNOWN && !passesOther(h.Monitor, e.Name, c.o.Filter) {
+			continue
+		}
+		switch err := c.putVerbatim(csta.EventInvokeID, e.Verbatim, relay.Values{Monitor: h.Monitor.ID}); {
+		case err == nil:
 			n++
-		default:
+		case !errors.Is(err, cstaber.ErrNotCarried):
 			c.TellStatus(fsm.StatusMessagesLost)
 		}
 	}
@@ -238,7 +243,7 @@ func (c *conn) relayAnswer(invoke uint16, k *fsmpb.Reply, v *fsmpb.Verbatim) {
 			}
 		}
 	}
-	if !c.putVerbatim(invoke, v, values) {
+	if c.putVerbatim(invoke, v, values) != nil {
 		c.fail(invoke, refuse(csta.ErrorOperation, csta.OpGeneric))
 		return
 	}
@@ -247,7 +252,11 @@ func (c *conn) relayAnswer(invoke uint16, k *fsmpb.Reply, v *fsmpb.Verbatim) {
 	case strings.HasSuffix(q.GetName(), "RegisterCancel"):
 		r.registrations = slices.DeleteFunc(r.registrations, func(h string) bool { return slices.Contains(q.Handles, h) })
 	case strings.HasSuffix(q.GetName(), "Register") && len(r.registrations) < maxRegisters:
-		m, _ := r.cutter.Cut(c.Out[start+csta.HeaderLen:], relay.KeepSecrets)
+		prefix := csta.HeaderLen
+		if c.ber != nil {
+			prefix = c.ber.Framing.Prefix()
+		}
+		m, _ := r.cutter.Cut(c.Out[start+prefix:], relay.KeepSecrets)
 		r.registrations = append(r.registrations, m.Handles...)
 	}
 }
@@ -260,7 +269,7 @@ func (c *conn) LinkChanged() {
 	for _, handle := range c.relay.registrations {
 		element, value, _ := strings.Cut(handle, "=")
 		if name, ok := aborts[element]; ok {
-			c.putVerbatim(c.nextInvoke(), &fsmpb.Verbatim{Text: relay.Notice(name, element)}, relay.Values{Registration: value})
+			c.putVerbatim(c.nextInvoke(), &fsmpb.Verbatim{Text: c.relay.writer.Notice(name, element)}, relay.Values{Registration: value})
 		}
 	}
 	c.relay.registrations, c.relay.waiting = nil, nil
@@ -272,7 +281,7 @@ func (c *conn) FromSwitch(k *fsmpb.RelayedMessage) {
 	if invoke != csta.EventInvokeID {
 		invoke = c.nextInvoke()
 	}
-	if c.putVerbatim(invoke, k.Verbatim, relay.Values{}) && k.Message.GetWantsResponse() {
+	if c.putVerbatim(invoke, k.Verbatim, relay.Values{}) == nil && k.Message.GetWantsResponse() {
 		if c.relay.waiting == nil {
 			c.relay.waiting = make(map[uint16]*fsmpb.RelayedMessage)
 		}

@@ -13,6 +13,9 @@ import (
 
 // Message implements clients.Dialect.
 func (c *conn) Message(message any) {
+	if c.ber != nil && c.acse(message) {
+		return
+	}
 	in := message.(inbound)
 	c.begun, c.Switch.Quiet = true, false
 	if !c.fixed && in.info.Edition != 0 {

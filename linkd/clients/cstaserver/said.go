@@ -8,16 +8,19 @@ import (
 	"github.com/holdline/holdline/transport/csta"
 )
 
-// said reads what clients said and were told, for people.
-var said = &trace.Protocol{Cut: cstamap.Said.Cut, Read: cstamap.Said.Read, Event: func(r *fsm.Record, t trace.Told, edition uint32) []byte {
-	if v := r.GetRelayed().GetVerbatim(); v != nil { // without its secret values
-		frame, _ := relay.AppendFrame(nil, csta.EventInvokeID, csta.Declaration, v.Text, &relay.Values{Edition: csta.Edition(edition), IDs: v.Ids, Monitor: decimal(t.Monitor)})
+// said reads the messages of a listener's clients for traces.
+func said(o *Options) *trace.Protocol {
+	return &trace.Protocol{Cut: cstamap.Said.Cut, Read: cstamap.Said.Read, Event: func(r *fsm.Record, t trace.Told, edition uint32) []byte {
+		w := relay.Writer{BER: relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs)}
+		if v := r.GetRelayed().GetVerbatim(); v != nil { // without its secret values
+			frame, _ := w.Append(nil, csta.EventInvokeID, csta.Declaration, v.Text, &relay.Values{Edition: csta.Edition(edition), IDs: v.Ids, Monitor: decimal(t.Monitor)})
+			return frame
+		}
+		e := encode(new(csta.Encoder), r, editionOf(csta.Edition(edition), w.BER))
+		if !e.sendable() {
+			return nil
+		}
+		frame, _ := e.appendFrame(nil, w.BER, decimal(t.Monitor), cstamap.LocalState(t.State), false) // which was short enough before
 		return frame
-	}
-	e := encode(new(csta.Encoder), r, csta.Edition(edition))
-	if e.xml == nil {
-		return nil
-	}
-	frame, _ := e.xml.AppendFrame(nil, decimal(t.Monitor), cstamap.LocalState(t.State), false) // which was short enough before
-	return frame
-}}
+	}}
+}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"github.com/holdline/holdline/transport/markup"
 )
 
@@ -95,14 +96,19 @@ func isHandle(name string) bool {
 
 // Cutter makes templates, on one goroutine. The zero Cutter is ready.
 type Cutter struct {
+	Decoder // a BER message that it has just decoded is cut without being parsed again
+
 	scan    markup.Scanner
 	out     []byte
 	m       Message
 	secrecy Secrecy
 }
 
-// Cut makes the template of a frame's body. The error is a *csta.SyntaxError.
+// Cut makes the template of a frame's body. The error is a *csta.SyntaxError or a *cstaber.SyntaxError.
 func (c *Cutter) Cut(body []byte, secrecy Secrecy) (Message, error) {
+	if cstaber.Is(body) {
+		return c.cutBER(body, secrecy)
+	}
 	s := &c.scan
 	text, _ := csta.Text(body)
 	s.Begin(text, csta.MaxElements)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"github.com/holdline/holdline/transport/markup"
 )
 
@@ -91,6 +92,9 @@ type node struct {
 // Inspect finds what a request acts on. Every occurrence of a subject counts, because the switch
 // may read another one than Holdline's decoder does. namespace is that of the root element.
 func Inspect(body []byte, namespace string) Request {
+	if cstaber.Is(body) {
+		body, _ = new(cstaber.Decoder).Outline(body) // nothing is no standard service
+	}
 	var s markup.Scanner
 	text, _ := csta.Text(body)
 	s.Begin(text, csta.MaxElements)

@@ -16,7 +16,11 @@ const statusWait = 500 * time.Millisecond
 // StartApplicationSession (ECMA-354) if it is explicit, else by what the switch
 // says first, or else by asking it.
 func (c *Conn) associate(ctx context.Context) error {
-	if c.o.Association == "explicit" {
+	if c.ber != nil {
+		if err := c.associateBER(ctx); err != nil {
+			return err
+		}
+	} else if c.o.Association == "explicit" {
 		if err := c.startSession(ctx); err != nil {
 			return err
 		}

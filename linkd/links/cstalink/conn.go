@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -29,12 +30,15 @@ type Conn struct {
 	session string // sessionID of an explicit association
 	again   bool   // SystemRegister is due again
 	closed  sync.Once
+
+	confirmed  chan csta.Message // responses of ACSE
+	understood atomic.Bool       // the switch has sent a frame in the link's encoding
 }
 
 // Open associates on a fresh connection and returns when the switch told its
 // status. It owns nc from here on, and closes it if it fails.
 func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
-	c := &Conn{wire: newWire(nc, o)}
+	c := &Conn{wire: newWire(nc, o), confirmed: make(chan csta.Message, 1)}
 	c.late.c = c
 	c.monitors = newMonitors(c.wire)
 	o.Trace.Monitors(c.monitors.Name)
@@ -48,7 +52,7 @@ func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	if err := c.associate(ctx); err != nil {
 		c.End(err)
 		c.Wait()
-		return nil, fmt.Errorf("associate on link %s: %w", o.Link, c.Err())
+		return nil, fmt.Errorf("associate on link %s: %w", o.Link, c.associationError(err))
 	}
 	if o.Keepalive > 0 {
 		c.Go(c.mind)
@@ -65,6 +69,8 @@ func (c *Conn) Close() {
 	c.closed.Do(func() {
 		if c.session != "" && c.Err() == nil {
 			c.farewell()
+		} else if c.ber != nil && c.Err() == nil {
+			c.release()
 		}
 	})
 	c.End(driver.ErrClosed)
@@ -88,6 +94,9 @@ func (c *Conn) farewell() {
 func (c *Conn) Info() driver.Info {
 	n := c.Line.Info()
 	n.Status, n.Edition, n.Monitors, n.Unknown, n.Silent = c.Status(), c.spoken().String(), c.monitors.Count(), c.unknown.Load(), c.silent()
+	if c.ber != nil {
+		n.Edition = "BER"
+	}
 	return n
 }
 

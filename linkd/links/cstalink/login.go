@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/markup"
@@ -20,7 +21,9 @@ import (
 // one that nc leads to.
 func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn, error) {
 	var err error
-	if o.LoginFile != "" {
+	if o.LoginFile != "" && o.Encoding == relay.BER {
+		o.BERLogin, err = readBERLogin(o.LoginFile)
+	} else if o.LoginFile != "" {
 		o.Login, err = readLogin(o.LoginFile)
 	}
 	secured := nc
@@ -110,10 +113,13 @@ func (s *Settings) Check() (field any, err error) {
 	explicit := func(name string) error {
 		return fmt.Errorf(`%s is sent in StartApplicationSession: set association = "explicit"`, name)
 	}
-	switch {
-	case s.LoginFile != "" && s.Association != "explicit":
+	if field, err := s.checkEncoding(); err != nil {
+		return field, err
+	}
+	switch implicit := s.Association != "explicit" && s.Encoding != relay.BER; {
+	case s.LoginFile != "" && implicit:
 		return &s.LoginFile, explicit("login_file")
-	case s.ProtocolVersion != "" && s.Association != "explicit":
+	case s.ProtocolVersion != "" && implicit:
 		return &s.ProtocolVersion, explicit("protocol_version")
 	case s.CertFile != "" && s.KeyFile == "":
 		return &s.CertFile, errors.New("tls_cert needs tls_key")
@@ -135,10 +141,13 @@ func (s *Settings) Check() (field any, err error) {
 
 // CheckFiles reports a file of this node that cannot be used, and a pointer to its setting.
 func (s *Settings) CheckFiles() (field any, err error) {
-	if s.LoginFile != "" {
-		if _, err := readLogin(s.LoginFile); err != nil {
-			return &s.LoginFile, err
-		}
+	if s.LoginFile != "" && s.Encoding == relay.BER {
+		_, err = readBERLogin(s.LoginFile)
+	} else if s.LoginFile != "" {
+		_, err = readLogin(s.LoginFile)
+	}
+	if err != nil {
+		return &s.LoginFile, err
 	}
 	_, err = s.tlsConfig()
 	return &s.TLS, err

@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // Filter says what a MonitorStart's filter looks like: switches differ in what
@@ -41,6 +42,8 @@ type Options struct {
 	Relay driver.Relay
 	// Login is the content of applicationSpecificInfo in StartApplicationSession, as XML.
 	Login string
+	// BERLogin is sent in the ACSE association, unless it is empty.
+	BERLogin cstaber.Login
 }
 
 // Errors beside those that every driver has.

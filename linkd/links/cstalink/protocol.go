@@ -8,9 +8,10 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
-// Protocol is CSTA XML (ECMA-323) over TCP.
+// Protocol is CSTA in XML (ECMA-323) or BER (ECMA-285) over TCP.
 func Protocol() driver.Protocol {
 	return driver.Protocol{Name: "csta", Level: 1, Settings: Settings{}, Open: open, Said: cstamap.Said}
 }
@@ -31,10 +32,16 @@ type Settings struct {
 	// Register: ask with SystemRegister to be told of status changes.
 	Register bool `option:"system_register" default:"true"`
 
+	// Encoding of the messages; empty is XML. Framing and DeviceIDs apply to BER only.
+	Encoding  string          `hcl:"encoding" option:"csta_encoding" oneof:"xml|ber"`
+	Framing   cstaber.Framing `hcl:"framing" option:"csta_framing" oneof:"length|hipath|none"`
+	DeviceIDs string          `hcl:"device_ids" option:"csta_device_ids" oneof:"digits|number"`
+
 	// Relay passes the switch's messages to CSTA clients unchanged, and theirs to the switch.
 	// The state machine reads it.
 	Relay bool `hcl:"relay"`
 	// ProtocolVersion is offered in StartApplicationSession in place of the edition's namespace.
+	// With BER it is the version that the association offers.
 	ProtocolVersion string `hcl:"protocol_version" option:"csta_protocol_version" form:"text"`
 	// MonitorPrivate is XML for extensions/privateData/private in MonitorStart.
 	MonitorPrivate string `hcl:"monitor_private_data"`
@@ -43,7 +50,7 @@ type Settings struct {
 	ServerName string `hcl:"tls_server_name" form:"text"`
 
 	// Each node's own files. They are read when a link is opened and never enter the Raft log.
-	LoginFile string `hcl:"login_file" option:"-" own:"true" form:"text"` // XML for applicationSpecificInfo
+	LoginFile string `hcl:"login_file" option:"-" own:"true" form:"text"` // XML for applicationSpecificInfo; with BER, name:password
 	CAFile    string `hcl:"tls_ca" option:"-" own:"true" form:"text"`     // empty: the system's authorities
 	CertFile  string `hcl:"tls_cert" option:"-" own:"true" form:"text"`   // optional client certificate
 	KeyFile   string `hcl:"tls_key" option:"-" own:"true" form:"text"`

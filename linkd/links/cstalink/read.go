@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/cstamap"
@@ -23,28 +22,31 @@ import (
 func (c *Conn) read() {
 	r := bufio.NewReaderSize(c.nc, 64<<10)
 	var buf []byte
-	var decoder csta.Decoder
+	decoder := new(relay.Cutter)
 	for {
-		f, err := csta.ReadFrame(r, buf, 0)
+		f, now, err := c.readFrame(r, &buf)
 		if err != nil {
 			c.End(c.readError(err))
 			return
 		}
-		buf = f.Body[:0]
-		now, head := time.Now(), f.Header()
-		c.o.Trace.Heard(now, head[:], f.Body)
+		c.understood.Store(true)
 		c.heard.Store(int64(now.Sub(c.began)))
-		ref, sum, isEvent := csta.SumEvent(f.Body)
-		if isEvent && c.tellUnread(string(ref), driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late}) {
+		ref, sum, isEvent := relay.SumEvent(f.Body)
+		if isEvent && c.tellUnread(ref, driver.Unread{At: now, Sum: sum, Text: f.Body, Reader: &c.late}) {
 			continue
 		}
 		m, info, err := decoder.Decode(f.Body)
-		if err != nil {
+		if err != nil && !c.rejects(f, err) {
 			c.unreadable(info, err)
 			return
 		}
+		if err != nil || c.acse(m) {
+			continue
+		}
 		c.Hear(func() {
-			c.frame = f.Body
+			others := c.cutter
+			c.frame, c.cutter = f.Body, decoder // which has parsed this frame
+			defer func() { c.cutter = others }()
 			if !c.relayOther(f.InvokeID, m, sum) {
 				c.dispatch(f.InvokeID, m, info, sum)
 			}
@@ -72,17 +74,16 @@ func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 	return taken
 }
 
-// lateReader reads events that were taken unread. Its decoder is its own: the sink has them read
+// lateReader reads events that were taken unread. Its cutter is its own: the sink has them read
 // on any goroutine.
 type lateReader struct {
-	c       *Conn
-	decoder csta.Decoder
-	cutter  relay.Cutter
+	c      *Conn
+	cutter relay.Cutter
 }
 
 // Read implements driver.Reader.
 func (r *lateReader) Read(device string, text []byte) *fsmpb.Fact {
-	m, info, err := r.decoder.Decode(text)
+	m, info, err := r.cutter.Decode(text)
 	if err != nil {
 		r.c.unreadable(info, err)
 		return nil
@@ -91,7 +92,12 @@ func (r *lateReader) Read(device string, text []byte) *fsmpb.Fact {
 }
 
 func (c *Conn) unreadable(info csta.Info, err error) {
-	c.bad("xml")
+	if c.ber == nil {
+		c.bad(relay.XML)
+	} else {
+		c.bad(relay.BER)
+		c.abort()
+	}
 	c.End(fmt.Errorf("read a %s: %w", info.Root, err))
 }
 
@@ -163,7 +169,7 @@ func (c *Conn) dispatch(invoke uint16, m csta.Message, info csta.Info, sum uint3
 // answer deals with what must be an answer to a request of ours, and refuses
 // what is a request that nobody knows.
 func (c *Conn) answer(invoke uint16, m csta.Message) {
-	if !isRequest(m.Name()) {
+	if c.ber == nil && !isRequest(m.Name()) || c.ber != nil && isResponse(m.Name()) {
 		c.response(invoke, m)
 		return
 	}
@@ -182,6 +188,10 @@ func (c *Conn) response(invoke uint16, m csta.Message) {
 	} else if r.late != nil {
 		r.late(m)
 	}
+}
+
+func isResponse(name string) bool {
+	return strings.HasSuffix(name, "Response") || strings.HasSuffix(name, "ErrorCode")
 }
 
 // isRequest tells requests from answers and events by their element's name.

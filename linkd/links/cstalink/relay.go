@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // relays reports whether facts carry the messages that they are made of.
@@ -76,16 +77,19 @@ type whole struct {
 }
 
 // frameOf encodes a message.
-func frameOf(invoke uint16, m csta.Message, ed csta.Edition) ([]byte, error) {
-	w, ok := m.(*whole)
+func (w *wire) frameOf(invoke uint16, m csta.Message, ed csta.Edition) ([]byte, error) {
+	client, ok := m.(*whole)
+	if !ok && w.ber != nil {
+		return w.ber.Append(nil, invoke, m)
+	}
 	if !ok {
 		return csta.AppendMessage(nil, invoke, "", m, ed)
 	}
-	if w.values.Edition = ed; w.responds {
-		invoke = w.invoke
+	if client.values.Edition = ed; client.responds {
+		invoke = client.invoke
 	}
-	frame, err := relay.AppendFrame(nil, invoke, "", w.template, &w.values)
-	if err == nil && w.Root == "DeflectCall" && (w.edition < csta.Ed6) != (ed < csta.Ed6) {
+	frame, err := (&relay.Writer{BER: w.ber}).Append(nil, invoke, "", client.template, &client.values)
+	if err == nil && w.ber == nil && !cstaber.IsTemplate(client.template) && client.Root == "DeflectCall" && (client.edition < csta.Ed6) != (ed < csta.Ed6) {
 		// The one request whose form differs between editions: newDestination became a list.
 		if m, _, err = csta.Decode(frame[csta.HeaderLen:]); err == nil {
 			return csta.AppendMessage(nil, invoke, "", m, ed)
@@ -185,7 +189,7 @@ func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool 
 		c.lively.Store(true)
 		c.event(m.Monitor, message, sum)
 		return true
-	case owners == nil && !event && c.awaitsVendors(invoke):
+	case owners == nil && !event && c.ber == nil && c.awaitsVendors(invoke):
 		c.response(invoke, message)
 		return true
 	case owners == nil && (len(m.Handles) > 0 || !c.o.Relay.Driven()):
@@ -218,7 +222,7 @@ func (c *Conn) isOurs(m csta.Message) bool {
 	case *csta.SnapshotCallData:
 		return c.segments[m.ServiceCrossRefID] != nil
 	}
-	return strings.HasSuffix(m.Name(), "Response") || strings.HasSuffix(m.Name(), "ErrorCode")
+	return isResponse(m.Name())
 }
 
 func (w *wire) awaitsVendors(invoke uint16) bool {

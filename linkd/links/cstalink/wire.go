@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // lastInvoke is the highest invoke ID of our requests. 0000 stays the switch's: it opens
@@ -29,11 +30,12 @@ type wire struct {
 	o       Options
 	log     hclog.Logger
 	nc      net.Conn
-	unknown atomic.Uint64 // messages that nobody asked for
+	ber     *cstaber.Endpoint // nil: the link speaks XML
+	unknown atomic.Uint64     // messages that nobody asked for
 
 	// For whoever has the turn.
 	frame  []byte // body of the message that is being dispatched
-	cutter relay.Cutter
+	cutter *relay.Cutter
 
 	mu      sync.Mutex
 	edition csta.Edition // 0: none is known yet
@@ -44,6 +46,8 @@ type wire struct {
 func newWire(nc net.Conn, o Options) *wire {
 	w := &wire{
 		Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link), nc: nc,
+		ber:     relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs),
+		cutter:  new(relay.Cutter),
 		edition: o.Edition, pending: make(map[uint16]*request),
 	}
 	w.Reserve()
@@ -157,17 +161,21 @@ func (w *wire) expect(r *request) (id uint16) {
 // write encodes and writes one frame. A message that can't be encoded is the
 // only error; if the network fails, the connection is over.
 func (w *wire) write(invoke uint16, m csta.Message) error {
-	frame, err := frameOf(invoke, m, cmp.Or(w.spoken(), sendEdition))
+	frame, err := w.frameOf(invoke, m, cmp.Or(w.spoken(), sendEdition))
 	if err != nil {
 		w.log.Warn("can't send a message", "message", m.Name(), "error", err)
 		return err
 	}
+	w.writeFrame(m.Name(), frame)
+	return nil
+}
+
+func (w *wire) writeFrame(name string, frame []byte) {
 	w.o.Trace.Said(frame)
 	_ = w.nc.SetWriteDeadline(time.Now().Add(w.o.WriteTimeout))
 	if _, err := w.nc.Write(frame); err != nil {
-		w.End(fmt.Errorf("write %s: %w", m.Name(), err))
+		w.End(fmt.Errorf("write %s: %w", name, err))
 	}
-	return nil
 }
 
 // take finds the request that an answer is for.
