@@ -26,6 +26,7 @@ func devCommand() *cli.Command {
 			"  linkd dev --drill --protocol broadworks  kill the leader, then an Application Server of a simulated BroadWorks",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "protocol", Value: drill.CSTA, Usage: "`PROTOCOL` of the simulated switch: csta, broadworks or asterisk"},
+			&cli.BoolFlag{Name: "ber", Usage: "a simulated CSTA switch and one of the two CSTA clients speak BER instead of XML"},
 			&cli.BoolFlag{Name: "drill", Usage: "kill the leader, compare switch, node and client state, and exit (status 1 if they differ)"},
 			&cli.StringFlag{Name: "plant", Usage: "inject a `FAULT` that the drill must detect: skip-resync"},
 			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next three ports serve CSTA clients, the three after them GED-188 clients"},
@@ -39,7 +40,7 @@ func devCommand() *cli.Command {
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			o := drill.DevOptions{Out: c.App.Writer, Drill: c.Bool("drill"), Keep: c.Bool("keep"), SceneOptions: drill.SceneOptions{
-				Protocol: c.String("protocol"), Plant: c.String("plant"), Seed: c.Uint64("seed"), Sites: c.Int("sites") == 3, Rate: c.Float64("calls-per-second"), Agents: c.Int("agents"),
+				Protocol: c.String("protocol"), BER: c.Bool("ber"), Plant: c.String("plant"), Seed: c.Uint64("seed"), Sites: c.Int("sites") == 3, Rate: c.Float64("calls-per-second"), Agents: c.Int("agents"),
 			}}
 			if !o.Drill && !c.IsSet("calls-per-second") && !c.IsSet("agents") {
 				demo.Calm(&o.SceneOptions)

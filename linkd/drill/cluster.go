@@ -78,6 +78,9 @@ csta_listener "{{$name}}" {
   switch  = "pbx"
   serve   = "{{or $.Serve "leader"}}"
   strangers = "{{or $.Strangers "serve"}}"
+  {{- if and $.BER (eq $name "ber")}}
+  encoding = "ber"
+  {{- end}}
   {{- with $.Listener}}
   {{.}}
   {{- end}}

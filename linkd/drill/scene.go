@@ -52,6 +52,7 @@ type SceneOptions struct {
 	Journal       bool
 	Gaps          bool // a relayed switch has no hot standby: the T-Servers do not check the order of events
 	Relay         bool // turns a CSTA switch's relay on, and compares the T-Servers' events with the switch's
+	BER           bool // a CSTA switch speaks BER, and so does every second T-Server, on BERListener
 	TServerLogger hclog.Logger
 }
 
@@ -118,6 +119,16 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		s.oracle = &oracle.Oracle{Replay: 5 * time.Second}
 		o.Settings, sw.CSTA.Tap, sw.CSTA.TapEdition = "relay = true\n"+o.Settings, s.oracle.Sent, 6
 	}
+	if o.BER && sw.CSTA.Links != nil {
+		o.Settings, sw.CSTA.Wrap = "encoding = \"ber\"\n"+o.Settings, acceptBER
+		if tap := sw.CSTA.Tap; tap != nil {
+			sw.CSTA.Tap = func(device string, event []byte) {
+				if event = asBERCarries(event); event != nil {
+					tap(device, event)
+				}
+			}
+		}
+	}
 	if o.Tune != nil {
 		o.Tune(&sw)
 	}
@@ -142,6 +153,9 @@ func NewScene(o SceneOptions) (*Scene, error) {
 	if len(o.Listeners) == 0 {
 		o.Listeners = []string{"tservers"}
 	}
+	if o.BER {
+		o.Listeners = append(slices.Clip(o.Listeners), BERListener)
+	}
 	if s.Cluster, err = newCluster(o, reach); err != nil {
 		return nil, err
 	}
@@ -151,9 +165,9 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		}
 	}
 	s.Devices = append(s.Devices, o.Monitored...)
-	var addresses []string
+	var addresses, berAddresses []string
 	for _, n := range s.Cluster.Nodes {
-		addresses = append(addresses, n.CSTA[o.Listeners[0]])
+		addresses, berAddresses = append(addresses, n.CSTA[o.Listeners[0]]), append(berAddresses, n.CSTA[BERListener])
 	}
 	pair := new(tserver.Pair)
 	for i := range o.TServers {
@@ -166,7 +180,14 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		if o.Relay {
 			tap = s.oracle.Client(name, s.Devices)
 		}
-		s.TServers = append(s.TServers, tserver.New(tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}))
+		if whole := tap; o.BER && o.Relay { // editions of XML differ in the bits that they write out
+			tap = func(device string, connection int, event []byte) { whole(device, connection, asBERCarries(event)) }
+		}
+		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
+		if o.BER && i%2 == 1 {
+			options.Links, options.Dial = berAddresses, dialBER(address)
+		}
+		s.TServers = append(s.TServers, tserver.New(options))
 	}
 	for i, version := range o.Applications {
 		nodes := s.Cluster.Nodes // an application knows two of them

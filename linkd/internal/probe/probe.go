@@ -14,8 +14,10 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // maxSnapshots is the number of devices whose snapshots are tried.
@@ -129,7 +131,7 @@ func Run(ctx context.Context, o Options) *Report {
 }
 
 // first opens the first association. Without a login it lets the switch choose the edition, and
-// also tries the other kind of association.
+// also tries the other kind of association, the other encoding and the other framings.
 func (r *Report) first(ctx context.Context, link config.Link) *association {
 	configured := r.settings
 	if configured.LoginFile == "" && configured.ProtocolVersion == "" {
@@ -140,12 +142,37 @@ func (r *Report) first(ctx context.Context, link config.Link) *association {
 	if a.conn != nil || configured.LoginFile != "" || errors.As(a.err, &dial) && dial.Op == "dial" {
 		return a
 	}
-	r.settings.Association = either(configured.Association == "explicit", "implicit", "explicit")
-	if other := r.open(ctx, link); other.conn != nil {
-		return other
+	for _, r.settings = range alternatives(r.settings) {
+		if other := r.open(ctx, link); other.conn != nil {
+			return other
+		}
 	}
 	r.settings = configured
 	return a
+}
+
+// alternatives are the other ways to associate, those in the configured encoding first.
+func alternatives(configured cstalink.Settings) (all []cstalink.Settings) {
+	var xml []cstalink.Settings
+	ber := configured.Encoding == relay.BER
+	for _, association := range []string{"implicit", "explicit"} {
+		if s := configured; ber || association != s.Association {
+			if s.Association = association; ber {
+				s.Encoding, s.Framing, s.DeviceIDs, s.ProtocolVersion = relay.XML, "", "", ""
+			}
+			xml = append(xml, s)
+		}
+	}
+	for _, framing := range []cstaber.Framing{cstaber.FramingLength, cstaber.FramingHiPath, cstaber.FramingNone} {
+		if s := configured; !ber || framing != cmp.Or(s.Framing, cstaber.FramingLength) {
+			s.Encoding, s.Framing, s.Association = relay.BER, framing, "implicit"
+			all = append(all, s)
+		}
+	}
+	if ber {
+		return append(all, xml...)
+	}
+	return append(xml, all...)
 }
 
 func (r *Report) open(ctx context.Context, link config.Link) *association {

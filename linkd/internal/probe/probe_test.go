@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -31,6 +32,10 @@ func TestReport(t *testing.T) {
 		want []string
 	}{
 		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
+		"BER":             {pbx: berSwitch("", false, ""), want: []string{"10 of 10 monitors", "SnapshotCall yes", "ACSE association", `encoding = "ber"`, `framing = "length"`}},
+		"HiPath framing":  {pbx: berSwitch("hipath", false, ""), want: []string{"10 of 10 monitors", `framing = "hipath"`}},
+		"no framing":      {pbx: berSwitch("none", true, ""), want: []string{"10 of 10 monitors", `framing = "none"`}},
+		"BER with login":  {pbx: berSwitch("", false, "cti"), want: []string{"No link can be used", `set encoding = "ber"`}},
 		"no linkage":      {pbx: cstaface.Options{NoLinkage: true}, want: []string{"linkage IDs no"}},
 		"one association": {pbx: cstaface.Options{MaxAssociations: 1}, want: []string{`standby = "cold"`}},
 		"older edition":   {pbx: cstaface.Options{Edition: 4}, want: []string{"10 of 10 monitors", "edition = 4"}},
@@ -75,4 +80,11 @@ func TestReport(t *testing.T) {
 			})
 		})
 	}
+}
+
+// berSwitch speaks BER. With a user, it requires a login.
+func berSwitch(framing cstaber.Framing, numbers bool, user string) cstaface.Options {
+	return cstaface.Options{Wrap: func(conn net.Conn) net.Conn {
+		return cstaber.Accept(conn, &cstaber.Endpoint{Framing: framing, DeviceNumbers: numbers}, user, user)
+	}}
 }

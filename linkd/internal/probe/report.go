@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"unicode"
 
 	"github.com/holdline/holdline/fsm"
@@ -52,7 +55,12 @@ func (r *Report) String() string {
 	}
 	a := r.attempts[0]
 	row("login", "%s", r.login())
-	row("edition", "ECMA-323 edition %s", r.edition())
+	ber, framing := r.settings.Encoding == relay.BER, cmp.Or(r.settings.Framing, cstaber.FramingLength)
+	if ber {
+		row("encoding", "BER (ECMA-285), framing %s", framing)
+	} else {
+		row("edition", "ECMA-323 edition %s", r.edition())
+	}
 	row("events", "%d in %s", a.events, r.o.Listen)
 	row("SnapshotDevice", "%s", either(a.snapshots > 0, "yes", "no ("+cmp.Or(a.snapshotRefusal, "no response")+"): calls cannot be resynchronised after a gap"))
 	row("SnapshotCall", "%s", ifSeen(a.listed, a.details, "no: a resync learns only the monitored parties"))
@@ -65,8 +73,15 @@ func (r *Report) String() string {
 	fmt.Fprintf(&out, "\nSettings for switch %q:\n", r.o.Switch.Name)
 	set := func(name, value string) { fmt.Fprintf(&out, "  %-11s = %s\n", name, value) }
 	set("relay", "true")
+	if r.settings.Encoding != "" {
+		set("encoding", strconv.Quote(r.settings.Encoding))
+	}
 	set("association", strconv.Quote(r.settings.Association))
-	set("edition", r.edition())
+	if ber {
+		set("framing", strconv.Quote(string(framing)))
+	} else {
+		set("edition", r.edition())
+	}
 	set("standby", strconv.Quote(standby))
 	if spares := r.attempts[1+r.standbys:]; len(spares) > 0 && standby != "cold" {
 		set("spares", either(slices.ContainsFunc(spares, r.complete), strconv.Itoa(r.o.Switch.Spares), "0"))
@@ -76,6 +91,9 @@ func (r *Report) String() string {
 
 func (r *Report) login() string {
 	text := either(r.settings.Association == "explicit", "StartApplicationSession", "none (implicit association)")
+	if r.settings.Encoding == relay.BER {
+		text = "ACSE association"
+	}
 	if r.settings.LoginFile != "" {
 		text += " with login_file, accepted"
 	}

@@ -78,6 +78,9 @@ func (f *Face) accept(l *link, from net.Listener) {
 		if err != nil {
 			return
 		}
+		if f.opt.Wrap != nil {
+			conn = f.opt.Wrap(conn)
+		}
 		f.s.Locked(func() { f.welcome(l, conn) })
 	}
 }

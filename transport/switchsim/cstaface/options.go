@@ -55,6 +55,9 @@ type Options struct {
 	// is written in TapEdition (default 4) with the first link's call IDs. Tap must not wait.
 	Tap        func(device string, event []byte)
 	TapEdition int
+
+	// Wrap, if set, translates an accepted connection between XML and another encoding.
+	Wrap func(net.Conn) net.Conn `json:"-"`
 }
 
 // StatusRequest says what a switch does when it is asked for its status.

@@ -93,6 +93,9 @@ func (l *gate) Accept() (net.Conn, error) {
 
 // Reset closes a connection so that the peer sees it as refused, not as ended in order.
 func Reset(conn net.Conn) {
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		conn = wrapper.NetConn()
+	}
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // the connection is closed either way
 	}
