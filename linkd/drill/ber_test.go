@@ -13,7 +13,7 @@ func TestBERAndXMLClientsThroughKills(t *testing.T) {
 		t.Skip("takes minutes")
 	}
 	for name, o := range map[string]SceneOptions{
-		"BER switch": {Relay: true, Rename: host.RenameSwapped},
+		"BER switch": {Relay: true, Rename: host.RenameSwapped, Tune: varied},
 		"Asterisk":   {Protocol: Asterisk},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -89,9 +89,12 @@ func (s *stage) secretsStayInMemory() {
 	}); err != nil {
 		s.t.Fatal(err)
 	}
-	stored := false
+	stored, relayed := false, cstaface.VendorNamespace
+	if s.o.BER { // BER does not carry the vendor's XML
+		relayed = "\x80\x041910" // a DN as dialingNumber
+	}
 	for name, data := range written {
-		stored = stored || filepath.Ext(name) == ".wal" && bytes.Contains(data, []byte(cstaface.VendorNamespace))
+		stored = stored || filepath.Ext(name) == ".wal" && bytes.Contains(data, []byte(relayed))
 		for _, secret := range []string{password, code, cstaface.VendorDigits} {
 			for _, form := range []string{secret, inHex(secret), strings.ToLower(inHex(secret))} {
 				if bytes.Contains(data, []byte(form)) {

@@ -20,6 +20,14 @@ var mediaCatalogue = map[string]func() Message{
 	"PlayEvent":             func() Message { return new(PlayEvent) },
 }
 
+// NewMedia is New that also makes the voice services, AssociateData and PlayEvent.
+func NewMedia(root string) Message {
+	if made := mediaCatalogue[root]; made != nil {
+		return made()
+	}
+	return New(root)
+}
+
 // DecodeMedia is Decode that also reads the voice services, AssociateData and PlayEvent.
 func DecodeMedia(body []byte) (Message, Info, error) { return (&Decoder{media: true}).Decode(body) }
 

@@ -5,6 +5,7 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // emulated reports whether Holdline provides attached data, treatments and recording for the
@@ -13,10 +14,15 @@ func (c *conn) emulated() bool { return c.View().Emulates(c.o.Switch) }
 
 // media reads a request that only such a switch is asked for; any other stays unknown.
 func (c *conn) media(in inbound) csta.Message {
-	if _, unknown := in.msg.(*csta.UnknownMessage); unknown && c.emulated() {
-		if m, _, err := csta.DecodeMedia(in.body); err == nil {
+	if _, unknown := in.msg.(*csta.UnknownMessage); !unknown || !c.emulated() {
+		return in.msg
+	}
+	if c.ber != nil {
+		if m, err := new(cstaber.Decoder).DecodeMedia(in.body); err == nil {
 			return m
 		}
+	} else if m, _, err := csta.DecodeMedia(in.body); err == nil {
+		return m
 	}
 	return in.msg
 }

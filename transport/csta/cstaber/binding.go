@@ -54,7 +54,7 @@ func (m *member) absent(base unsafe.Pointer) bool {
 }
 
 func bindMessage(f *form) *binding {
-	m := csta.New(f.name)
+	m := csta.NewMedia(f.name)
 	if m == nil {
 		return nil
 	}

@@ -31,7 +31,14 @@ type node struct {
 
 // Decode reads a message. A reject becomes a *csta.CSTAErrorCode, and a message that package csta
 // has no struct for a *csta.UnknownMessage. Strings in the result share one copy of the message.
-func (d *Decoder) Decode(message []byte) (csta.Message, error) {
+func (d *Decoder) Decode(message []byte) (csta.Message, error) { return d.decode(message, csta.New) }
+
+// DecodeMedia is Decode that also reads the messages of csta.DecodeMedia.
+func (d *Decoder) DecodeMedia(message []byte) (csta.Message, error) {
+	return d.decode(message, csta.NewMedia)
+}
+
+func (d *Decoder) decode(message []byte, empty func(root string) csta.Message) (csta.Message, error) {
 	if err := d.parse(message); err != nil {
 		return nil, err
 	}
@@ -43,11 +50,10 @@ func (d *Decoder) Decode(message []byte) (csta.Message, error) {
 	case d.apdu == apduError && (d.code != codeFailure || len(d.nodes) == 0):
 		return csta.NewError(csta.ErrorUnspecified, ""), nil
 	}
-	b := d.form.binding()
-	if b == nil {
+	b, m := d.form.binding(), empty(d.form.name)
+	if b == nil || m == nil {
 		return &csta.UnknownMessage{Root: d.form.name}, nil
 	}
-	m := csta.New(d.form.name)
 	if len(d.nodes) > 0 && d.nodes[d.root].field != d.unknown {
 		b.read(d, d.root, reflect.ValueOf(m).Elem())
 	}

@@ -50,6 +50,8 @@ func bindSpecial(f *field, t reflect.Type) (b *binding, special bool) {
 		return bindBits(f, strings.Join(f.names, " ")), true
 	case csta.CallOrigination:
 		return bindOrigination(f), true
+	case csta.TerminatingConditions:
+		return bindTermination(f), true
 	case csta.RawXML, csta.Security: // not carried
 		return nil, true
 	}
@@ -384,6 +386,30 @@ func bindBits(f *field, order string) *binding {
 		},
 		write: func(w *writer, v reflect.Value) { m.write(w, f.tag, v.Field(1).Uint()) },
 	}
+}
+
+// bindTermination binds the bits of TerminatingConditions, which XML writes as flags in the same order.
+func bindTermination(f *field) *binding {
+	m := bitMap{1, 2, 4, 8}
+	flags := func(v *csta.TerminatingConditions) []**bool {
+		return []**bool{&v.DurationExceeded, &v.DTMFDigitDetected, &v.EndOfMessageDetected, &v.SpeechDetected}
+	}
+	return typed(func(d *Decoder, i int32, v *csta.TerminatingConditions) {
+		_, set := m.read(d.value(i))
+		for bit, flag := range flags(v) {
+			if on := set&m[bit] != 0; on {
+				*flag = &on
+			}
+		}
+	}, func(w *writer, v *csta.TerminatingConditions) {
+		var set uint64
+		for bit, flag := range flags(v) {
+			if *flag != nil && **flag {
+				set |= m[bit]
+			}
+		}
+		m.write(w, f.tag, set)
+	})
 }
 
 // bindStatusFilter also binds ChangedStatusFilter. A filter that names one status and nothing else

@@ -257,7 +257,7 @@ func TestBindings_CarryEveryField(t *testing.T) {
 			continue
 		}
 		bound := map[string]bool{}
-		of := reflect.TypeOf(csta.New(name)).Elem()
+		of := reflect.TypeOf(csta.NewMedia(name)).Elem()
 		for _, m := range b.members {
 			if m.binding != nil {
 				bound[of.FieldByIndex(m.path).Name] = true
