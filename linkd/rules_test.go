@@ -16,7 +16,7 @@ import (
 	"testing"
 )
 
-// The rules of the house, see docs/design/architecture.md. They are about the whole
+// The rules of the house, see docs/architecture.md. They are about the whole
 // tree; they live here because linkd is the place that knows all of it.
 
 const module = "github.com/holdline/holdline"
