@@ -67,6 +67,17 @@ func (s *services) routing(t *testing.T) {
 	s.routed(t, "1900")
 	s.once(t, "RouteSelect")
 	s.ed6.must(t, "RouteRegisterCancel", "<routeRegisterReqID>"+second+"</routeRegisterReqID>")
+
+	// The default route keeps the registration at the switch until it is removed.
+	s.do(t, switchsim.Move{Action: "inbound", Device: "+19005554", To: "6000"})
+	s.each(t, "QueuedEvent", "6000")
+	s.routed(t, "1904")
+	s.once(t, "RouteSelect")
+	if _, err := s.Cluster.Operators()[s.leader.ID].PutDevices(t.Context(), connect.NewRequest(&apipb.PutDevicesRequest{
+		Switch: "pbx", Devices: []*apipb.DeviceInfo{{Switch: "pbx", Id: "6000", Kind: "route_point"}},
+	})); err != nil {
+		t.Fatal(err)
+	}
 	eventually(t, "the end of the registration at the switch", func() bool { return s.executed("RouteRegisterCancel") > 0 })
 	if e := s.ed6.ask(t, "RouteRegisterCancel", "<routeRegisterReqID>"+second+"</routeRegisterReqID>"); e.at("operation").text != "invalidRouteRegistrationCrossRefID" {
 		t.Errorf("cancelled twice: %v", e)
