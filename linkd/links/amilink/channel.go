@@ -38,6 +38,7 @@ type channel struct {
 	bridge     string
 	pair       *channel // the other half of a Local pair
 	dialler    *channel // who called it, until one of the two leaves a bridge
+	successor  *channel // the transferee that took over its application
 	queue      string   // the device of the queue that it waits in
 	taken      bool     // a party that it dialled has answered since it joined the queue
 	app        string   // the device of the dialplan application that answered it
@@ -64,6 +65,9 @@ func (p *picture) seen(m *ami.Message, prefix string) *channel {
 		return nil
 	}
 	c := p.channels[id]
+	if c != nil && c.successor != nil && p.channels[c.successor.id] != nil {
+		return c.successor // until the masquerade is complete, the application's events name c
+	}
 	if c == nil {
 		c = &channel{id: strings.Clone(id), name: strings.Clone(m.Get(prefix + "Channel"))}
 		p.identify(c, m.Get(prefix+"CallerIDNum"), m.Get(prefix+"Context"))

@@ -561,6 +561,22 @@ var expected = map[string]string{
 		connection_cleared a/1010
 		connection_cleared a/5550100
 		connection_cleared a/1012`,
+	"transfer-before-bridge": `
+		delivered a/1010
+		established a/1010
+		held a/1010
+		originated b/1010
+		delivered b/1012
+		established b/1012
+		retrieved a/1010
+		transferred a/1010 and b to 1012 [anonymous connected] [1012 connected]
+		held a/1012
+		delivered c/1012
+		established c/1012
+		connection_cleared c/1012
+		connection_cleared c/anonymous
+		connection_cleared a/1012
+		connection_cleared a/anonymous`,
 	"voicemail": `
 		originated a/1010
 		established a/*97

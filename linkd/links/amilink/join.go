@@ -48,6 +48,9 @@ func (p *picture) bridgeLeave(m *ami.Message) {
 	if c.call != nil && holds(m) {
 		c.call.parked = "" // it was taken back, or nobody did that in time
 	}
+	if c.bridge != "" && c.bridge != m.Get("BridgeUniqueid") {
+		return // a transfer has already moved it on
+	}
 	c.leftFirst = len(p.bridges[c.bridge]) == 2
 	p.leaveBridge(c)
 }
@@ -213,13 +216,7 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 		return
 	}
 	if to := p.channels[m.Get("TransfereeUniqueid")]; to != nil && m.Get("DestType") == "App" {
-		for _, x := range second.channels { // rings on for who was transferred
-			if x.dialler == two {
-				x.dialler = to
-			}
-		}
-		to.queue, to.app, to.taken, two.queue, two.app = two.queue, two.app, false, "", "" // it takes the transferer's place
-		to.visit, two.visit = two.visit, nil
+		p.succeed(to, two)
 	}
 	p.leave(first, device)
 	p.leave(second, device)
@@ -232,6 +229,21 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 	p.tellCall(first, fsmpb.EventType_TRANSFERRED, device, why{cause: "transfer", more: func(e *fsmpb.CallEvent) {
 		e.Other, e.SecondaryOld, e.Connections = partyOr(far), old, items
 	}})
+}
+
+// succeed gives a transferee the place of the transferer's channel in its application.
+func (p *picture) succeed(transferee, c *channel) {
+	for _, x := range c.call.members() {
+		if x.dialler == c {
+			x.dialler = transferee
+		}
+	}
+	transferee.queue, transferee.app, transferee.visit, transferee.taken = c.queue, c.app, c.visit, false
+	c.queue, c.app, c.visit, c.successor = "", "", nil, transferee
+	if bridge := c.bridge; bridge != "" { // the consultation was answered during the transfer
+		p.leaveBridge(c)
+		p.enterBridge(transferee, bridge)
+	}
 }
 
 // confer makes one call of two, in which all go on.

@@ -19,13 +19,14 @@ type pbx struct {
 	bridges map[string]*ami.Message
 	members map[memberKey]map[string]string
 	waiting map[string]string // Uniqueid → queue
+	heirs   map[string]string // Uniqueid → that of the transferee who took over its application
 	holds   map[string]bool   // by Uniqueid of the channel that is held
 }
 
 func newPBX(l lists) *pbx {
 	x := &pbx{
 		rows: rows{of: make(map[string]map[string]string)}, bridges: make(map[string]*ami.Message),
-		members: make(map[memberKey]map[string]string), waiting: make(map[string]string), holds: make(map[string]bool),
+		members: make(map[memberKey]map[string]string), waiting: make(map[string]string), holds: make(map[string]bool), heirs: make(map[string]string),
 	}
 	for _, m := range l.queues {
 		x.member(m)
@@ -61,6 +62,9 @@ func (x *pbx) event(m *ami.Message) {
 		}
 	case "BridgeEnter":
 		x.bridges[m.Get("BridgeUniqueid")], x.holds[id] = m, false
+		if heir := x.of[x.heirs[id]]; heir != nil {
+			heir["BridgeID"], row["BridgeID"] = row["BridgeID"], ""
+		}
 		if m.Get("BridgeCreator") == "ConfBridge" {
 			row["Application"] = "ConfBridge"
 		}
@@ -79,6 +83,7 @@ func (x *pbx) event(m *ami.Message) {
 		clear(x.holds)
 		if from, to := m.Get("SecondTransfererUniqueid"), m.Get("TransfereeUniqueid"); m.Get("DestType") == "App" {
 			x.of[to]["Application"], x.of[to]["Data"] = x.of[from]["Application"], x.of[from]["Data"]
+			x.heirs[from] = to
 			if queue := x.waiting[from]; queue != "" {
 				x.waiting[to] = queue
 				delete(x.waiting, from)

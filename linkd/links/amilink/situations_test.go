@@ -277,3 +277,27 @@ func TestLateHangupOfCancelledEndpoint(t *testing.T) {
 		t.Errorf("the lists confirm the picture: %t at first, %t the second time", first, second)
 	}
 }
+
+// Asterisk completes a transfer that overtakes the consultation's BridgeEnter by a masquerade. The
+// events of the two threads arrive in any order.
+func TestTransferOvertakesBridge(t *testing.T) {
+	const name = "transfer-before-bridge"
+	events, _, _ := recorded(t, name)
+	at := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == "AttendedTransfer" })
+	transfer, leave, enter := events[at], events[at+1], events[at+2]
+	for i, order := range [][]*ami.Message{{transfer, leave, enter}, {transfer, enter, leave}, {enter, transfer, leave}} {
+		s := newScene(t)
+		for _, m := range slices.Concat(events[:at], order) {
+			s.p.event(m)
+		}
+		if c := s.p.channels[transfer.Get("TransfereeUniqueid")]; c.bridge != enter.Get("BridgeUniqueid") {
+			t.Errorf("order %d: the transferee is in bridge %q", i, c.bridge)
+		}
+		for _, m := range events[at+3:] {
+			s.p.event(m)
+		}
+		if s.over(); !slices.Equal(s.told, words(expected[name])) {
+			t.Errorf("order %d:\n%s", i, strings.Join(s.told, "\n"))
+		}
+	}
+}
