@@ -127,6 +127,11 @@ var situations = []struct {
 	{"agent-login-two-calls", func(s *switchboard) {
 		agent := s.pbx.Station("1014").Call("*60")
 		agent.Becomes("up")
+		// AgentLogin answers, and waits up to 500 ms for media. Until then the call to *60 exists.
+		s.until("the agent is logged in", func() bool {
+			log, err := s.pbx.VerboseLog()
+			return err == nil && strings.Contains(log, "Agent '2001' logged in")
+		})
 		for i := range 2 {
 			s.has()
 			a := s.trunk(i).Call("7002")
