@@ -32,7 +32,7 @@ var mayImport = map[string][]string{
 	"docs/example":  {},
 	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill"},
 	"cmd/linkctl":   {"ctl"},
-	"cmd/switchsim": {"transport/switchsim/..."},
+	"cmd/switchsim": {"transport/switchsim/...", "transport/csta/cstaber"},
 }
 
 // topLevel is what the repository's root holds, beside dot files.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/transport/csta/cstaber"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -26,6 +27,10 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.IntFlag{Name: "manual", Destination: &o.Manual, Usage: "stations controlled only by requests and POST /do", Value: 20},
 		&cli.Float64Flag{Name: "rate", Destination: &o.Rate, Usage: "new calls per second", Value: 1},
 		&cli.Float64Flag{Name: "speed", Destination: &o.Speed, Usage: "speed-up factor for simulated activity; 0 = fast enough to carry the rate"},
+		&cli.StringFlag{Name: "encoding", Usage: "CSTA encoding: xml or ber", Value: "xml"},
+		&cli.StringFlag{Name: "framing", Usage: "BER framing: length, hipath or none", Value: string(cstaber.FramingLength)},
+		&cli.BoolFlag{Name: "device-numbers", Usage: "in BER, name devices by integers"},
+		&cli.StringFlag{Name: "ber-login", Usage: "`NAME:PASSWORD` that a BER association must have"},
 		&cli.IntFlag{Name: "edition", Destination: &o.CSTA.Edition, Usage: "newest edition of ECMA-323, 3 to 6", Value: 6},
 		&cli.BoolFlag{Name: "client-first", Destination: &o.CSTA.ClientFirst, Usage: "wait for the client's first message instead of sending SystemStatus"},
 		&cli.BoolFlag{Name: "invert-filter", Destination: &o.CSTA.InvertFilter, Usage: "true in a monitor filter means \"send it\""},

@@ -1,4 +1,4 @@
-// Command switchsim runs a simulated telephony switch that speaks CSTA XML, Xsi or AMI.
+// Command switchsim runs a simulated telephony switch that speaks CSTA, Xsi or AMI.
 package main
 
 import (
@@ -27,7 +27,7 @@ func app() *cli.App {
 	var opt switchsim.Options
 	return &cli.App{
 		Name:            "switchsim",
-		Usage:           "simulate a telephony switch: CSTA XML or AMI over TCP, or Xsi over HTTP",
+		Usage:           "simulate a telephony switch: CSTA (XML or BER) or AMI over TCP, or Xsi over HTTP",
 		Description:     description,
 		HideHelpCommand: true,
 		Flags:           flags(&opt),

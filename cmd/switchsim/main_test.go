@@ -89,6 +89,7 @@ func TestRun_SpeaksXsi(t *testing.T) {
 
 func TestRun_RefusesBadUse(t *testing.T) {
 	for _, args := range []string{"switchsim surplus", "switchsim --edition 9 --listen 127.0.0.1:0 --control 127.0.0.1:0", "switchsim --listen nowhere:x",
+		"switchsim --encoding per", "switchsim --framing none", "switchsim --encoding ber --protocol ami", "switchsim --encoding ber --framing x", "switchsim --encoding ber --ber-login x",
 		"switchsim --protocol sip", "switchsim --protocol xsi --xsi-cut up --listen 127.0.0.1:0 --control 127.0.0.1:0"} {
 		a := app()
 		a.Writer, a.ErrWriter = io.Discard, io.Discard

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
@@ -31,6 +32,9 @@ func run(c *cli.Context, opt switchsim.Options) error {
 		return fmt.Errorf("--ami-setup: %w", err)
 	}
 	opt.AMI.Setup = setup
+	if opt.CSTA.Wrap, err = encoding(c); err != nil {
+		return err
+	}
 	links, err := listen(c.StringSlice("listen"))
 	if err != nil {
 		return err
@@ -40,7 +44,7 @@ func run(c *cli.Context, opt switchsim.Options) error {
 		return fmt.Errorf("listen for HTTP on --control %s: %w", c.String("control"), err)
 	}
 	opt.Control, opt.Xsi.SubscriptionExpires = control, opt.Xsi.ChannelExpires
-	kind := "CSTA XML"
+	kind := "CSTA " + strings.ToUpper(c.String("encoding"))
 	switch c.String("protocol") {
 	case "xsi":
 		opt.Xsi.XSPs, kind = links, "Xsi"
