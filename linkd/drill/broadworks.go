@@ -32,6 +32,7 @@ func broadWorksSettings(dir string) (string, error) {
     user          = "ctiadmin@pbx.example"
     password_file = %q
     domain        = "pbx.example"
+    prompts       = ["welcome=http://media.example/welcome.wav"]
   }
 `, password), nil
 }

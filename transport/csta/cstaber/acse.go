@@ -105,7 +105,7 @@ func (r *AssociateResponse) Reason() string {
 
 // Parameters of AARQ and AARE.
 const (
-	acseVersion        = context | 0
+	acseVersion        = context
 	acseContext        = context | 1
 	acseResult         = context | 2
 	acseDiagnostic     = context | 3
