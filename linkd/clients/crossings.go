@@ -14,7 +14,8 @@ import (
 // Sessions do not cross between the cluster's log and an island's, so nothing records what a
 // returning client last received. It may take no snapshots either. Each node therefore remembers
 // the calls that existed at a crossing. For a while, a new monitor receives ConnectionCleared for
-// those that its device has left, the device's present connections and service, and messagesLost.
+// those that its device has left, the device's present connections, service, agents and features,
+// and messagesLost.
 // A client that had them right receives events that change nothing.
 
 const (
@@ -33,9 +34,10 @@ type Crossings struct {
 
 type crossing struct {
 	at    time.Time
-	open  bool                // the island's node is cut off, so more is to come
-	calls map[string][]uint64 // by device
-	out   map[string]bool     // devices that were out of service
+	open  bool                  // the island's node is cut off, so more is to come
+	calls map[string][]uint64   // by device
+	out   map[string]bool       // devices that were out of service
+	had   map[string]featureSet // by device
 }
 
 func (c *crossing) add(device string, call uint64) {
@@ -92,7 +94,7 @@ func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
 	defer x.mu.Unlock()
 	c := x.recent(sw)
 	if c == nil {
-		c = &crossing{calls: make(map[string][]uint64), out: make(map[string]bool)}
+		c = &crossing{calls: make(map[string][]uint64), out: make(map[string]bool), had: make(map[string]featureSet)}
 		if x.switches == nil {
 			x.switches = make(map[string]*crossing)
 		}
@@ -106,6 +108,9 @@ func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
 			}
 			if d.Service == fsmpb.ServiceState_SERVICE_OUT {
 				c.out[d.Id] = true
+			}
+			if f := c.had[d.Id].with(d); f.any() {
+				c.had[d.Id] = f
 			}
 		}
 	}
@@ -126,17 +131,17 @@ func (x *Crossings) recent(sw string) *crossing {
 }
 
 // of returns what a client may believe of a device; ok is false without a recent crossing.
-func (x *Crossings) of(sw, device string) (calls []uint64, out, ok bool) {
+func (x *Crossings) of(sw, device string) (calls []uint64, had featureSet, out, ok bool) {
 	if x == nil {
-		return nil, false, false
+		return nil, had, false, false
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	c := x.recent(sw)
 	if c == nil {
-		return nil, false, false
+		return nil, had, false, false
 	}
-	return slices.Clone(c.calls[device]), c.out[device], true
+	return slices.Clone(c.calls[device]), c.had[device], c.out[device], true
 }
 
 // entering is the event that puts a connection into each state.
@@ -153,7 +158,7 @@ var entering = map[fsmpb.ConnectionState]fsmpb.EventType{
 // repairCrossing corrects what the client of a new monitor may believe from before a crossing.
 func (c *Conn) repairCrossing(m *Monitor) {
 	sw := c.l.place.Switch
-	believed, wasOut, ok := c.l.d.Crossings.of(sw, m.Device)
+	believed, had, wasOut, ok := c.l.d.Crossings.of(sw, m.Device)
 	if !ok || m.Device == "" {
 		return
 	}
@@ -177,6 +182,9 @@ func (c *Conn) repairCrossing(m *Monitor) {
 		}
 		if signsOn && d.Service == fsmpb.ServiceState_IN_SERVICE || !signsOn && (out || wasOut) {
 			send(&fsm.Record{Kind: &fsmpb.Record_Feature{Feature: service}})
+		}
+		for _, r := range had.corrections(d, service.Site) {
+			send(r)
 		}
 		c.messagesLost("an island formed or healed")
 	})
