@@ -78,9 +78,12 @@ func (src *source) apply(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Status:
 		src.links.status(src, k.Status.Status)
 	case *fsmpb.Fact_Lost:
-		if k.Lost.Device != "" {
+		switch {
+		case k.Lost.Device != "":
 			src.await(src.DeviceID(src.sw, k.Lost.Device))
-		} else {
+		case src.ordinal == 1 && src.level >= LevelGaps: // the claim has made everything unverified
+			src.links.tellStatus(src.switches.at(src.sw), StatusMessagesLost, k.Lost.Reason, "")
+		default:
 			src.links.eventsLost(src.sw)
 		}
 	case *fsmpb.Fact_Outcome:

@@ -48,6 +48,10 @@ const (
 	// default routes to the DNs of a switch there that is still served.
 	levelNodeLoss = 11
 
+	// LevelGaps: a loss that is the first fact of an epoch is a gap before it, and clients receive
+	// messagesLost.
+	LevelGaps = 11
+
 	// LevelClock: log time catches up with the wall clock after an outage.
 	LevelClock = 11
 

@@ -83,6 +83,7 @@ type Conn struct {
 
 	lostTold time.Time // when the client was last told of lost messages
 	lostMore string    // why it has to be told again; empty: it hasn't
+	linkGap  linkGap
 }
 
 // Reasons why a connection ends, which are the labels of the counter too.
@@ -346,7 +347,9 @@ func (c *Conn) settle(now time.Time) {
 			c.held = append(c.held, h)
 		}
 	}
-	if s := &c.Switch; !s.passing(status, now) && s.Told != "" && !s.Quiet && s.Told != status {
+	passing := c.Switch.passing(status, now)
+	c.reportLinkGap(settled && works(status) || !passing && c.Switch.Told != status)
+	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
 		c.TellStatus(status)
 	}
 	if c.lostMore != "" && !now.Before(c.lostTold.Add(lostEvery)) {

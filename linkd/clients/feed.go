@@ -107,7 +107,11 @@ func (c *Conn) record(v *fsm.State, r *fsm.Record) {
 			c.relayer.LinkChanged()
 		}
 	case *fsmpb.Record_Status:
-		c.statusChanged(k.Status)
+		if isLinkGap(r) {
+			c.noteLinkGap(fsm.PositionOf(r.Position))
+		} else {
+			c.statusChanged(k.Status)
+		}
 	case *fsmpb.Record_Reply:
 		s.replied(r, k.Reply)
 	case *fsmpb.Record_MonitorEnded:

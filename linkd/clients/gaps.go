@@ -26,6 +26,7 @@ type Gaps struct {
 type subjectOf struct {
 	sw, device    string
 	xref, session uint64
+	linkGaps      bool // of the switch
 }
 
 // gapsKept is how long the positions are kept after the last use.
@@ -122,6 +123,10 @@ func (x *Gaps) add(r *fsm.Record, at fsm.Position) {
 		device(k.Private.Via)
 	case *fsmpb.Record_Relayed:
 		device(k.Relayed.Device)
+	case *fsmpb.Record_Status:
+		if isLinkGap(r) {
+			put(subjectOf{sw: r.Switch, linkGaps: true})
+		}
 	case *fsmpb.Record_Reply:
 		put(subjectOf{session: k.Reply.Session})
 	case *fsmpb.Record_MonitorEnded:

@@ -57,6 +57,9 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 	if m != nil && !missed(c.ofMonitor(m)) {
 		return
 	}
+	if m != nil {
+		c.findLinkGaps(v.Feed(), from, to)
+	}
 	if at := merged(lists); len(at) > 0 {
 		c.gap = &gap{feed: *v.Feed(), at: at, judge: func(r *fsm.Record) {
 			if k := r.GetReply(); k == nil {
@@ -136,6 +139,7 @@ func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
 		c.messagesLost("records after " + from.String() + " are gone")
 		return
 	}
+	c.findLinkGaps(&feed, from, to)
 	c.gap = &gap{feed: feed, at: merged(lists), judge: func(r *fsm.Record) { c.hearGap(r, begun) }}
 }
 

@@ -186,7 +186,7 @@ func (p *placer) ask(ctx context.Context, r route, from *source, s placement.Sur
 
 // request is the next survey.
 func (p *placer) request(c *placement.Cluster) placement.Survey {
-	s := placement.Survey{Switches: make(map[string]placement.Activity)}
+	s := placement.Survey{Switches: make(map[string]placement.Activity), Driven: p.m.drivenSwitches(p.term)}
 	all := append([]placement.Member{c.Leader}, c.Others...)
 	for _, m := range all {
 		for sw, path := range m.Report {

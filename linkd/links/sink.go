@@ -33,6 +33,7 @@ type factSink struct {
 	epoch    uint64
 	stream   proposer.Stream // nil before the claim
 	waiters  waiters
+	cover    cover
 
 	// These are read under the link's lock, which must not wait for mu.
 	began     time.Time
@@ -199,7 +200,12 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 		left = s.mirror.Left(all)
 		s.nameCalls(left)
 	}
+	gap := s.gap()
 	s.mu.Unlock()
+	if gap != "" {
+		s.m.log.Warn("events may have been lost before the link was claimed: clients receive messagesLost", "link", s.link, "reason", gap)
+		s.send(driver.LostFact("", gap))
+	}
 	s.send(first)
 	for i, f := range left {
 		s.send(f)

@@ -42,6 +42,9 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 		if others, ok := s.Switches[sw]; ok {
 			l.compare(others)
 		}
+		if heard, ok := s.Driven[sw]; ok {
+			l.overlaps(heard)
+		}
 		if slices.Contains(s.Probe, sw) {
 			l.probe()
 		}

@@ -52,6 +52,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	if err := a.consult(ctx, all); err != nil {
 		return err
 	}
+	a.needCover(all)
 	claim, err := a.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
@@ -124,6 +125,10 @@ func (a *activeLink) fence() {
 	})
 }
 
+// uncoveredWait replaces handoverWait if this node's hot standby is too young to replace the old
+// leader's events. It covers the replacement of a silent connection between the two nodes.
+const uncoveredWait = time.Second
+
 // lifeGap is how often the old leader's node is asked for a sign of life.
 const lifeGap = 50 * time.Millisecond
 
@@ -151,7 +156,10 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 	})
 	began := time.Now()
 	var up time.Time // when the last monitor came up; zero: some are missing
-	handingOver := false
+	handingOver, wait := false, handoverWait
+	if own, _ := a.link.path(false); a.settings.Standby == Hot && own.Standby < mirror.Quiet {
+		wait = uncoveredWait
+	}
 	for {
 		changed := a.m.o.Replica.Changed()
 		v := a.m.o.Replica.View()
@@ -164,7 +172,7 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 		if !handingOver && life == crash.Silent {
 			return false, nil // no word of it will come
 		}
-		due := began.Add(handoverWait)
+		due := began.Add(wait)
 		if started := a.monitors.startAll(v); handingOver {
 			due = due.Add(handoverTimeout)
 			if started && up.IsZero() {

@@ -130,7 +130,8 @@ func serveBeside(t testing.TB, cl *cluster, events *Events, o Options, ln net.Li
 	n.listener, err = New(o, clients.Deps{
 		Node: "n1", Site: "east", Log: cl, Replica: cl, Role: n.role, Nodes: n, Known: known, Progress: n.progress, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(),
 		Notices: crowd.NewNotices(16), Metrics: n.counts, Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger,
-		Forgets: func(protocol string) bool { return protocol == "broadworks" },
+		Excluded: func(context.Context, string) bool { return n.dead.Load() == othersSilent },
+		Forgets:  func(protocol string) bool { return protocol == "broadworks" },
 	}, events)
 	if err != nil {
 		t.Fatal(err)

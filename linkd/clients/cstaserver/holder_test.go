@@ -15,6 +15,7 @@ const (
 	othersAlive = iota
 	othersRefuse
 	othersEnded
+	othersSilent // the majority goes on without it
 )
 
 func (n *node) Ended(string) bool { return n.dead.Load() == othersEnded }
@@ -22,6 +23,8 @@ func (n *node) Ended(string) bool { return n.dead.Load() == othersEnded }
 func (n *node) Vital(context.Context, string) crash.Vital {
 	if n.dead.Load() == othersAlive {
 		return crash.Alive
+	} else if n.dead.Load() == othersSilent {
+		return crash.Silent
 	}
 	return crash.Ended
 }
@@ -106,7 +109,7 @@ func TestTwinsInOneEntry(t *testing.T) {
 // Whoever doesn't answer within the second has lost the session: a half-open connection
 // does, and so does one whose node has ended, without waiting.
 func TestHolderWithoutASignOfLife(t *testing.T) {
-	for others, want := range map[int32]time.Duration{othersAlive: 3 * time.Second, othersRefuse: 100 * time.Millisecond, othersEnded: 0} {
+	for others, want := range map[int32]time.Duration{othersAlive: 3 * time.Second, othersRefuse: 100 * time.Millisecond, othersEnded: 0, othersSilent: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			cl := newCluster(t, "1000")
 			n, m := start(t, cl, Options{}), start(t, cl, Options{})

@@ -14,6 +14,9 @@ type Survey struct {
 	Probe []string `json:",omitempty"`
 	// Needed lists the switches without an active link. Only their reports have Uncommitted.
 	Needed []string `json:",omitempty"`
+	// Driven has, for each switch whose events the leader commits, how long ago its active link last
+	// received anything.
+	Driven map[string]time.Duration `json:",omitempty"`
 }
 
 // Never is the age of something that has not happened.

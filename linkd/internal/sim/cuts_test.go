@@ -77,3 +77,20 @@ func TestLeadershipPlacement(t *testing.T) {
 		})
 	}
 }
+
+// The kind's bound on the gap applies, and no event may be lost.
+func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
+	if !strings.Contains(strings.Join(r.History[r.LastEpisode:], "\n"), "but does on another") || r.Failovers > 0 || r.Needless > 0 {
+		t.Errorf("the link was not closed as dead, or there were %d elections and %d needless messagesLost", r.Failovers, r.Needless)
+	}
+}
+
+// The oracle requires messagesLost for any loss without a quorum.
+func TestOnlyGapsAreReported(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Strict: true, Episodes: []Episode{{{Crash, 0, 0, 500, 0}}, {{Transfer, 1, 0, 100, 0}}, {{Outage, 0, 0, 5000, 0}}}})
+	const line = "client told of lost messages"
+	if before, after := strings.Join(r.History[:r.LastEpisode], "\n"), strings.Join(r.History[r.LastEpisode:], "\n"); strings.Contains(before, line) || strings.Count(after, line) != 1 {
+		t.Errorf("messagesLost was sent %d times before the outage and %d times after it", strings.Count(before, line), strings.Count(after, line))
+	}
+}

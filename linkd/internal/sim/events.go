@@ -26,8 +26,8 @@ func (w *world) audience(t model.Transition) (devices []string) {
 
 // checkEvents compares each monitor's events since the last check with what the switch
 // sent. Unless exact, events may have been replaced by those of a resync, and only the
-// client's own checks apply.
-func (w *world) checkEvents(exact bool) {
+// client's own checks apply. It reports whether all streams were complete.
+func (w *world) checkEvents(exact bool) (whole bool) {
 	o := &w.oracle
 	if o.received == nil {
 		o.received, o.happened = map[string]int{}, map[string][]tserver.Entry{}
@@ -41,15 +41,17 @@ func (w *world) checkEvents(exact bool) {
 	o.seq = w.switchSeq()
 	journal := w.client.Journal()
 	excused, resynced := o.unaligned.Swap(false) && !w.o.Strict, false
+	whole = true
 	for _, device := range w.devices {
 		all, start := journal[device], o.received[device]
 		for i := range all {
 			all[i].Subject = cstaface.Outside(all[i].Subject)
 		}
 		before := all[max(0, start-replayed):start]
-		switch {
+		ok := complete(before, sent[device], all[start:])
+		switch whole = whole && ok; {
 		case !exact:
-		case complete(before, sent[device], all[start:]):
+		case ok:
 			w.count(func(r *Result) { r.Events += len(sent[device]) })
 		case excused:
 			resynced = true
@@ -61,6 +63,7 @@ func (w *world) checkEvents(exact bool) {
 	if resynced {
 		w.count(func(r *Result) { r.Resynced++ })
 	}
+	return whole
 }
 
 // complete reports whether received is all of sent, in order. The only duplicates allowed

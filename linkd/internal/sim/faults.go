@@ -42,6 +42,7 @@ const (
 	Drain     Kind = "drain"
 	Transfer  Kind = "transfer"  // of leadership, to the node or to any
 	LinkDrop  Kind = "link-drop" // the switch closes one of its links; for Options.Relay, which has two
+	LinkMute  Kind = "link-mute" // the open connections to the first link carry nothing more; for Options.Relay
 	Reconnect Kind = "reconnect" // the client's connection is reset
 )
 
@@ -88,6 +89,7 @@ var kinds = map[Kind]kind{
 	Drain:     {inject: drain, gap: planned, harmless: true},
 	Transfer:  {inject: transfer, gap: planned, harmless: true},
 	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, apart: true},
+	LinkMute:  {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 }
 

@@ -69,7 +69,12 @@ func (n *network) adjust(routes []route, change func(r route, sign int)) (undo f
 // silence makes the open connections on routes carry nothing more, as a firewall does that
 // has lost its state. New connections work. heal resets the silent ones.
 func (n *network) silence(routes ...route) (heal func()) {
-	n.each(routes, func(c *conn) { c.silenced = true })
+	return n.silenceIf(func(*conn) bool { return true }, routes...)
+}
+
+// silenceIf is silence for some of the connections.
+func (n *network) silenceIf(chosen func(*conn) bool, routes ...route) (heal func()) {
+	n.each(routes, func(c *conn) { c.silenced = c.silenced || chosen(c) })
 	return func() {
 		n.each(routes, func(c *conn) {
 			if c.silenced {

@@ -161,15 +161,16 @@ func (w *world) check(want *expectation) {
 	gap := o.longest
 	o.longest = 0
 	o.mu.Unlock()
-	// An island may form although a quorum goes on. The relay reports every gap, whatever its cause.
+	// An island may form although a quorum goes on. Without a quorum, a loss needs messagesLost.
 	exact := want != nil && want.quorum && !(o.islands.Swap(false) && report.Lost > o.report.Lost)
 	if w.o.Relay {
 		w.checkStreams(exact && !w.o.Island)
 	}
-	if !w.o.Relay || want == nil || want.episode[0].Kind == Cut || w.o.Island {
-		w.checkEvents(exact || want != nil && w.o.Relay && report.Lost == o.report.Lost)
-	} else {
-		w.checkEvents(false)
+	// checkStreams has compared the events of a relayed switch whose copies vary.
+	plain := !w.o.Relay || w.o.Switch == nil
+	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && report.Lost == o.report.Lost))
+	if whole && report.Lost > o.report.Lost {
+		w.count(func(r *Result) { r.Needless++ })
 	}
 	if want != nil {
 		w.checkRequests()

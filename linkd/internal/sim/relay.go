@@ -44,3 +44,11 @@ func dropLink(_ context.Context, m *machine, variant int) {
 		m.w.fail("drop a link: %v", err)
 	}
 }
+
+func muteLink(ctx context.Context, m *machine, _ int) {
+	first := func(c *conn) bool {
+		return c.LocalAddr().String() == switchPort || c.RemoteAddr().String() == switchPort
+	}
+	defer m.w.net.silenceIf(first, both(switchIP, append(m.peers(), m.ip)...)...)()
+	<-ctx.Done()
+}

@@ -85,6 +85,7 @@ func TestRandomFaults(t *testing.T) {
 			total.LongestGap[kind] = max(total.LongestGap[kind], r.LongestGap[kind])
 		}
 		total.Failovers, total.Events, total.Requests = total.Failovers+r.Failovers, total.Events+r.Events, total.Requests+r.Requests
+		total.Needless += r.Needless
 		total.Resynced, episodes = total.Resynced+r.Resynced, episodes+len(o.Episodes)
 		if len(r.Injected) == 0 {
 			t.Fatal("no fault was injected")
@@ -94,8 +95,8 @@ func TestRandomFaults(t *testing.T) {
 	for _, kind := range from {
 		fmt.Fprintf(&table, "%-11s %8d %14d %12s\n", kind, total.Injected[kind], total.InTraffic[kind], total.LongestGap[kind])
 	}
-	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes lost events to an unaligned leader\n"+
-		"kind        injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, &table)
+	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes lost events to an unaligned leader, %d had messagesLost without a loss\n"+
+		"kind        injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, total.Needless, &table)
 	if total.Events == 0 || total.Requests == 0 {
 		t.Error("nothing was compared")
 	}

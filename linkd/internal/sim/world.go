@@ -69,6 +69,7 @@ type Result struct {
 	Failovers   int                    // changes of term
 	Events      int                    // compared one by one with the switch's
 	Resynced    int                    // episodes with losses that only Options.Strict forbids
+	Needless    int                    // episodes with messagesLost although nothing was lost
 	Requests    int                    // that reached the switch
 	LongestGap  map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }

@@ -55,6 +55,9 @@ type Mirror struct {
 	passed     time.Time            // of what ours brought before that, nothing is to take effect any more
 	compared   map[string]time.Time // the switch told which calls a device has, and that took effect
 
+	forgot  time.Time // when all that waited was last dropped
+	dropped bool      // Left has left out events that the Raft log may lack
+
 	mismatches uint64 // calls on which the two connections disagreed
 }
 
@@ -327,6 +330,7 @@ func (m *Mirror) Keep(f *fsmpb.Fact) {
 // Forget drops all that waits: nothing is aligned any more.
 func (m *Mirror) Forget() {
 	m.mismatches++
+	m.forgot = time.Now()
 	clear(m.flows)
 	clear(m.unpaired)
 	clear(m.unread)
@@ -378,6 +382,7 @@ func (m *Mirror) Left(all bool) []*fsmpb.Fact {
 				kept = append(kept, s.waiting...)
 			} else if u := m.ownMonitors[device].fact; u != nil {
 				u.GetMonitor().Incomplete = true
+				m.dropped = m.dropped || len(s.waiting) > 0
 			}
 		}
 	}
@@ -387,6 +392,12 @@ func (m *Mirror) Left(all bool) []*fsmpb.Fact {
 	}
 	return out
 }
+
+// Forgot returns when the mirror last dropped all its events; zero: it never has.
+func (m *Mirror) Forgot() time.Time { return m.forgot }
+
+// Dropped reports whether Left omitted events because it could not compare them with the Raft log.
+func (m *Mirror) Dropped() bool { return m.dropped }
 
 // WaitsSince tells whether a copy that came before at still waits.
 func (m *Mirror) WaitsSince(at time.Time) bool {
