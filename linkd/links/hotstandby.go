@@ -67,6 +67,7 @@ func (a *activeLink) standByAgain() bool {
 	if l.conn != a.conn || a.conn.Err() != nil {
 		return false
 	}
+	a.conn.Resume() // it was halted when leadership ended
 	l.standby, l.driven = h, false
 	h.start(a.m.run)
 	l.poke()

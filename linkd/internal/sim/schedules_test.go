@@ -21,6 +21,9 @@ var schedules = map[string][]Episode{
 	"leadership returns over silent connections to a node that has just closed its link": {{
 		{"silence", 0, 420, 3297, 95}, {"transfer", 2, 536, 490, 97}, {"transfer", 0, 1256, 100, 7}, {"pause", 0, 1571, 1486, 57},
 	}},
+	"leadership leaves a node before it has claimed its link, and returns": {{
+		{"transfer", 1, 0, 100, 0}, {"transfer", 2, 100, 100, 0}, {"transfer", 1, 2000, 100, 0},
+	}},
 	"flipped bits":                                           {{{"bit-flip", 0, 0, 500, 1}}, {{"bit-flip", 0, 0, 500, 2}}, {{"bit-flip", 1, 0, 500, 3}, {"transfer", 1, 3000, 100, 0}}},
 	"the first write of a new disk fails":                    {{{"wipe", 0, 0, 160, 24}, {"full-disk", 0, 100, 1500, 0}, {"torn-write", 0, 1059, 3835, 78}}},
 	"a client reconnects while its session is being claimed": {{{"silence", 0, 0, 5000, 0}, {"full-disk", 0, 83, 587, 0}, {"torn-write", 0, 1125, 3899, 0}, {"reconnect", 2, 1622, 100, 0}}},
