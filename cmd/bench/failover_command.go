@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,7 +31,7 @@ func failoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "failover",
 		Usage: "measure the gap in event delivery when the leader fails",
-		Description: "The silent-host scenario needs Linux network namespaces; without them it is skipped with a note.\n\n" +
+		Description: "The scenarios silent and distant need Linux network namespaces; without them they are skipped with a note.\n\n" +
 			"Examples:\n" +
 			"  bench failover                                                   everything, as `make bench-failover` does\n" +
 			"  bench failover --kills 5 --subjects holdline --scenarios crash   a quick look\n" +
@@ -62,7 +63,7 @@ func runFailover(c *cli.Context) error {
 	o := failover.Options{
 		Self: w.self, Linkd: w.linkd, Dir: w.data, Kills: c.Int("kills"), Rate: c.Float64("rate"), Devices: c.Int("devices"), Restart: c.Duration("restart"),
 		Timing: c.String("timing"), Standby: c.String("standby"), Relay: c.Bool("relay"), SilentTiming: c.String("timing-silent"), RequestsPerSecond: c.Int("requests-per-second"), ResyncRate: c.Int("resync-rate"),
-		Places: places(), Say: w.say,
+		Places: places(c.Context), Say: w.say,
 	}
 	if o.Subjects, err = names(c.String("subjects"), failover.Subjects); err != nil {
 		return err
@@ -97,17 +98,19 @@ func runFailover(c *cli.Context) error {
 		return err
 	}
 	w.say("%s", r.Machine)
-	silent := slices.Contains(o.Scenarios, failover.Silent)
-	o.Scenarios = slices.DeleteFunc(o.Scenarios, func(s failover.Scenario) bool { return s == failover.Silent })
+	cabled := slices.DeleteFunc(slices.Clone(o.Scenarios), func(s failover.Scenario) bool { return !s.Cabled() })
+	o.Scenarios = slices.DeleteFunc(o.Scenarios, failover.Scenario.Cabled)
 	if r.Rows, err = failover.Run(c.Context, o); err != nil {
 		return err
 	}
-	if silent {
-		r.Timing[string(failover.Silent)] = o.SilentTiming
-		rows, err := inside(c, w)
+	for _, s := range cabled {
+		if s == failover.Silent {
+			r.Timing[string(s)] = o.SilentTiming
+		}
+		rows, err := inside(c, w, s)
 		if errors.Is(err, hosts.ErrNone) {
-			r.LeftOut = append(r.LeftOut, fmt.Sprintf("Silent hosts are left out: %v.", err))
-			w.say("silent hosts are left out: %v", err)
+			r.LeftOut = append(r.LeftOut, fmt.Sprintf("The scenario %s is left out: %v.", s, err))
+			w.say("the scenario %s is left out: %v", s, err)
 		} else if err != nil {
 			return err
 		}
@@ -119,11 +122,21 @@ func runFailover(c *cli.Context) error {
 
 // places are hosts on loopback, or with cables for those that fall silent; the
 // latter are made once.
-func places() func(failover.Scenario) ([]*hosts.Host, string, error) {
+func places(ctx context.Context) func(failover.Scenario) ([]*hosts.Host, string, error) {
 	var cabled []*hosts.Host
 	return func(s failover.Scenario) (_ []*hosts.Host, _ string, err error) {
-		if s != failover.Silent {
+		gateway := hosts.Gateway
+		if !s.Cabled() {
 			return hosts.Loopback(3), "127.0.0.1", nil
+		} else if s == failover.Distant {
+			gateway = hosts.WANGateway
+		}
+		if cabled == nil && s == failover.Distant {
+			wan, err := hosts.Sites(context.WithoutCancel(ctx), 3, failover.RoundTrip)
+			if err != nil {
+				return nil, "", err
+			}
+			cabled = wan.Hosts
 		}
 		if cabled == nil {
 			if cabled, err = hosts.Network(3); err != nil {
@@ -135,17 +148,17 @@ func places() func(failover.Scenario) ([]*hosts.Host, string, error) {
 				return nil, "", err
 			}
 		}
-		return cabled, hosts.Gateway, nil
+		return cabled, gateway, nil
 	}
 }
 
 // inside measures silent hosts in a process with a network of its own.
-func inside(c *cli.Context, w *work) ([]failover.Row, error) {
-	args := []string{"failover", insideFlag, "--scenarios", string(failover.Silent), "--linkd", w.linkd, "--out", w.data}
+func inside(c *cli.Context, w *work, s failover.Scenario) ([]failover.Row, error) {
+	args := []string{"failover", insideFlag, "--scenarios", string(s), "--linkd", w.linkd, "--out", w.data}
 	if c.Bool("relay") {
 		args = append(args, "--relay")
 	}
-	for _, name := range []string{"subjects", "timing-silent", "standby"} {
+	for _, name := range []string{"subjects", "timing", "timing-silent", "standby"} {
 		args = append(args, "--"+name, c.String(name))
 	}
 	for _, name := range []string{"kills", "devices", "requests-per-second", "resync-rate"} {

@@ -24,10 +24,17 @@ const (
 	Planned Scenario = "planned" // leadership is handed over: the longest gap
 	Frozen  Scenario = "frozen"  // SIGSTOP
 	Silent  Scenario = "silent"  // its host's cable is pulled
+	Distant Scenario = "distant" // the same, with RoundTrip between the hosts and default timing
 )
 
+// RoundTrip is that between two hosts in the scenario Distant.
+const RoundTrip = 30 * time.Millisecond
+
+// Cabled reports whether the scenario needs network namespaces.
+func (s Scenario) Cabled() bool { return s == Silent || s == Distant }
+
 // Scenarios are all of them.
-var Scenarios = []Scenario{Crash, Planned, Frozen, Silent}
+var Scenarios = []Scenario{Crash, Planned, Frozen, Silent, Distant}
 
 // Subjects are what can be measured.
 var Subjects = []string{"holdline", "raft", "etcd"}

@@ -172,7 +172,7 @@ func (h *holdlineStage) takeAway(n *holdline.Node, s Scenario) (err error) {
 		return n.Signal(syscall.SIGKILL)
 	case Frozen:
 		err = n.Freeze()
-	case Silent:
+	case Silent, Distant:
 		err = n.Host.Vanish()
 	default:
 		return fmt.Errorf("no such scenario: %s", s)
@@ -185,7 +185,7 @@ func (h *holdlineStage) bringBack(n *holdline.Node, s Scenario) error {
 	switch s {
 	case Frozen:
 		return n.Signal(syscall.SIGCONT)
-	case Silent:
+	case Silent, Distant:
 		// The host starts anew.
 		n.Kill()
 		h.attached.Drop(n.Any)

@@ -24,6 +24,7 @@ type Report struct {
 var titles = map[Scenario]string{
 	Crash: "The leader's process is killed", Planned: "Leadership is handed over: the longest gap",
 	Frozen: "The leader's process is frozen", Silent: "The leader's host falls silent",
+	Distant: "The leader's host falls silent, with a 30 ms round trip between the hosts",
 }
 
 // wanted are the times that are wanted, p95.
@@ -77,7 +78,7 @@ func (r *Report) Tables() []*report.Table {
 		}
 		if len(t.Rows) > 0 {
 			t.Notes = []string{fmt.Sprintf("Timing profile of Holdline: %s.", r.Timing[string(s)])}
-			if s == Frozen || s == Silent {
+			if s == Frozen || s.Cabled() {
 				t.Notes = append(t.Notes, "The strict T-Server is told at once that its link is dead; its own keepalive comes on top.")
 			}
 			out = append(out, t)

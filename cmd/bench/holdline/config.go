@@ -45,6 +45,9 @@ var configuration = template.Must(template.New("linkd.hcl").Parse(`node {
   timing      = "{{.}}"
   {{- end}}
   log_format  = "text"
+  {{- if ne .Node.Host.Address "127.0.0.1"}}
+  insecure    = true # the network exists only inside this process's namespace
+  {{- end}}
 }
 
 cluster {
