@@ -168,7 +168,7 @@ func (w *world) check(want *expectation) {
 	}
 	// checkStreams has compared the events of a relayed switch whose copies vary.
 	plain := !w.o.Relay || w.o.Switch == nil
-	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && report.Lost == o.report.Lost))
+	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && (w.o.Strict || w.o.NoSilentLoss) && report.Lost == o.report.Lost))
 	if whole && report.Lost > o.report.Lost {
 		w.count(func(r *Result) { r.Needless++ })
 	}
