@@ -193,7 +193,7 @@ func (t *txn) lately(gone *Connection) bool {
 func (src *source) eventOnOver(b *Tombstone, e *fsmpb.CallEvent) {
 	dev := src.subjectDevice(nil, e)
 	gone := partOf(b.Gone, dev)
-	if n := nameOn(b.Names, src.link.Name, e.Subject.Call); n != nil && n.Epoch != src.epoch && !(src.lately(gone) && src.ofEnded(b, e)) {
+	if n := nameOn(b.Names, src.link.Name, e.Subject.Call); n != nil && !src.endedAs(b, n.Call) && !(src.lately(gone) && src.ofEnded(b, e)) {
 		src.eventOnUnknown(e) // a name from before the reconnect: it may mean another call now
 		return
 	}

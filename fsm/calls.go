@@ -29,6 +29,11 @@ func (t calls) edit(c *Call, change func(*Call)) {
 // callChanged keeps by what a call is found.
 func (s *data) callChanged(old, c *Call) {
 	s.trace(old, c)
+	if old == nil {
+		s.enrol(c.Switch, "", place{list: tallyCalls}, 1)
+	} else if c == nil {
+		s.enrol(old.Switch, "", place{list: tallyCalls}, -1)
+	}
 	s.name(nameOfLive, cmp.Or(c, old).Id, old.GetNames(), c.GetNames())
 }
 

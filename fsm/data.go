@@ -59,9 +59,9 @@ type data struct {
 	owning     tree[uint64, uint32]   // session → number of its monitors
 	heardBy    tree[string, uint64]   // heardKey → seq
 	due        tree[string, string]   // deadlines by dueKey → key in deadlines
-	unwatched  tree[string, struct{}] // deviceKeys whose upstream monitor is not as wanted
-	unverified tree[string, struct{}] // deviceKeys that wait for a snapshot
-	refused    tree[string, struct{}] // deviceKeys that the switch refuses to monitor, and clients do
+	roster     tree[string, string]   // groupKey and device ID → deviceKey
+	tallies    tree[string, Tally]    // by groupKey
+	starting   tree[string, uint64]   // switch and xref → xref of a pending monitor
 	signedBy   tree[string, struct{}] // SignOn.By and signOnKey
 	homes      tree[string, struct{}] // site and deviceKey of the DNs that it owns
 	bound      tree[string, uint64]   // link and the switch's call ID → relayed call
@@ -138,7 +138,7 @@ type index interface {
 // indexes lists what views have of the indexes.
 func (s *data) indexes() [16]index {
 	return [...]index{&s.aliases, &s.signedOn, &s.names, &s.identities, &s.watchers, &s.owned, &s.owning, &s.heardBy, &s.due,
-		&s.unwatched, &s.unverified, &s.refused, &s.signedBy, &s.homes, &s.bound, &s.streams}
+		&s.roster, &s.tallies, &s.starting, &s.signedBy, &s.homes, &s.bound, &s.streams}
 }
 
 // trial is a copy of what operators have set up and of what that may stand in the way of. It may be

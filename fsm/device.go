@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -41,10 +42,8 @@ func (s *data) deviceChanged(old, d *Device) {
 		s.agentsChanged(old, d)
 	}
 	s.ownerChanged(old, d)
-	if d == nil {
-		d = &Device{Switch: old.Switch, Id: old.Id}
-	}
-	s.listDevice(d)
+	is := cmp.Or(d, old)
+	s.move(is.Switch, is.Id, placesOf(old, s.Wanted(old)), placesOf(d, s.Wanted(d)))
 }
 
 // agentsChanged lists a device under the agents who are signed on there.
@@ -61,31 +60,6 @@ func (s *data) agentsChanged(old, d *Device) {
 	}
 }
 
-// listDevice lists a device where there is something to do for it.
-func (s *data) listDevice(d *Device) {
-	k, epoch := deviceKey(d.Switch, d.Id), s.epochOf(d.Switch)
-	wanted, up := s.Wanted(d), s.reported(d)
-	refused := epoch != 0 && d.Refused && d.RefusedEpoch == epoch
-	release := up && !wanted && d.ReleaseMs == 0 // its time is over
-	mark := func(list *tree[string, struct{}], on bool) {
-		if on {
-			list.put(k, struct{}{})
-		} else {
-			list.delete(k)
-		}
-	}
-	mark(&s.unwatched, epoch != 0 && (wanted && !up && !refused || release))
-	mark(&s.unverified, up && d.VerifiedEpoch != epoch)
-	mark(&s.refused, wanted && !up && refused)
-}
-
-// enterAll is for after a switch's epoch changed.
-func (t devices) enterAll(sw string) {
-	for d := range t.Devices(sw) {
-		t.listDevice(d)
-	}
-}
-
 // Wanted tells whether clients want a device watched: it, or all that its switch has.
 func (s *data) Wanted(d *Device) bool {
 	return d.GetMonitors() > 0 || d.GetProvisioned() && s.switches.at(d.Switch).GetWatched()
@@ -96,7 +70,7 @@ func (s *data) epochOf(sw string) uint64 { return s.switches.at(sw).GetEpoch() }
 
 // reported tells whether the switch sends us the device's events.
 func (s *data) reported(d *Device) bool {
-	return d.MonitoredEpoch != 0 && d.MonitoredEpoch == s.epochOf(d.Switch)
+	return d.MonitoredEpoch != 0 && d.MonitoredEpoch == MonitorEpoch(s.switches.at(d.Switch))
 }
 
 // verified tells whether a snapshot settled the device in this epoch.
@@ -152,7 +126,6 @@ func (t devices) watchAll(sw string) bool {
 	s, ok := t.switches.get(sw)
 	if ok && !s.Watched {
 		t.switches.edit(s, func(s *Switch) { s.Watched = true })
-		t.enterAll(sw)
 	}
 	return s.GetWatched()
 }
@@ -161,7 +134,6 @@ func (t devices) watchAll(sw string) bool {
 // are there no more reason to follow end soon, a few at a time.
 func (t devices) releaseAll(s *Switch) {
 	t.switches.edit(s, func(s *Switch) { s.Watched = false })
-	t.enterAll(s.Name)
 	for _, c := range ofSwitch(t.Calls(), s.Name) {
 		if !t.calls.observed(c) {
 			t.calls.dueIn(c.Id, 0)
@@ -200,7 +172,7 @@ func (t devices) monitored(l *Link, m *fsmpb.UpstreamMonitor) {
 		if !t.relay.monitored(d, m) {
 			return
 		}
-		d.MonitoredEpoch, d.Refused, d.RefusedEpoch = epoch, false, 0
+		d.MonitoredEpoch, d.Refused, d.RefusedEpoch = MonitorEpoch(t.switches.at(l.Switch)), false, 0
 		if d.Silent > 1 {
 			t.inService(d, true)
 		}
@@ -208,7 +180,7 @@ func (t devices) monitored(l *Link, m *fsmpb.UpstreamMonitor) {
 		t.put(d)
 		if t.level >= levelMended {
 			t.src.keepNames(m.Calls)
-			t.relay.keepNames(m)
+			t.relay.keepNames(m.Calls)
 		}
 		t.monitors.answerPending(d, false)
 		return
@@ -279,11 +251,9 @@ func (t devices) refuseWaiting(sw string) {
 	if t.level < levelMended {
 		return
 	}
-	for _, m := range ofSwitch(t.Monitors(), sw) {
-		if m.Pending {
-			t.fail(t.askerOf(m), "systemResourceAvailibility", "networkOutOfService")
-			t.monitors.end(m)
-		}
+	for _, m := range t.monitors.pending(sw) {
+		t.fail(t.askerOf(m), "systemResourceAvailibility", "networkOutOfService")
+		t.monitors.end(m)
 	}
 	for _, r := range ofSwitch(t.Registrations(), sw) {
 		if r.Pending {

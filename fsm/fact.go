@@ -48,7 +48,7 @@ func (t *txn) fact(f *fsmpb.Fact) Result {
 	}
 	l.LastOrdinal = f.Ordinal
 	t.counters.Facts++
-	t.src = source{txn: t, link: l, sw: l.Switch, epoch: l.Epoch, ordinal: f.Ordinal, once: f.Event != ""}
+	t.src = source{txn: t, link: l, sw: l.Switch, epoch: l.Epoch, inherited: s.NameEpoch, ordinal: f.Ordinal, once: f.Event != ""}
 	switch {
 	case t.src.heardBefore(f) || t.src.comesLate(f):
 	case t.level >= levelRelay:
@@ -75,6 +75,8 @@ func (src *source) apply(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Monitor:
 		src.devices.monitored(src.link, k.Monitor)
 		src.devices.endUnobserved(src.sw, src.DeviceID(src.sw, k.Monitor.Device))
+	case *fsmpb.Fact_Inheritance:
+		src.inherit(k.Inheritance)
 	case *fsmpb.Fact_Status:
 		src.links.status(src, k.Status.Status)
 	case *fsmpb.Fact_Lost:
@@ -112,6 +114,8 @@ type source struct {
 	epoch   uint64
 	ordinal uint64
 	once    bool // its event came under an ID of its own, and was applied for all its devices
+
+	inherited uint64 // Switch.NameEpoch
 
 	verbatim *fsmpb.Verbatim   // the message that the fact was made of
 	via      string            // the device whose monitor carried it

@@ -102,6 +102,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	switch {
 	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:
 		return levelRelay
+	case f.GetInheritance() != nil:
+		return LevelInheritance
 	case c.GetChangeAlarms() != nil:
 		return LevelOperators
 	case f.GetEvent() != "", f.GetCall().GetRenamedFrom() != "", f.GetLost().GetDevice() != "":

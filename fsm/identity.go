@@ -10,8 +10,8 @@ import (
 )
 
 // Which call is this: a switch's name for a call is good on one link in one
-// epoch. What another epoch of the link left is a hint, and other links' names
-// say nothing.
+// epoch, and in those that inherit it. What another epoch of the link left is a
+// hint, and other links' names say nothing.
 
 // namesPerLink bounds the names that a call keeps on one link.
 const namesPerLink = 2
@@ -42,7 +42,7 @@ func (t calls) expect(l *Link, switchCall, caller, called string) uint64 {
 	if id := t.ours(l.Name, switchCall); id != 0 || !goodName(switchCall) {
 		return id
 	}
-	src := &source{txn: t.txn, link: l, sw: l.Switch, epoch: l.Epoch, ordinal: l.LastOrdinal}
+	src := &source{txn: t.txn, link: l, sw: l.Switch, epoch: l.Epoch, inherited: t.switches.at(l.Switch).GetNameEpoch(), ordinal: l.LastOrdinal}
 	d := src.newCall(switchCall)
 	if t.level >= levelAgain {
 		d.c.Calling, d.c.Called = deviceParty(caller), deviceParty(called)
@@ -65,14 +65,14 @@ func nameOn(names []*fsmpb.CallName, link, name string) *fsmpb.CallName {
 // namedIn tells whether a link named a call in this epoch.
 func namedIn(c *Call, src *source) bool {
 	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool {
-		return n.Link == src.link.Name && n.Epoch == src.epoch
+		return n.Link == src.link.Name && n.Epoch == src.nameEpoch()
 	})
 }
 
 // rename makes name the newest of the call on the fact's link, takes it from
 // whatever call had it, and tells of the change.
 func (d *draft) rename(name string) {
-	link, epoch, was := d.link.Name, d.epoch, d.c.Names
+	link, epoch, was := d.link.Name, d.nameEpoch(), d.c.Names
 	if len(was) > 0 && was[0].Link == link && was[0].Call == name && was[0].Epoch == epoch {
 		return
 	}
@@ -119,7 +119,7 @@ func (d *draft) stealName(name string) {
 func (src *source) trusted(c *Call, e *fsmpb.CallEvent, dev string) bool {
 	n, linked := nameOn(c.Names, src.link.Name, e.Subject.Call), linkedAs(c, e.Linkage)
 	switch {
-	case n == nil || n.Epoch == src.epoch || len(c.Connections) == 0:
+	case n == nil || n.Epoch == src.nameEpoch() || len(c.Connections) == 0:
 		return true
 	case linked != 0:
 		return linked > 0

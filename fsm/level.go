@@ -55,6 +55,9 @@ const (
 	// LevelClock: log time catches up with the wall clock after an outage.
 	LevelClock = 11
 
+	// LevelInheritance: a hot standby keeps its monitors and the switch's call IDs with one fact.
+	LevelInheritance = 11
+
 	// levelRelay: a switch with the option "relay" passes its own messages to CSTA clients. The
 	// model's events do not reveal a calling party that the switch reported as restricted.
 	levelRelay = 11

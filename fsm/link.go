@@ -66,6 +66,7 @@ func (t links) claim(c *fsmpb.ClaimLink) Result {
 	l = t.edit(t.turn(l, true, ""), func(l *Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
 	s = proto.CloneOf(s)
 	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
+	s.MonitorEpoch, s.NameEpoch = 0, 0
 	t.clearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
 	for _, i := range t.intents.of(s.Name) {
 		if i.Term < c.Term {
@@ -77,7 +78,6 @@ func (t links) claim(c *fsmpb.ClaimLink) Result {
 	if t.level >= levelMended {
 		t.routes.over(s.Name) // a router that selects now would do so on another association
 	}
-	t.devices.enterAll(s.Name)
 	return Result{ID: epoch}
 }
 

@@ -166,7 +166,7 @@ func (r *resync) byName(s *toldCall) {
 	id := r.named(link, s.Call)
 	if c, ok := r.calls.get(id); ok {
 		n := nameOn(c.Names, link, s.Call)
-		current := n == nil || n.Epoch == r.epoch
+		current := n == nil || n.Epoch == r.nameEpoch()
 		same := linkedAs(c, s.Linkage)
 		has := connOf(c, r.device) != nil
 		switch {
@@ -191,7 +191,7 @@ func (r *resync) byName(s *toldCall) {
 		return
 	}
 	b := r.tombstones.at(id)
-	if nameOn(b.GetNames(), link, s.Call).GetEpoch() != r.epoch {
+	if !r.endedAs(b, s.Call) {
 		return
 	}
 	if touchedSince(r.source, partOf(b.Gone, r.device), r.began) {

@@ -103,7 +103,7 @@ func (j *joining) oldCall(name string) *Call {
 	}
 	if c, ok := j.calls.get(id); ok {
 		n, linked := nameOn(c.Names, j.link.Name, name), j.level >= levelAgain && linkedAs(c, name) > 0
-		if n != nil && n.Epoch != j.epoch && connOf(c, j.controller) == nil && !linked {
+		if n != nil && n.Epoch != j.nameEpoch() && connOf(c, j.controller) == nil && !linked {
 			return nil
 		}
 		return c
@@ -158,8 +158,12 @@ func (j *joining) cameFrom(i *fsmpb.ListItem, name string) string {
 
 // knownIn tells whether a name of a call was given in this epoch.
 func (src *source) knownIn(id uint64, name string) bool {
-	names := slices.Concat(src.calls.at(id).GetNames(), src.tombstones.at(id).GetNames())
-	return nameOn(names, src.link.Name, name).GetEpoch() == src.epoch
+	if c, ok := src.calls.get(id); ok {
+		if n := nameOn(c.Names, src.link.Name, name); n != nil {
+			return n.Epoch == src.nameEpoch()
+		}
+	}
+	return src.endedAs(src.tombstones.at(id), name)
 }
 
 // listed are the devices that the event names.
@@ -211,7 +215,7 @@ func (j *joining) beginResult() {
 		}
 	}
 	if c, ok := j.calls.get(id); ok {
-		if n := nameOn(c.Names, j.link.Name, name); n == nil || n.Epoch == j.epoch {
+		if n := nameOn(c.Names, j.link.Name, name); n == nil || n.Epoch == j.nameEpoch() {
 			j.third = c
 			j.d = j.change(c)
 			return

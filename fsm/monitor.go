@@ -17,6 +17,11 @@ type monitors struct {
 
 // monitorChanged keeps whose monitors there are, and on which devices.
 func (s *data) monitorChanged(old, m *Monitor) {
+	if m.GetPending() {
+		s.starting.put(m.Switch+sep+idKey(m.Xref), m.Xref)
+	} else if old.GetPending() {
+		s.starting.delete(old.Switch + sep + idKey(old.Xref))
+	}
 	if old != nil && m != nil && old.Session == m.Session {
 		return
 	}
@@ -50,6 +55,14 @@ func (t monitors) of(session uint64, most int) (list []*Monitor) {
 		if len(list) == most {
 			break
 		}
+	}
+	return list
+}
+
+// pending lists a switch's monitors that wait for their response, by cross reference ID.
+func (t monitors) pending(sw string) (list []*Monitor) {
+	for _, xref := range under(&t.starting, sw+sep) {
+		list = append(list, t.at(xref))
 	}
 	return list
 }

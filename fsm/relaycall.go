@@ -109,7 +109,7 @@ func (t relay) byName(name string) *relayedCall {
 }
 
 // current reports whether a call is bound in the present fact's epoch.
-func (t relay) current(c *relayedCall) bool { return c.GetName().GetEpoch() == t.src.epoch }
+func (t relay) current(c *relayedCall) bool { return c.GetName().GetEpoch() == t.src.nameEpoch() }
 
 // identified reports whether all calls of an event are bound in its epoch, or named by the model.
 func (t relay) identified(f *fsmpb.Fact) bool {
@@ -172,7 +172,7 @@ func (t relay) takeReserved(src *source, name string) uint64 {
 		return 0
 	}
 	c := t.at(t.bound.at(boundKey(src.link.Name, name)))
-	if c == nil || c.Model != 0 || c.Name.Epoch != src.epoch {
+	if c == nil || c.Model != 0 || c.Name.Epoch != src.nameEpoch() {
 		return 0
 	}
 	t.edit(c, func(c *relayedCall) { c.Model = c.Id })
@@ -204,7 +204,7 @@ func (t relay) bind(c *relayedCall, name string, model uint64) *relayedCall {
 	}
 	return t.edit(c, func(c *relayedCall) {
 		if !named {
-			c.Name = &fsmpb.CallName{Link: src.link.Name, Call: name, Epoch: src.epoch}
+			c.Name = &fsmpb.CallName{Link: src.link.Name, Call: name, Epoch: src.nameEpoch()}
 		}
 		if model != 0 {
 			c.Model = model
@@ -213,8 +213,8 @@ func (t relay) bind(c *relayedCall, name string, model uint64) *relayedCall {
 }
 
 // keepNames binds the names that a hot standby learnt before its epoch began.
-func (t relay) keepNames(m *fsmpb.UpstreamMonitor) {
-	for _, k := range slices.Concat(m.Calls, m.RelayedCalls) {
+func (t relay) keepNames(known []*fsmpb.KnownCall) {
+	for _, k := range known {
 		if c, ok := t.get(k.GetCall()); ok && !t.current(c) && goodName(k.Name) {
 			t.bind(c, k.Name, 0)
 		}
@@ -245,14 +245,14 @@ func (s *State) SwitchCallID(sw string, id uint64) (name string, known bool) {
 		if c.Switch != sw || c.Name == nil {
 			return "", false
 		}
-		if c.Name.Epoch == now.GetEpoch() {
+		if c.Name.Epoch == NameEpoch(now) {
 			return c.Name.Call, true
 		}
 		id = c.Model
 	}
 	model, live := s.calls.get(id)
 	for _, n := range model.GetNames() {
-		if model.Switch == sw && n.Link == now.GetLink() && (n.Epoch == now.Epoch || model.Epoch == now.Epoch) {
+		if model.Switch == sw && n.Link == now.GetLink() && (n.Epoch == NameEpoch(now) || model.Epoch == now.Epoch) {
 			return n.Call, true
 		}
 	}

@@ -33,7 +33,7 @@ func (t relay) release(d *Device, all bool) bool {
 	for ; len(held) > 0; held = held[1:] {
 		f := held[0]
 		link := cmp.Or(t.links.at(f.Link), &Link{Name: f.Link})
-		t.src = source{txn: t.txn, link: link, sw: d.Switch, epoch: f.Epoch, ordinal: f.Ordinal, verbatim: f.Verbatim, via: d.Id}
+		t.src = source{txn: t.txn, link: link, sw: d.Switch, epoch: f.Epoch, inherited: t.switches.at(d.Switch).GetNameEpoch(), ordinal: f.Ordinal, verbatim: f.Verbatim, via: d.Id}
 		if !t.identified(f) {
 			if !all {
 				break

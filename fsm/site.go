@@ -82,6 +82,9 @@ func (t *txn) noteSites(c *Call, ch *fsmpb.CallChange) {
 	ch.Sites = c.Sites
 }
 
+// Sited reports whether any switch or device belongs to a site.
+func (s *State) Sited() bool { return s.sited > 0 }
+
 // hasSite tells whether calls of a device may belong to a site because of what it says itself.
 func hasSite(d *Device) bool { return d.GetSite() != "" || d.GetSignedOnAt() != "" }
 
@@ -96,6 +99,9 @@ func (s *data) countSites(before, now bool) {
 
 func (s *data) switchChanged(old, now *Switch) {
 	s.countSites(old.GetSite() != "", now.GetSite() != "")
+	if old.GetWatched() != now.GetWatched() {
+		s.watchedChanged(cmp.Or(now, old).Name, now.GetWatched())
+	}
 }
 
 // ownerChanged keeps which DNs a site owns.

@@ -107,7 +107,6 @@ func (r *stand) claim(link string) {
 		s = proto.CloneOf(s)
 		s.Epoch, s.Link, s.LinkUp = l.Epoch, link, true
 		t.switches.put(s)
-		t.devices.enterAll(s.Name)
 	})
 }
 
@@ -270,9 +269,10 @@ func checkRestored(t *testing.T, m *Machine) *Machine {
 	same(t, "owned", a.owned, b.owned)
 	same(t, "owning", a.owning, b.owning)
 	same(t, "due", a.due, b.due)
-	same(t, "unwatched", a.unwatched, b.unwatched)
-	same(t, "unverified", a.unverified, b.unverified)
-	same(t, "refused", a.refused, b.refused)
+	same(t, "roster", a.roster, b.roster)
+	same(t, "tallies", a.tallies, b.tallies)
+	same(t, "starting", a.starting, b.starting)
+	checkRoster(t, a)
 	same(t, "signedBy", a.signedBy, b.signedBy)
 	same(t, "homes", a.homes, b.homes)
 	if a.sited != b.sited {

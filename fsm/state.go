@@ -170,6 +170,9 @@ func (s *State) Sessions() iter.Seq[*Session] { return values(s.sessions.all()) 
 // Monitors yields the clients' monitors by cross reference ID.
 func (s *State) Monitors() iter.Seq[*Monitor] { return values(s.monitors.all()) }
 
+// MonitorCount is the number of the clients' monitors.
+func (s *State) MonitorCount() int { return s.monitors.len() }
+
 // Intents yields the intents without an outcome, oldest first.
 func (s *State) Intents() iter.Seq[*Intent] { return values(s.intents.all()) }
 
@@ -188,33 +191,8 @@ func (s *State) Route(id uint64) (*Route, bool) { return s.routes.get(id) }
 // Alarms yields what needs a person, or did, as it was raised.
 func (s *State) Alarms() iter.Seq[*Alarm] { return values(s.alarms.all()) }
 
-// Unwatched yields the devices of a switch whose upstream monitor is not as it
-// should be in the switch's present epoch: wanted and not up, or up and due for
-// release.
-func (s *State) Unwatched(sw string) iter.Seq[*Device] { return s.marked(&s.unwatched, sw) }
-
-// Unverified yields the watched devices of a switch that wait for a snapshot.
-func (s *State) Unverified(sw string) iter.Seq[*Device] { return s.marked(&s.unverified, sw) }
-
-// Refused yields the devices of a switch that clients monitor, and that the switch
-// refused to monitor in its present epoch.
-func (s *State) Refused(sw string) iter.Seq[*Device] { return s.marked(&s.refused, sw) }
-
 // MonitorsOf is how many monitors a session has.
 func (s *State) MonitorsOf(session uint64) uint32 { return s.owning.at(session) }
-
-// UnverifiedCount is the number of devices that wait for a snapshot.
-func (s *State) UnverifiedCount() int { return s.unverified.len() }
-
-func (s *data) marked(x *tree[string, struct{}], sw string) iter.Seq[*Device] {
-	return func(yield func(*Device) bool) {
-		for k := range under(x, sw+sep) {
-			if d, ok := s.devices.get(k); ok && !yield(d) {
-				return
-			}
-		}
-	}
-}
 
 func hasAny[V any](seq iter.Seq[V], fits func(V) bool) bool {
 	for v := range seq {

@@ -64,7 +64,7 @@ func (t calls) due(key string) {
 // nowhere is the source of what no fact says, in the switch's present epoch.
 func (t *txn) nowhere(sw string) *source {
 	l := cmp.Or(t.links.at(t.switches.at(sw).GetLink()), new(Link))
-	return &source{txn: t, link: l, sw: sw, epoch: t.epochOf(sw), ordinal: l.LastOrdinal}
+	return &source{txn: t, link: l, sw: sw, epoch: t.epochOf(sw), inherited: t.switches.at(sw).GetNameEpoch(), ordinal: l.LastOrdinal}
 }
 
 // endUnobserved ends the calls of a device in which nobody is watched any more.

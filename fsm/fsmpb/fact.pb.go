@@ -432,6 +432,7 @@ type Fact struct {
 	//	*Fact_Lost
 	//	*Fact_Other
 	//	*Fact_FromSwitch
+	//	*Fact_Inheritance
 	Body isFact_Body `protobuf_oneof:"body"`
 	// Level 2. A switch that delivers an event again until it is answered gives it
 	// an ID, whatever link it comes on. Part counts the facts of one event from 1.
@@ -640,6 +641,15 @@ func (x *Fact) GetFromSwitch() *SwitchMessage {
 	return nil
 }
 
+func (x *Fact) GetInheritance() *Inheritance {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Inheritance); ok {
+			return x.Inheritance
+		}
+	}
+	return nil
+}
+
 func (x *Fact) GetEvent() string {
 	if x != nil {
 		return x.Event
@@ -756,6 +766,10 @@ type Fact_FromSwitch struct {
 	FromSwitch *SwitchMessage `protobuf:"bytes,24,opt,name=from_switch,json=fromSwitch,proto3,oneof"` // level 11
 }
 
+type Fact_Inheritance struct {
+	Inheritance *Inheritance `protobuf:"bytes,25,opt,name=inheritance,proto3,oneof"` // level 11
+}
+
 func (*Fact_Call) isFact_Body() {}
 
 func (*Fact_Agent) isFact_Body() {}
@@ -783,6 +797,8 @@ func (*Fact_Lost) isFact_Body() {}
 func (*Fact_Other) isFact_Body() {}
 
 func (*Fact_FromSwitch) isFact_Body() {}
+
+func (*Fact_Inheritance) isFact_Body() {}
 
 // Verbatim is a message as its sender wrote it, with placeholders for identifiers and secret
 // values. The state machine translates the call IDs and never reads the text. Level 11.
@@ -2384,10 +2400,9 @@ type UpstreamMonitor struct {
 	Unanswered bool                   `protobuf:"varint,8,opt,name=unanswered,proto3" json:"unanswered,omitempty"` // level 4: the switch has been asked for it and says nothing
 	Calls      []*KnownCall           `protobuf:"bytes,9,rep,name=calls,proto3" json:"calls,omitempty"`            // level 4: with stood, the device's calls whose names on the link are known
 	// Level 11, on a relayed switch.
-	Data          []byte       `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`                                     // private data of the MonitorStart
-	Private       []byte       `protobuf:"bytes,11,opt,name=private,proto3" json:"private,omitempty"`                               // private data of the response
-	Incomplete    bool         `protobuf:"varint,12,opt,name=incomplete,proto3" json:"incomplete,omitempty"`                        // with stood: the standby may have missed events of the device
-	RelayedCalls  []*KnownCall `protobuf:"bytes,13,rep,name=relayed_calls,json=relayedCalls,proto3" json:"relayed_calls,omitempty"` // with stood: like calls, for relayed calls that the model does not have
+	Data          []byte `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`              // private data of the MonitorStart
+	Private       []byte `protobuf:"bytes,11,opt,name=private,proto3" json:"private,omitempty"`        // private data of the response
+	Incomplete    bool   `protobuf:"varint,12,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // with stood: the standby may have missed events of the device
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2506,13 +2521,6 @@ func (x *UpstreamMonitor) GetIncomplete() bool {
 	return false
 }
 
-func (x *UpstreamMonitor) GetRelayedCalls() []*KnownCall {
-	if x != nil {
-		return x.RelayedCalls
-	}
-	return nil
-}
-
 type KnownCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
@@ -2565,6 +2573,85 @@ func (x *KnownCall) GetName() string {
 	return ""
 }
 
+// Inheritance is what a hot standby carries into its epoch. Level 11.
+type Inheritance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only in the first fact of an epoch; 0: nothing is inherited.
+	MonitorEpoch uint64   `protobuf:"varint,1,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"` // devices with this monitored_epoch are monitored on this connection too
+	Except       []string `protobuf:"bytes,2,rep,name=except,proto3" json:"except,omitempty"`                                  // apart from these
+	NameEpoch    uint64   `protobuf:"varint,3,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`          // the switch's call IDs with this epoch are valid on this connection too
+	// After a change of link: the switch's call IDs on the new one.
+	Calls         []*KnownCall `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
+	RelayedCalls  []*KnownCall `protobuf:"bytes,5,rep,name=relayed_calls,json=relayedCalls,proto3" json:"relayed_calls,omitempty"` // of relayed calls that the model does not have
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Inheritance) Reset() {
+	*x = Inheritance{}
+	mi := &file_fact_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Inheritance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Inheritance) ProtoMessage() {}
+
+func (x *Inheritance) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
+func (*Inheritance) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Inheritance) GetMonitorEpoch() uint64 {
+	if x != nil {
+		return x.MonitorEpoch
+	}
+	return 0
+}
+
+func (x *Inheritance) GetExcept() []string {
+	if x != nil {
+		return x.Except
+	}
+	return nil
+}
+
+func (x *Inheritance) GetNameEpoch() uint64 {
+	if x != nil {
+		return x.NameEpoch
+	}
+	return 0
+}
+
+func (x *Inheritance) GetCalls() []*KnownCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Inheritance) GetRelayedCalls() []*KnownCall {
+	if x != nil {
+		return x.RelayedCalls
+	}
+	return nil
+}
+
 type LinkStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -2574,7 +2661,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2673,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2686,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -2620,7 +2707,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2632,7 +2719,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2645,7 +2732,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -2681,7 +2768,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2693,7 +2780,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2706,7 +2793,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -2796,7 +2883,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2895,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2908,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -2896,7 +2983,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2908,7 +2995,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2921,7 +3008,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -2979,7 +3066,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3078,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3091,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3059,7 +3146,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3158,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3171,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3148,7 +3235,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xa3\t\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xe5\t\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -3170,7 +3257,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x04lost\x18\x15 \x01(\v2\x1b.holdline.fsm.v1.EventsLostH\x00R\x04lost\x123\n" +
 	"\x05other\x18\x17 \x01(\v2\x1b.holdline.fsm.v1.OtherEventH\x00R\x05other\x12A\n" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageH\x00R\n" +
-	"fromSwitch\x12\x14\n" +
+	"fromSwitch\x12@\n" +
+	"\vinheritance\x18\x19 \x01(\v2\x1c.holdline.fsm.v1.InheritanceH\x00R\vinheritance\x12\x14\n" +
 	"\x05event\x18\x1e \x01(\tR\x05event\x12\x12\n" +
 	"\x04part\x18\x1f \x01(\rR\x04part\x12\x16\n" +
 	"\x06target\x18  \x01(\tR\x06target\x12\"\n" +
@@ -3334,7 +3422,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1e\n" +
 	"\n" +
 	"connection\x18\x03 \x01(\tR\n" +
-	"connection\"\x94\x03\n" +
+	"connection\"\xd3\x02\n" +
 	"\x0fUpstreamMonitor\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02up\x18\x02 \x01(\bR\x02up\x12\x1a\n" +
@@ -3352,11 +3440,17 @@ const file_fact_proto_rawDesc = "" +
 	"\aprivate\x18\v \x01(\fR\aprivate\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\f \x01(\bR\n" +
-	"incomplete\x12?\n" +
-	"\rrelayed_calls\x18\r \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\frelayedCalls\"3\n" +
+	"incomplete\"3\n" +
 	"\tKnownCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"$\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\xdc\x01\n" +
+	"\vInheritance\x12#\n" +
+	"\rmonitor_epoch\x18\x01 \x01(\x04R\fmonitorEpoch\x12\x16\n" +
+	"\x06except\x18\x02 \x03(\tR\x06except\x12\x1d\n" +
+	"\n" +
+	"name_epoch\x18\x03 \x01(\x04R\tnameEpoch\x120\n" +
+	"\x05calls\x18\x04 \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\x05calls\x12?\n" +
+	"\rrelayed_calls\x18\x05 \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\frelayedCalls\"$\n" +
 	"\n" +
 	"LinkStatus\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\"<\n" +
@@ -3492,7 +3586,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -3521,13 +3615,14 @@ var file_fact_proto_goTypes = []any{
 	(*SnapshotParty)(nil),   // 24: holdline.fsm.v1.SnapshotParty
 	(*UpstreamMonitor)(nil), // 25: holdline.fsm.v1.UpstreamMonitor
 	(*KnownCall)(nil),       // 26: holdline.fsm.v1.KnownCall
-	(*LinkStatus)(nil),      // 27: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 28: holdline.fsm.v1.EventsLost
-	(*Outcome)(nil),         // 29: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 30: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 31: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 32: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 33: holdline.fsm.v1.Agent
+	(*Inheritance)(nil),     // 27: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 28: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 29: holdline.fsm.v1.EventsLost
+	(*Outcome)(nil),         // 30: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 31: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 32: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 33: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 34: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
 	15, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
@@ -3536,75 +3631,77 @@ var file_fact_proto_depIdxs = []int32{
 	21, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
 	22, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
 	25, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	27, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	29, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	30, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	31, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	32, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	28, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	28, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	30, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	31, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	32, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	33, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	29, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
 	8,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
 	9,  // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	6,  // 14: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,  // 15: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	4,  // 16: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	13, // 17: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	10, // 18: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	14, // 19: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	13, // 20: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 21: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	11, // 22: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 23: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 24: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 25: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	10, // 26: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	10, // 27: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	10, // 28: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	11, // 29: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 30: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	17, // 31: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	12, // 32: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	10, // 33: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	10, // 34: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	10, // 35: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	16, // 36: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	12, // 37: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	7,  // 38: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	11, // 39: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 40: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 41: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 42: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 43: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 44: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 45: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	20, // 46: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	23, // 47: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	33, // 48: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	20, // 49: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 50: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 51: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	24, // 52: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	10, // 53: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	10, // 54: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	12, // 55: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 56: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	26, // 57: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 58: holdline.fsm.v1.UpstreamMonitor.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 59: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	11, // 60: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	17, // 61: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	22, // 62: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	11, // 63: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 64: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	10, // 65: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	12, // 66: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	10, // 67: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 68: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 69: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	27, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	6,  // 15: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,  // 16: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	4,  // 17: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	13, // 18: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	10, // 19: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	14, // 20: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	13, // 21: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 22: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	11, // 23: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 24: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 25: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 26: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	10, // 27: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	10, // 28: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	10, // 29: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	11, // 30: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 31: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	17, // 32: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	12, // 33: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	10, // 34: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	10, // 35: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	10, // 36: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	16, // 37: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	12, // 38: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	7,  // 39: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	11, // 40: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 41: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 42: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 43: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 44: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	2,  // 45: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	0,  // 46: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	20, // 47: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	23, // 48: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	34, // 49: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 50: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	1,  // 51: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 52: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	24, // 53: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	10, // 54: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	10, // 55: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	12, // 56: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	1,  // 57: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	26, // 58: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 59: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 60: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 61: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	11, // 62: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	17, // 63: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	22, // 64: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	11, // 65: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 66: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	10, // 67: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	12, // 68: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	10, // 69: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 70: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 71: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	72, // [72:72] is the sub-list for method output_type
+	72, // [72:72] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -3627,6 +3724,7 @@ func file_fact_proto_init() {
 		(*Fact_Lost)(nil),
 		(*Fact_Other)(nil),
 		(*Fact_FromSwitch)(nil),
+		(*Fact_Inheritance)(nil),
 	}
 	file_fact_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
@@ -3635,7 +3733,7 @@ func file_fact_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1099,6 +1099,8 @@ type Switch struct {
 	Lingered      bool   `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                             // calls of it ended by lingering, and it was not compared since
 	Watched       bool   `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                               // level 8: all its provisioned devices are, as a client monitors everything or did lately
 	Relayed       bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                               // level 11: CSTA clients receive the switch's own messages
+	MonitorEpoch  uint64 `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"` // level 11: the earlier epoch whose monitors this one inherited; 0: none
+	NameEpoch     uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`          // level 11: the same for the switch's call IDs
 	IslandNumber  uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"` // level 7: tells the IDs of its islands from those of others
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1251,6 +1253,20 @@ func (x *Switch) GetRelayed() bool {
 		return x.Relayed
 	}
 	return false
+}
+
+func (x *Switch) GetMonitorEpoch() uint64 {
+	if x != nil {
+		return x.MonitorEpoch
+	}
+	return 0
+}
+
+func (x *Switch) GetNameEpoch() uint64 {
+	if x != nil {
+		return x.NameEpoch
+	}
+	return 0
 }
 
 func (x *Switch) GetIslandNumber() uint64 {
@@ -1877,7 +1893,7 @@ type Device struct {
 	Forwarding      []*Forward   `protobuf:"bytes,24,rep,name=forwarding,proto3" json:"forwarding,omitempty"`                                // sorted by type
 	Calls           []uint64     `protobuf:"varint,25,rep,packed,name=calls,proto3" json:"calls,omitempty"`                                  // live calls with a part of this device, ascending
 	Monitors        uint32       `protobuf:"varint,26,opt,name=monitors,proto3" json:"monitors,omitempty"`                                   // clients' monitors and routers that want it watched
-	MonitoredEpoch  uint64       `protobuf:"varint,27,opt,name=monitored_epoch,json=monitoredEpoch,proto3" json:"monitored_epoch,omitempty"` // upstream monitor is up in this epoch
+	MonitoredEpoch  uint64       `protobuf:"varint,27,opt,name=monitored_epoch,json=monitoredEpoch,proto3" json:"monitored_epoch,omitempty"` // upstream monitor came up in this epoch, or in one that inherited from it
 	Refused         bool         `protobuf:"varint,28,opt,name=refused,proto3" json:"refused,omitempty"`                                     // the switch refused to monitor it, in refused_epoch
 	RefusedEpoch    uint64       `protobuf:"varint,29,opt,name=refused_epoch,json=refusedEpoch,proto3" json:"refused_epoch,omitempty"`
 	VerifiedEpoch   uint64       `protobuf:"varint,30,opt,name=verified_epoch,json=verifiedEpoch,proto3" json:"verified_epoch,omitempty"` // a snapshot settled it in this epoch
@@ -8026,7 +8042,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\x81\x04\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xc5\x04\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -8048,6 +8064,9 @@ const file_state_proto_rawDesc = "" +
 	"\blingered\x18\x12 \x01(\bR\blingered\x12\x18\n" +
 	"\awatched\x18\x14 \x01(\bR\awatched\x12\x18\n" +
 	"\arelayed\x18\x15 \x01(\bR\arelayed\x12#\n" +
+	"\rmonitor_epoch\x18\x16 \x01(\x04R\fmonitorEpoch\x12\x1d\n" +
+	"\n" +
+	"name_epoch\x18\x17 \x01(\x04R\tnameEpoch\x12#\n" +
 	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +

@@ -473,6 +473,20 @@ func (m *Switch) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf0
 	}
+	if m.NameEpoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NameEpoch))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb8
+	}
+	if m.MonitorEpoch != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MonitorEpoch))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
+	}
 	if m.Relayed {
 		i--
 		if m.Relayed {
@@ -7374,6 +7388,12 @@ func (m *Switch) SizeVT() (n int) {
 	}
 	if m.Relayed {
 		n += 3
+	}
+	if m.MonitorEpoch != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.MonitorEpoch))
+	}
+	if m.NameEpoch != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.NameEpoch))
 	}
 	if m.IslandNumber != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandNumber))

@@ -26,6 +26,13 @@ type hotStandby struct {
 
 	complete time.Time // when every monitor that is wanted had its answer; zero: not yet. The link's lock guards it
 
+	demand fsm.Tally // of the state, when the monitors were last compared with it
+	lookAt time.Time // when to compare them again although the demand is unchanged; zero: no need
+	looked time.Time
+	pass   uint64 // counts the comparisons
+	up     int    // jobs whose monitor is up
+	first  int    // jobs that wait for their first response
+
 	mismatches uint64 // that were reported
 
 	lostSince  time.Time // since when the driven link seems to have lost its monitors
@@ -38,6 +45,8 @@ const (
 	standbyRetry = 10 * time.Second // pause before a monitor that was refused is tried again
 	standbySweep = time.Second
 	standbyGap   = 100 * time.Millisecond // least time between two looks at the state
+	// standbyGapEach, times the number of monitors, is the least time between two passes over them.
+	standbyGapEach = 20 * time.Microsecond
 )
 
 func newHotStandby(ctx context.Context, l *link, conn driver.Conn, s Settings) *hotStandby {
@@ -90,9 +99,12 @@ func (h *hotStandby) run(ctx context.Context) {
 	for {
 		changed := replica.Changed()
 		h.runPosted()
-		h.stepMonitors(replica.View())
+		postponed := h.stepMonitors(replica.View())
 		select { // the state changes a thousand times a second, its monitors seldom
 		case <-time.After(standbyGap):
+			if postponed {
+				continue
+			}
 		case <-h.wake:
 			continue
 		case <-ctx.Done():
@@ -129,41 +141,102 @@ func (h *hotStandby) countMismatches() {
 	l.m.log.Warn("the hot standby did not hear what the driven link brought: these calls would be taken from snapshots", "link", l.name, "calls", more)
 }
 
-// stepMonitors starts the monitors that clients want and stops those that nobody wants.
-func (h *hotStandby) stepMonitors(v *fsm.State) {
-	wanted, waits := make(map[string]bool), false
-	for d := range v.Devices(h.l.config.Load().Switch) {
+// stepMonitors compares the monitors with the state if either has changed, unless that is
+// postponed because the last comparison was too recent.
+func (h *hotStandby) stepMonitors(v *fsm.State) (postponed bool) {
+	sw, now := h.l.config.Load().Switch, time.Now()
+	demand := v.Demand(sw)
+	due := demand != h.demand || !h.lookAt.IsZero() && !now.Before(h.lookAt) || h.conn.Info().Monitors < h.up
+	if postponed = due && now.Sub(h.looked) < time.Duration(len(h.jobs))*standbyGapEach; due && !postponed {
+		h.demand, h.looked, h.lookAt = demand, now, time.Time{}
+		h.compareMonitors(v, sw)
+	}
+	if h.first == 0 && demand == h.demand {
+		h.noteComplete(len(h.jobs) > 0)
+	}
+	return postponed
+}
+
+// lookAgain has the monitors compared again at t, or sooner.
+func (h *hotStandby) lookAgain(t time.Time) {
+	if h.lookAt.IsZero() || t.Before(h.lookAt) {
+		h.lookAt = t
+	}
+}
+
+// compareMonitors starts the monitors that clients want and stops those that nobody wants.
+func (h *hotStandby) compareMonitors(v *fsm.State, sw string) {
+	h.pass++
+	for d := range v.Devices(sw) {
 		if !v.Wanted(d) && (d.ReleaseMs == 0 || h.jobs[d.Id] == nil) {
 			continue
 		}
-		wanted[d.Id] = true
 		j := h.jobs.of(d.Id)
-		waits = waits || !j.up && j.again.IsZero()
-		if j.open || j.up && h.conn.Watches(d.Id) && bytes.Equal(j.data, d.MonitorData) || time.Now().Before(j.again) {
-			continue
+		j.pass = h.pass
+		switch same := bytes.Equal(j.data, d.MonitorData); {
+		case j.open:
+			j.stale = j.stale || !same
+		case j.up && same && h.conn.Watches(d.Id):
+		case h.looked.Before(j.again):
+			h.lookAgain(j.again)
+		default:
+			h.watch(d, j)
 		}
-		j.open, j.data = true, d.MonitorData
-		h.conn.Watch(d.Id, func(bool) {
-			up := h.conn.Watches(d.Id)
-			h.post(func() {
-				j.open, j.up = false, up
-				if !up {
-					j.again = time.Now().Add(standbyRetry)
-				}
-			})
-		})
-	}
-	if !waits {
-		h.noteComplete(len(wanted) > 0)
 	}
 	for id, j := range h.jobs {
-		if wanted[id] || j.open {
-			continue
+		switch {
+		case j.pass == h.pass:
+		case j.open:
+			j.stale = true
+		default:
+			h.unwatch(id, j)
 		}
-		j.open = true
-		h.conn.Unwatch(id, func() {
-			h.post(func() { delete(h.jobs, id) })
+	}
+}
+
+func (h *hotStandby) watch(d *fsm.Device, j *job) {
+	id, first := d.Id, !j.up && j.again.IsZero()
+	if first {
+		h.first++
+	}
+	h.setUp(j, false)
+	j.open, j.stale, j.data = true, false, d.MonitorData
+	h.conn.Watch(id, func(bool) {
+		up := h.conn.Watches(id)
+		h.post(func() {
+			if first {
+				h.first--
+			}
+			j.open = false
+			if h.setUp(j, up); !up {
+				j.again = time.Now().Add(standbyRetry)
+				h.lookAgain(j.again)
+			}
+			if j.stale {
+				h.lookAgain(time.Now())
+			}
 		})
+	})
+}
+
+func (h *hotStandby) unwatch(id string, j *job) {
+	h.setUp(j, false)
+	j.open = true
+	h.conn.Unwatch(id, func() {
+		h.post(func() {
+			if delete(h.jobs, id); j.pass == h.pass { // it is wanted again
+				h.lookAgain(time.Now())
+			}
+		})
+	})
+}
+
+func (h *hotStandby) setUp(j *job, up bool) {
+	if j.up {
+		h.up--
+	}
+	if j.up = up; up {
+		h.up++
 	}
 }
 

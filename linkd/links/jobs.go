@@ -24,6 +24,8 @@ type job struct {
 	resync uint64    // Device.Resync as the last snapshot answered it
 	again  time.Time // not before
 	data   []byte    // private data with which a standby's monitor was started
+	pass   uint64    // the standby's last comparison that found the monitor wanted
+	stale  bool      // the standby's demand changed while the job was open
 }
 
 // finish notes what came of a job.
@@ -56,11 +58,15 @@ type worklist struct{ devices []string }
 // turnsAtOnce bounds a list that clients wait for: who comes later waits no longer.
 const turnsAtOnce = 256
 
+// maxRefills lengthens the list where many devices wait, because each refill reads them all.
+const maxRefills = 32
+
 func (w *worklist) fill(v *fsm.State, seq func(func(*fsm.Device) bool), want func(*fsm.Device) bool) {
 	if len(w.devices) > 0 {
 		return
 	}
 	var silent []string
+	total := 0
 	quiet := make(map[uint64][]string) // by the session that waits; 0: none
 	for d := range seq {
 		switch {
@@ -72,10 +78,11 @@ func (w *worklist) fill(v *fsm.State, seq func(func(*fsm.Device) bool), want fun
 		default:
 			client := fsm.Waiting(v, d)
 			quiet[client] = append(quiet[client], d.Id)
+			total++
 		}
 	}
 	clients := slices.Sorted(maps.Keys(quiet))
-	most := turnsAtOnce
+	most := max(turnsAtOnce, total/maxRefills)
 	if len(clients) == 1 && clients[0] == 0 {
 		most = len(quiet[0])
 	}

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -14,6 +15,10 @@ type monitors struct {
 	refused  time.Time // when those that the switch refused are looked at again
 	underWay int       // being started or stopped
 	answered time.Time // when the switch last answered for one
+
+	// Before the claim.
+	demand           fsm.Tally // when missing was listed
+	missing, started []string
 }
 
 // step starts the monitors that are wanted and not up, and stops those that nobody wants
@@ -42,7 +47,7 @@ func (m *monitors) step(v *fsm.State) {
 		if !ok || !free(d) {
 			continue
 		}
-		up := d.MonitoredEpoch == a.epoch
+		up := v.Reported(d)
 		switch wanted := v.Wanted(d); {
 		case wanted && !up:
 			m.start(id)
@@ -55,20 +60,24 @@ func (m *monitors) step(v *fsm.State) {
 // startAll starts the monitors that the state wants, and tells whether the switch
 // answered for each of them, but for those for which it didn't before.
 func (m *monitors) startAll(v *fsm.State) bool {
-	all := true
-	for d := range v.Devices(m.a.sw) {
-		if !v.Wanted(d) {
-			continue
-		}
-		if m.jobs[d.Id] == nil {
-			if m.underWay >= m.a.settings.MaxOutstanding {
-				return false
+	a := m.a
+	if demand := v.Demand(a.sw); demand != m.demand {
+		m.demand, m.missing = demand, nil
+		for d := range v.Devices(a.sw) {
+			if v.Wanted(d) && m.jobs[d.Id] == nil && (a.standby == nil || !a.conn.Watches(d.Id)) {
+				m.missing = append(m.missing, d.Id)
 			}
-			m.start(d.Id)
 		}
-		all = all && (!m.jobs[d.Id].open || d.Silent > 0)
 	}
-	return all
+	for ; len(m.missing) > 0 && m.underWay < a.settings.MaxOutstanding; m.missing = m.missing[1:] {
+		m.start(m.missing[0])
+		m.started = append(m.started, m.missing[0])
+	}
+	m.started = slices.DeleteFunc(m.started, func(id string) bool { return !m.jobs[id].open })
+	return len(m.missing) == 0 && !slices.ContainsFunc(m.started, func(id string) bool {
+		d, _ := v.Device(a.sw, id)
+		return v.Wanted(d) && d.Silent == 0
+	})
 }
 
 func (m *monitors) start(device string) {

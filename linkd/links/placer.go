@@ -276,12 +276,8 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 	}
 	p.down = down
 	if len(c.Switches) > 1 { // weights only matter between switches
-		calls := make(map[string]int)
-		for call := range v.Calls() {
-			calls[call.Switch]++
-		}
 		for i := range c.Switches {
-			c.Switches[i].Calls = calls[c.Switches[i].Name]
+			c.Switches[i].Calls = v.Census(c.Switches[i].Name).Calls
 		}
 	}
 }

@@ -46,10 +46,7 @@ func (r *readiness) step(ctx context.Context, v *fsm.State) {
 			}
 		})
 	}
-	if r.verified {
-		return
-	}
-	for range v.Unverified(a.sw) {
+	if r.verified || v.Census(a.sw).Unverified > 0 {
 		return
 	}
 	r.verified = true

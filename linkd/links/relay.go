@@ -3,7 +3,6 @@ package links
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -138,21 +137,5 @@ func (s *switchLeader) handOn(ctx context.Context, i *fsm.Intent, apart []byte) 
 		&fsmpb.Secret{Session: i.Session, Attachment: i.Attachment, Ordinal: i.Ordinal, Value: apart})
 	if err != nil && ctx.Err() == nil {
 		s.m.log.Warn("could not propose", "command", "hand an intent on", "error", err)
-	}
-}
-
-// nameRelayed is nameCalls for the relayed calls that the model does not have. They are spread
-// over the monitors, so that no fact gets too large for an entry.
-func (s *factSink) nameRelayed(v *fsm.State, sw string, left []*fsmpb.Fact) {
-	monitors := slices.IndexFunc(left, func(f *fsmpb.Fact) bool { return f.GetMonitor() == nil })
-	if monitors < 0 {
-		monitors = len(left)
-	}
-	n := 0
-	for c := range v.Unmodelled(sw) {
-		if own := s.mirror.Name("", c.Name); own != "" {
-			u := left[n%monitors].GetMonitor()
-			u.RelayedCalls, n = append(u.RelayedCalls, &fsmpb.KnownCall{Call: c.Id, Name: own}), n+1
-		}
 	}
 }

@@ -162,8 +162,9 @@ func (r *requests) name(v *fsm.State, c *fsmpb.Conn) (*fsmpb.SwitchConn, error) 
 	if !ok {
 		return nil, errNoCall
 	}
+	sw, _ := v.Switch(r.a.sw)
 	n := slices.IndexFunc(call.Names, func(n *fsmpb.CallName) bool {
-		return n.Link == r.a.link.name && (call.Epoch == r.a.epoch || n.Epoch == r.a.epoch)
+		return n.Link == r.a.link.name && (call.Epoch == r.a.epoch || n.Epoch == fsm.NameEpoch(sw))
 	})
 	if n < 0 || call.Names[n].Call == "" {
 		return nil, errNotVerified
@@ -183,7 +184,7 @@ func (r *requests) awaitsName(v *fsm.State, c *fsmpb.Conn) bool {
 	call, ok := v.Call(c.GetCall())
 	return ok && fsm.Unnamed(v, call, c.GetDevice()) && slices.ContainsFunc(call.Connections, func(x *fsm.Connection) bool {
 		d, ok := v.Device(r.a.sw, x.Device)
-		return ok && d.MonitoredEpoch == r.a.epoch && d.VerifiedEpoch != r.a.epoch
+		return ok && v.Reported(d) && d.VerifiedEpoch != r.a.epoch
 	})
 }
 

@@ -8,9 +8,8 @@ import (
 
 // routers are the driven link's registrations as the router of route points.
 type routers struct {
-	a        *activeLink
-	jobs     jobs
-	defaults defaultRoutes
+	a    *activeLink
+	jobs jobs
 }
 
 // step registers at the switch for each route point that a client routes or that has a
@@ -23,8 +22,9 @@ func (r *routers) step(v *fsm.State) {
 		}
 	}
 	if !wanted[""] {
-		for _, point := range r.defaults.of(r.a, v) {
-			wanted[point] = true
+		// A switch sends route requests only to a registered application.
+		for point := range v.DefaultRouted(r.a.sw) {
+			wanted[point.Id] = true
 		}
 	}
 	l, _ := v.Link(r.a.link.name)

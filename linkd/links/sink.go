@@ -131,12 +131,12 @@ func (s *factSink) startMirror(l *link) {
 			return
 		}
 		s.beforeClaim(func(m *mirror.Mirror) {
-			if f != nil {
-				m.Commit(f)
-			} else { // the state comes from a snapshot, which has most of what waits here
+			if f == nil { // the state comes from a snapshot, which has most of what waits here
 				m.Restart()
-				s.tellMonitors(m, l)
+			} else if m.Commit(f); !m.LacksMonitors() {
+				return
 			}
+			s.tellMonitors(m, l)
 		})
 	})
 	s.beforeClaim(func(m *mirror.Mirror) { s.tellMonitors(m, l) })
@@ -146,11 +146,10 @@ func (s *factSink) startMirror(l *link) {
 func (s *factSink) tellMonitors(m *mirror.Mirror, l *link) {
 	v := s.m.o.Replica.View()
 	sw, _ := v.Switch(l.config.Load().Switch)
-	for d := range v.Devices(sw.GetName()) {
-		if d.MonitoredEpoch != 0 && d.MonitoredEpoch == sw.GetEpoch() {
-			m.Watched(d.Id, sw.GetEpoch())
-		}
+	for d := range v.MonitoredIn(sw.GetName(), fsm.MonitorEpoch(sw)) {
+		m.Watched(d.Id, sw.GetEpoch())
 	}
+	m.Follow(sw)
 }
 
 // stopMirror ends the recognition: what comes from now on is no copy.
@@ -195,16 +194,19 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("facts of link "+s.link, unapplied)
+	var inherited *fsmpb.Fact
 	left := s.kept
 	if s.mirror != nil {
-		left = s.mirror.Left(all)
-		s.nameCalls(left)
+		inherited, left = s.inherit(all)
 	}
 	gap := s.gap()
 	s.mu.Unlock()
 	if gap != "" {
 		s.m.log.Warn("events may have been lost before the link was claimed: clients receive messagesLost", "link", s.link, "reason", gap)
 		s.send(driver.LostFact("", gap))
+	}
+	if inherited != nil {
+		s.send(inherited)
 	}
 	s.send(first)
 	for i, f := range left {
@@ -216,42 +218,6 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 	close(s.opened)
 	s.mu.Unlock()
 	s.place(len(left))
-}
-
-// nameCalls has the monitors that stood say what their devices' calls are named here, and
-// the first one also those of calls on their way from one device to the next. The caller
-// holds mu.
-func (s *factSink) nameCalls(left []*fsmpb.Fact) {
-	if len(left) == 0 || left[0].GetMonitor() == nil {
-		return
-	}
-	v := s.m.o.Replica.View()
-	l, _ := v.Link(s.link)
-	seen := make(map[uint64]bool)
-	name := func(u *fsmpb.UpstreamMonitor, device string, c *fsm.Call) {
-		seen[c.Id] = true
-		if len(c.Names) == 0 {
-			return
-		}
-		if own := s.mirror.Name(device, c.Names[0]); own != "" {
-			u.Calls = append(u.Calls, &fsmpb.KnownCall{Call: c.Id, Name: own})
-		}
-	}
-	for _, f := range left {
-		u := f.GetMonitor()
-		d, _ := v.Device(l.GetSwitch(), u.GetDevice())
-		for _, id := range d.GetCalls() {
-			if c, ok := v.Call(id); ok {
-				name(u, u.Device, c)
-			}
-		}
-	}
-	for c := range v.Calls() {
-		if c.Switch == l.GetSwitch() && !seen[c.Id] {
-			name(left[0].GetMonitor(), "", c)
-		}
-	}
-	s.nameRelayed(v, l.GetSwitch(), left)
 }
 
 // send numbers a fact and puts it on its way.

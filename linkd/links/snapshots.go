@@ -33,7 +33,9 @@ func (s *snapshots) step(v *fsm.State) {
 	if a.m.o.SkipResync || !a.fenced || s.waitForMonitors(v) {
 		return
 	}
-	s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return a.free(v, s.jobs[d.Id]) })
+	if sw, _ := v.Switch(a.sw); a.knows(v, 0) && sw.GetReady() == a.readiness.ready { // the backlog and the status go first
+		s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return a.free(v, s.jobs[d.Id]) })
+	}
 	first := s.ofRequests(v)
 	for s.underWay < max(1, a.settings.MaxOutstanding/2) {
 		list := &first
@@ -45,7 +47,7 @@ func (s *snapshots) step(v *fsm.State) {
 		}
 		id := list.devices[0]
 		d, ok := v.Device(a.sw, id)
-		if !ok || d.VerifiedEpoch == a.epoch || d.MonitoredEpoch != a.epoch || !a.free(v, s.jobs[id]) {
+		if !ok || d.VerifiedEpoch == a.epoch || !v.Reported(d) || !a.free(v, s.jobs[id]) {
 			list.next()
 			continue
 		}

@@ -42,8 +42,7 @@ func (s *Service) devicesIn(v *fsm.State, state string) (func(*fsm.Device) bool,
 		case "in_call", "idle":
 			return len(d.Calls) > 0 == (state == "in_call")
 		case "monitored", "unmonitored":
-			sw, _ := v.Switch(d.Switch)
-			return (sw.GetEpoch() != 0 && d.MonitoredEpoch == sw.GetEpoch()) == (state == "monitored")
+			return v.Reported(d) == (state == "monitored")
 		}
 		for _, a := range d.Agents {
 			if word(agentStates, a.State) == state {

@@ -37,7 +37,7 @@ func switchIdle(v *fsm.State, s *fsm.Switch, device string) string {
 	if !s.LinkUp {
 		return fmt.Sprintf("switch %s has no active link: see linkctl links", s.Name)
 	}
-	if d, ok := v.Device(s.Name, device); ok && d.MonitoredEpoch != s.Epoch {
+	if d, ok := v.Device(s.Name, device); ok && !v.Reported(d) {
 		if v.Wanted(d) {
 			return fmt.Sprintf("switch %s has not accepted a monitor on %s: see linkctl dn show", s.Name, d.Id)
 		}
@@ -45,7 +45,7 @@ func switchIdle(v *fsm.State, s *fsm.Switch, device string) string {
 	}
 	provisioned, wanted := false, false
 	for d := range v.Devices(s.Name) {
-		if d.MonitoredEpoch == s.Epoch {
+		if v.Reported(d) {
 			return ""
 		}
 		provisioned, wanted = provisioned || d.Provisioned, wanted || v.Wanted(d)

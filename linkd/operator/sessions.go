@@ -70,7 +70,7 @@ func monitorInfo(v *fsm.State, m *fsm.Monitor) *apipb.MonitorInfo {
 	}
 	sw, _ := v.Switch(m.Switch)
 	d, ok := v.Device(m.Switch, m.Device)
-	i.Upstream = ok && sw.GetEpoch() != 0 && d.MonitoredEpoch == sw.GetEpoch() || m.Type == fsmpb.MonitorType_EVERYTHING && sw.GetLinkUp()
+	i.Upstream = ok && v.Reported(d) || m.Type == fsmpb.MonitorType_EVERYTHING && sw.GetLinkUp()
 	if m.Pending {
 		i.State = "starting"
 	} else if !m.Claimed {

@@ -148,9 +148,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	for range v.Sessions() {
 		r.Sessions++
 	}
-	for range v.Monitors() {
-		r.Monitors++
-	}
+	r.Monitors = uint64(v.MonitorCount())
 	for range v.Intents() {
 		r.Intents++
 	}
@@ -218,25 +216,14 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 }
 
 func switches(v *fsm.State) []*apipb.SwitchStatus {
-	calls := make(map[string]uint64)
-	for c := range v.Calls() {
-		calls[c.Switch]++
-	}
 	var out []*apipb.SwitchStatus
 	for sw := range v.Switches() {
-		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: sw.DownReason, SinceMs: sw.SinceMs, Calls: calls[sw.Name], PeripheralId: sw.PeripheralId}
+		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: sw.DownReason, SinceMs: sw.SinceMs, PeripheralId: sw.PeripheralId}
 		if l, ok := v.Link(sw.Link); ok {
 			st.Node = l.Node
 		}
-		for d := range v.Devices(sw.Name) {
-			st.Devices++
-			if sw.Epoch != 0 && d.MonitoredEpoch == sw.Epoch {
-				st.Monitored++
-			}
-		}
-		for range v.Unverified(sw.Name) {
-			st.Unverified++
-		}
+		n := v.Census(sw.Name)
+		st.Calls, st.Devices, st.Monitored, st.Unverified = uint64(n.Calls), uint64(n.Devices), uint64(n.Monitored), uint64(n.Unverified)
 		st.Unheard = unheard(v, sw.Name, func(string) bool { return true })
 		out = append(out, st)
 	}

@@ -1,10 +1,7 @@
 package mirror
 
 import (
-	"bytes"
-	"cmp"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -37,6 +34,8 @@ type Mirror struct {
 	flows, unpaired      map[string]map[string]*flow
 	ownNames, theirNames map[string]string   // the other connection's name of a call → ours, and back
 	ownMonitors          map[string]keptFact // our monitors that are up
+	ownTally             fsm.Tally           // of ownMonitors
+	newest               time.Time           // when the last of them came up
 	// theirMonitors are the other ones that are up, and since when; beforeMonitors are
 	// those of the epoch before.
 	theirMonitors, beforeMonitors map[string]time.Time
@@ -46,14 +45,17 @@ type Mirror struct {
 	spare  [][]byte            // for their texts
 	differ time.Time           // until then nothing waits unread: the two connections write otherwise
 
-	epoch      uint64 // of the facts that took effect last
-	seq        uint64 // counts what came
-	waiting    int
-	lastTheirs time.Time // event of the other connection
-	lastOwn    time.Time
-	began      time.Time            // the epoch's first fact took effect
-	passed     time.Time            // of what ours brought before that, nothing is to take effect any more
-	compared   map[string]time.Time // the switch told which calls a device has, and that took effect
+	epoch        uint64 // of the facts that took effect last
+	stamps       stamps // of that epoch
+	beforeStamps stamps // of the one before
+	followed     stamps // that Follow took last
+	seq          uint64 // counts what came
+	waiting      int
+	lastTheirs   time.Time // event of the other connection
+	lastOwn      time.Time
+	began        time.Time            // the epoch's first fact took effect
+	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
+	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
 	forgot  time.Time // when all that waited was last dropped
 	dropped bool      // Left has left out events that the Raft log may lack
@@ -94,7 +96,10 @@ func New(link string, limit int) *Mirror {
 func (m *Mirror) Commit(f *fsmpb.Fact) {
 	now := time.Now()
 	if f.Epoch != m.epoch {
-		m.newEpoch(f.Epoch, now)
+		m.newEpoch(f, now)
+	}
+	if h := f.GetInheritance(); fsm.Inherits(h, f.Ordinal) {
+		m.inherited(h)
 	}
 	if u := f.GetMonitor(); u != nil {
 		m.readAll(now) // it says nothing of what came before
@@ -250,23 +255,26 @@ func (m *Mirror) passOverAll() {
 }
 
 // newEpoch begins with another connection on the other side.
-func (m *Mirror) newEpoch(epoch uint64, now time.Time) {
+func (m *Mirror) newEpoch(first *fsmpb.Fact, now time.Time) {
 	m.readAll(now)
-	m.began = now
-	clear(m.compared)
+	m.began, m.compared = now, make(map[string]time.Time)
 	if m.epoch != 0 {
 		m.beforeMonitors, m.theirMonitors = m.theirMonitors, make(map[string]time.Time)
 		clear(m.unpaired)
 		m.forgetNames() // they are good on one connection
 	}
-	m.epoch = epoch
+	m.beforeStamps = m.stamps
+	m.epoch, m.stamps = first.Epoch, stamps{link: first.Link, monitors: first.Epoch, names: first.Epoch}
+	if m.followed.epoch == m.epoch { // the mirror began in the middle of it
+		m.stamps = m.followed
+	}
 }
 
 // Name is our name of a call that the other connection names so; empty if it isn't
 // known for sure.
 func (m *Mirror) Name(device string, theirs *fsmpb.CallName) string {
 	switch own := m.ownNames[theirs.Call]; {
-	case theirs.Epoch != m.epoch:
+	case theirs.Epoch != m.stamps.names:
 		return ""
 	case theirs.Link == m.link:
 		return theirs.Call
@@ -281,7 +289,7 @@ func (m *Mirror) Name(device string, theirs *fsmpb.CallName) string {
 // for nobody knows how long.
 func (m *Mirror) Watched(device string, epoch uint64) {
 	if m.epoch == 0 {
-		m.epoch = epoch
+		m.epoch, m.stamps = epoch, stamps{monitors: epoch, names: epoch}
 	}
 	if _, known := m.theirMonitors[device]; !known {
 		m.theirMonitors[device] = time.Time{}
@@ -308,15 +316,12 @@ func (m *Mirror) Keep(f *fsmpb.Fact) {
 	switch b := f.Body.(type) {
 	case *fsmpb.Fact_Monitor:
 		m.readAll(now)
-		if !b.Monitor.Up {
-			delete(m.ownMonitors, b.Monitor.Device)
-		} else if was := m.ownMonitors[b.Monitor.Device].fact; was == nil || !bytes.Equal(was.GetMonitor().Data, b.Monitor.Data) {
-			m.ownMonitors[b.Monitor.Device] = keptFact{fact: f, at: now}
-		}
+		m.ownMonitor(f, now)
 	case *fsmpb.Fact_Status: // the present one is told at the claim
 		switch b.Status.Status {
 		case fsm.StatusEnabled, fsm.StatusDisabled: // our monitors are gone with it
 			clear(m.ownMonitors)
+			m.ownTally = fsm.Tally{}
 			m.Forget()
 		}
 	case *fsmpb.Fact_Lost:
@@ -335,8 +340,9 @@ func (m *Mirror) Forget() {
 	clear(m.unpaired)
 	clear(m.unread)
 	m.waiting, m.single = 0, nil
+	m.newest = time.Now()
 	for d, u := range m.ownMonitors {
-		u.at = time.Now()
+		u.at = m.newest
 		m.ownMonitors[d] = u
 	}
 }
@@ -345,7 +351,7 @@ func (m *Mirror) Forget() {
 func (m *Mirror) Restart() {
 	m.Forget()
 	m.mismatches--
-	m.epoch = 0
+	m.epoch, m.stamps = 0, stamps{}
 	clear(m.theirMonitors)
 	clear(m.beforeMonitors)
 	clear(m.compared)
@@ -359,39 +365,6 @@ func (m *Mirror) forgetNames() {
 
 // Full tells whether no more may wait.
 func (m *Mirror) Full() bool { return m.waiting+len(m.single) >= m.limit }
-
-// Left is what is to be put into a new epoch, in its order: our monitors, then
-// what did not take effect. all says that the other connection is known to have
-// been read until now: then also what isn't aligned counts.
-func (m *Mirror) Left(all bool) []*fsmpb.Fact {
-	var out []*fsmpb.Fact
-	for _, u := range m.ownMonitors {
-		monitor := u.fact.GetMonitor()
-		monitor.Stood, monitor.Incomplete = true, !all && time.Since(u.at) < Quiet
-		out = append(out, u.fact)
-	}
-	slices.SortFunc(out, func(a, b *fsmpb.Fact) int {
-		return cmp.Compare(a.GetMonitor().Device, b.GetMonitor().Device)
-	})
-	m.readAll(time.Now())
-	kept := slices.Clone(m.single)
-	m.passOverAll() // which may say of another flow that it isn't aligned
-	for device, calls := range m.flows {
-		for _, s := range calls {
-			if s.aligned || all {
-				kept = append(kept, s.waiting...)
-			} else if u := m.ownMonitors[device].fact; u != nil {
-				u.GetMonitor().Incomplete = true
-				m.dropped = m.dropped || len(s.waiting) > 0
-			}
-		}
-	}
-	slices.SortFunc(kept, func(a, b *keptFact) int { return cmp.Compare(a.seq, b.seq) })
-	for _, k := range kept {
-		out = append(out, k.fact)
-	}
-	return out
-}
 
 // Forgot returns when the mirror last dropped all its events; zero: it never has.
 func (m *Mirror) Forgot() time.Time { return m.forgot }

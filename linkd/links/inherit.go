@@ -1,0 +1,81 @@
+package links
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// namesPerFact bounds the call IDs in one fact, so that it fits into a log entry.
+const namesPerFact = 256
+
+// inherit lists what the mirror brings into a new epoch: the inheritance, if the cluster's feature
+// level has one, and the facts that follow it. The caller holds mu.
+func (s *factSink) inherit(all bool) (first *fsmpb.Fact, left []*fsmpb.Fact) {
+	v := s.m.o.Replica.View()
+	l, _ := v.Link(s.link)
+	sw, ok := v.Switch(l.GetSwitch())
+	if !ok || v.Level() < fsm.LevelInheritance {
+		left = s.mirror.Left(all)
+		monitors := slices.DeleteFunc(slices.Clone(left), func(f *fsmpb.Fact) bool { return f.GetMonitor() == nil })
+		for i, k := range s.knownCalls(v, l.GetSwitch()) {
+			u := monitors[i%len(monitors)].GetMonitor()
+			u.Calls = append(u.Calls, k)
+		}
+		return nil, left
+	}
+	h, left, events := s.mirror.Inherit(v, sw, all)
+	if h.NameEpoch == 0 {
+		for calls := range slices.Chunk(s.knownCalls(v, sw.Name), namesPerFact) {
+			left = append(left, inheritanceFact(&fsmpb.Inheritance{Calls: calls}))
+		}
+		for calls := range slices.Chunk(s.knownRelayed(v, sw.Name), namesPerFact) {
+			left = append(left, inheritanceFact(&fsmpb.Inheritance{RelayedCalls: calls}))
+		}
+	}
+	return inheritanceFact(h), append(left, events...)
+}
+
+func inheritanceFact(h *fsmpb.Inheritance) *fsmpb.Fact {
+	return &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: h}}
+}
+
+// knownCalls lists the live calls whose IDs on this connection the mirror has learnt: from the
+// monitor of a party, or from any while the call is on its way to its next device.
+func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
+	if !s.mirror.Monitors("") {
+		return nil
+	}
+	for c := range v.Calls() {
+		if c.Switch != sw || len(c.Names) == 0 {
+			continue
+		}
+		own, monitored := "", false
+		for _, x := range c.Connections {
+			if own == "" && s.mirror.Monitors(x.Device) {
+				own, monitored = s.mirror.Name(x.Device, c.Names[0]), true
+			}
+		}
+		if !monitored {
+			own = s.mirror.Name("", c.Names[0])
+		}
+		if own != "" {
+			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
+		}
+	}
+	return known
+}
+
+// knownRelayed is knownCalls for the relayed calls that the model does not have.
+func (s *factSink) knownRelayed(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
+	if !s.mirror.Monitors("") {
+		return nil
+	}
+	for c := range v.Unmodelled(sw) {
+		if own := s.mirror.Name("", c.Name); own != "" {
+			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
+		}
+	}
+	return known
+}

@@ -1,0 +1,98 @@
+package links
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/transport/switchsim"
+)
+
+// takeoverWork crashes the leader, lets a call pass, and has the next node lead. It returns the
+// number of facts of the new epoch before its first call event, and of monitor facts in all.
+func (r *rig) takeoverWork(old, next string, gap func()) (before, monitors int) {
+	r.t.Helper()
+	var mu sync.Mutex
+	was := r.epoch()
+	stop := r.nodes[next].WatchFacts(func(f *fsmpb.Fact) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case f.GetEpoch() <= was:
+		case f.GetMonitor() != nil:
+			monitors++
+		case f.GetCall() != nil && before == 0:
+			before = int(f.Ordinal) - 1
+		}
+	})
+	defer stop()
+	r.nodes[old].kill()
+	call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+	r.do(switchsim.Move{Action: "clearcall", Call: call})
+	if gap != nil {
+		gap()
+	}
+	time.Sleep(50 * time.Millisecond)
+	r.nodes[next].lead()
+	r.await(5*time.Second, "the next leader", func(v *fsm.State) bool { l, _ := v.Link("l1"); return l.Node == next && ready(v) })
+	r.revive(old)
+	time.Sleep(2 * mirror.Quiet)
+	mu.Lock()
+	defer mu.Unlock()
+	return before, monitors
+}
+
+func TestTakeoverWorkIsIndependentOfSize(t *testing.T) {
+	for _, relay := range []string{"false", "true"} {
+		for _, agents := range []int{4, 80} {
+			t.Run(fmt.Sprintf("relay %s, %d agents", relay, agents), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := newRig(t, func(o *switchsim.Options) { o.Agents = agents }, "a", "b", "c")
+					defer r.close()
+					r.configure("relay", relay)
+					r.begin("a")
+					time.Sleep(2 * mirror.Quiet)
+					r.do(switchsim.Move{Action: "dial", Device: "1902", To: "1903"})
+					time.Sleep(time.Second)
+					// The third leader's standby began in an epoch that had itself inherited.
+					for _, turn := range []string{"ab", "bc", "ca"} {
+						if before, monitors := r.takeoverWork(turn[:1], turn[1:], nil); before != 2 || monitors != 0 {
+							t.Errorf("%s: %d facts before the first event and %d monitor facts, want the inheritance and the status only", turn, before, monitors)
+						}
+					}
+					if n := r.state().Counters(); n.Unsynced+n.Repairs != 0 {
+						t.Errorf("snapshots corrected %d parties and %d streams", n.Unsynced, n.Repairs)
+					}
+					r.compare()
+				})
+			})
+		}
+	}
+}
+
+// A monitor that the standby lacks is not inherited: the new leader starts it.
+func TestTakeoverStartsWhatTheStandbyLacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil, "a", "b")
+		defer r.close()
+		r.begin("a")
+		time.Sleep(2 * mirror.Quiet)
+		_, monitors := r.takeoverWork("a", "b", func() {
+			l := r.nodes["b"].links.link("l1")
+			l.mu.Lock()
+			h := l.standby
+			l.mu.Unlock()
+			h.cancel() // or it would restart the monitor
+			h.work.Wait()
+			h.conn.Unwatch("1905", func() {})
+		})
+		if got, want := r.nodes["b"].link("l1").Monitors, len(r.sim.Truth().Devices); got != want || monitors != 1 {
+			t.Errorf("%d of %d monitors are up, after %d monitor facts; want all, after 1", got, want, monitors)
+		}
+	})
+}
