@@ -78,7 +78,7 @@ func (g *Gauges) Collect(out chan<- prometheus.Metric) {
 		set(statusDesc, 1, s.Name, s.Status)
 		set(doubtDesc, s.Unverified, s.Name)
 	}
-	for _, i := range sitesOf(v) {
+	for _, i := range sitesOf(v, false) {
 		set(dnsDesc, uint64(i.Dns), i.Name)
 		set(outDesc, uint64(i.OutOfService), i.Name)
 		set(cutOffDesc, yes(i.CutOff), i.Name)

@@ -43,7 +43,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 
 // sites are those whose phones and agents can't be reached.
 func (j *judgement) sites(v *fsm.State) {
-	for _, i := range sitesOf(v) {
+	for _, i := range sitesOf(v, false) {
 		if i.CutOff && i.OutOfService > 0 {
 			j.say("", SiteCutOff.Finding(Degraded, i.Name, "start its nodes, or mend the network to them: linkctl sites",
 				"site %s is cut off: %d of its DNs are out of service", i.Name, i.OutOfService))

@@ -18,7 +18,7 @@ func (s *Service) Sites(ctx context.Context, req *connect.Request[apipb.SitesReq
 }
 
 func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesResponse, error) {
-	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: sitesOf(v)}
+	r := &apipb.SitesResponse{Applied: s.applied(v), Sites: sitesOf(v, true)}
 	if s.cutOff() { // nobody here knows how the others are
 		for _, i := range r.Sites {
 			i.CutOff, i.OutOfService = true, i.Dns
@@ -27,8 +27,8 @@ func (s *Service) sites(v *fsm.State, _ *apipb.SitesRequest) (*apipb.SitesRespon
 	return r, nil
 }
 
-// sitesOf are the sites that the state speaks of, by name.
-func sitesOf(v *fsm.State) (list []*apipb.SiteInfo) {
+// sitesOf are the sites that the state speaks of, by name. Counting their calls reads all calls.
+func sitesOf(v *fsm.State, calls bool) (list []*apipb.SiteInfo) {
 	all := make(map[string]*apipb.SiteInfo)
 	at := func(name string) *apipb.SiteInfo {
 		if all[name] == nil {
@@ -50,6 +50,9 @@ func sitesOf(v *fsm.State) (list []*apipb.SiteInfo) {
 		}
 	}
 	for d := range v.Devices("") {
+		if !v.Sited() {
+			break
+		}
 		if site := v.SiteOf(d); site != "" {
 			i := at(site)
 			if i.Dns++; d.Service == fsmpb.ServiceState_SERVICE_OUT {
@@ -57,9 +60,11 @@ func sitesOf(v *fsm.State) (list []*apipb.SiteInfo) {
 			}
 		}
 	}
-	for c := range v.Calls() {
-		for _, site := range v.SitesOf(c) {
-			at(site).Calls++
+	if calls {
+		for c := range v.Calls() {
+			for _, site := range v.SitesOf(c) {
+				at(site).Calls++
+			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
