@@ -72,8 +72,9 @@ type Conn struct {
 	gap      *gap         // told again before anything new
 	due      []func(*fsm.State)
 	held     []heldAnswer
-	missed   int   // heartbeats since the client was last heard
-	ended    error // why the loop has to end
+	parking  *parking // nil: it reads the feed itself
+	missed   int      // heartbeats since the client was last heard
+	ended    error    // why the loop has to end
 
 	Resets       bool          // the connection is reset if this process dies
 	ReplayMargin time.Duration // acknowledged events are replayed for this long: a reset may discard them
@@ -226,8 +227,10 @@ func (c *Conn) loop() error {
 	c.dialect.Begin()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	defer c.unpark()
 	for {
 		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
+		seen := c.l.termsOf(c.View())
 		c.pump()
 		c.settle(time.Now())
 		c.Flush()
@@ -249,7 +252,7 @@ func (c *Conn) loop() error {
 			c.dialect.Message(m)
 		case f := <-c.results:
 			f()
-		case <-changed:
+		case <-c.awaitFeed(changed, seen):
 		case <-role:
 		case <-pressure:
 		case <-c.out.drained:

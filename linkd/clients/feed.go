@@ -17,6 +17,7 @@ const (
 // pump judges what the feed has, in order, as long as the client takes it. At
 // the end of the feed it gives the answers that wait for that.
 func (c *Conn) pump() {
+	c.unpark()
 	for c.ended == nil && !c.fetching {
 		if c.paused() {
 			c.checkLag()
@@ -31,7 +32,7 @@ func (c *Conn) pump() {
 		}
 		v := c.View()
 		err := v.Feed().After(c.at, func(r *fsm.Record) bool {
-			if c.awaitsSecret(r) {
+			if (r.Switch == "" || r.Switch == c.l.place.Switch) && c.awaitsSecret(r) {
 				return false
 			}
 			c.at = fsm.PositionOf(r.Position)

@@ -66,6 +66,8 @@ type Listener struct {
 	tls   *tlsfiles.Latest[*tls.Config] // nil: the listener speaks plain TCP
 	tasks sync.WaitGroup                // connections, and what is proposed after they ended
 
+	dispatcher *dispatcher
+
 	asking sync.Mutex // held while a node is asked for a sign of life
 	vital  map[string]vital
 
@@ -87,6 +89,7 @@ func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.
 	l := &Listener{
 		place: at, serve: serve, o: o, d: d, log: d.Logger.With("listener", at.Name, "switch", at.Switch), speak: speak, said: said, count: count,
 		conns: make(map[*Conn]struct{}), vital: make(map[string]vital), refused: make(map[string]refusal), delivered: delivered,
+		dispatcher: newDispatcher(),
 	}
 	for _, k := range d.Known {
 		l.known = append(l.known, k.Setup())
@@ -102,6 +105,7 @@ func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
 	defer l.tasks.Wait()
 	conns, cancel := context.WithCancel(ctx)
 	defer cancel()
+	l.tasks.Go(func() { l.dispatch(conns) })
 	for delay := time.Duration(0); ; {
 		nc, err := ln.Accept()
 		switch {
