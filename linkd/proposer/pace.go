@@ -7,7 +7,7 @@ import (
 )
 
 // An entry costs three nodes as much as ten events do, whatever it holds. So while the
-// log has no break, calls' events go together: one entry is on its way, and the next
+// log has no break, events go together: one entry is on its way, and the next
 // begins a few milliseconds after it did. What comes alone, and what somebody waits for,
 // goes at once.
 const (
@@ -15,9 +15,13 @@ const (
 	unpaced = 8                    // entries in a row that go at once: a takeover, a call's copies
 )
 
-// patient says whether a command can wait for others: a call's event, or tidying up.
+// patient says whether a command can wait for others: an event, a device snapshot, or tidying up.
 func patient(c *fsmpb.Command) bool {
-	return c.GetFact().GetCall() != nil || c.GetExpire() != nil || c.GetSessionProgress() != nil
+	switch c.GetFact().GetBody().(type) {
+	case *fsmpb.Fact_Call, *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private, *fsmpb.Fact_Other, *fsmpb.Fact_DeviceSnapshot:
+		return true
+	}
+	return c.GetExpire() != nil || c.GetSessionProgress() != nil
 }
 
 // queued tells Run of a new command, unless it would have to wait all the same. The caller

@@ -37,6 +37,21 @@ func TestPace(t *testing.T) {
 				t.Errorf("6,000 events within a second took %d entries, want one in %v", n, pace)
 			}
 		},
+		"agent events and device snapshots share them too": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
+			for i := range 6000 {
+				f := &fsmpb.Fact{Epoch: 1, Ordinal: uint64(i + 1), Body: &fsmpb.Fact_Agent{Agent: new(fsmpb.AgentEvent)}}
+				if i%2 == 0 {
+					f.Body = &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: new(fsmpb.DeviceSnapshot)}
+				}
+				if err := s.Send(t.Context(), func(uint64) *fsmpb.Command { return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}} }, nil); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second / 6000)
+			}
+			if n := len(r.entries); n > 260 {
+				t.Errorf("6,000 facts within a second took %d entries, want one in %v", n, pace)
+			}
+		},
 		"one after the other they go at once": func(t *testing.T, _ *fakeRaft, _ *Proposer, s Stream) {
 			for i := range uint64(100) {
 				flow(t, s, 1, time.Millisecond+time.Microsecond)
