@@ -40,7 +40,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -161,6 +161,9 @@ bench: bin/linkd bin/bench ## events/s and their times, beside raft, etcd and NA
 
 bench-failover: bin/linkd bin/bench ## how long nothing comes when the leader is gone: 20 minutes
 	bin/bench failover $(BENCH)
+
+bench-scale: bin/linkd bin/bench ## 48,000 agents: CPU, memory and failover by size: an hour
+	bin/bench scale $(BENCH)
 
 test-sites: bin/linkd ## real nodes under network faults, on network namespaces: Linux, 3 minutes
 	cd cmd/bench && SITES_LINKD=$(CURDIR)/bin/linkd go test ./sites -count $(ROUNDS) -timeout 0 -v

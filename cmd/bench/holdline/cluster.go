@@ -27,12 +27,16 @@ type Node struct {
 	Host                  *hosts.Host
 	Raft, API, HTTP       string
 	TServer, Any, Profile string
+	Extra                 []string // see Options.Settings
 	Data, Log             string
 	*process.Process
 
 	config   string
 	operator apipbconnect.OperatorClient
 }
+
+// Operator is the node's API.
+func (n *Node) Operator() apipbconnect.OperatorClient { return n.operator }
 
 // Start starts a cluster and waits until all nodes are ready.
 func Start(ctx context.Context, o Options) (_ *Cluster, err error) {

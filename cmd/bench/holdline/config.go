@@ -28,6 +28,10 @@ type Options struct {
 	// Profile serves each node's profiles at its address in Node.Profile: Linkd
 	// must be the program in ../linkdprofile.
 	Profile bool
+	// Settings, if set, gives the listeners and switches of a node's file instead. Their
+	// addresses are in Node.Extra, which has ExtraPorts of them.
+	Settings   func(*Node) string
+	ExtraPorts int
 }
 
 // Listeners that each node has: one for the T-Server that wants the leader, and
@@ -58,6 +62,7 @@ cluster {
 {{- end}}
 }
 
+{{with .Settings}}{{call . $.Node}}{{else -}}
 csta_listener "tserver" {
   address   = "{{.Node.TServer}}"
   switch    = "pbx"
@@ -94,11 +99,11 @@ switch "pbx" {
     to   = "{{.Last}}"
   }
 }
-`))
+{{end}}`))
 
 // layOut finds ports for the nodes and writes their configurations.
 func layOut(o Options) ([]*Node, error) {
-	const ports = 4 + listeners
+	ports := 4 + listeners + o.ExtraPorts
 	free, err := hosts.Ports(ports * len(o.Hosts))
 	if err != nil {
 		return nil, err
@@ -111,12 +116,15 @@ func layOut(o Options) ([]*Node, error) {
 			ID: id, Host: h, Raft: at(0), API: at(1), HTTP: at(2), TServer: at(3), Any: at(4), Profile: at(5),
 			Data: filepath.Join(o.Dir, id), Log: filepath.Join(o.Dir, id+".log"), config: filepath.Join(o.Dir, id+".hcl"),
 		})
+		for extra := range o.ExtraPorts {
+			nodes[i].Extra = append(nodes[i].Extra, at(4+listeners+extra))
+		}
 	}
 	for _, n := range nodes {
 		var file bytes.Buffer
 		err := configuration.Execute(&file, map[string]any{
 			"Node": n, "Nodes": nodes, "Timing": o.Timing, "Standby": o.Standby, "Relay": o.Relay, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
-			"First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
+			"Settings": o.Settings, "First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
 		})
 		if err != nil {
 			return nil, fmt.Errorf("write the configuration of %s: %w", n.ID, err)

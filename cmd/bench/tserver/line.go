@@ -38,6 +38,8 @@ type Handlers struct {
 	// Event gets each event of the load, with the time at which its last octet
 	// was read.
 	Event func(id wire.ID, at time.Time)
+	// Body gets every event instead, if it is set. The bytes are valid during the call.
+	Body func(body []byte, at time.Time)
 	// Status gets each later status; an error closes the line.
 	Status func(status string) error
 }
@@ -147,7 +149,9 @@ func (l *Line) Run(h Handlers) error {
 			read = at // else it came with the one before
 		}
 		if f.IsEvent() {
-			if id, ok := wire.EventID(f.Body); ok && h.Event != nil {
+			if h.Body != nil {
+				h.Body(f.Body, read)
+			} else if id, ok := wire.EventID(f.Body); ok && h.Event != nil {
 				h.Event(id, read)
 			}
 			continue

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bufio"
 	"encoding/binary"
 	"fmt"
 )
@@ -44,6 +45,22 @@ func Next(buf []byte) (f Frame, rest []byte, ok bool, err error) {
 		invoke = string(buf[4:8])
 	}
 	return Frame{invoke, buf[HeadLen:n]}, buf[n:], true, nil
+}
+
+// Read takes the next frame from a reader with a buffer of at least MaxFrame. The frame is valid
+// until the next read.
+func Read(r *bufio.Reader) (Frame, error) {
+	head, err := r.Peek(HeadLen)
+	if err != nil {
+		return Frame{}, err
+	}
+	whole, err := r.Peek(max(int(binary.BigEndian.Uint16(head[2:4])), HeadLen))
+	if err != nil {
+		return Frame{}, err
+	}
+	f, _, _, err := Next(whole)
+	_, _ = r.Discard(len(whole))
+	return f, err
 }
 
 // Begin appends a frame's head; End sets its length. The invoke ID has four

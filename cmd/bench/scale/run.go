@@ -1,0 +1,277 @@
+package scale
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/holdline/holdline/cmd/bench/holdline"
+	"github.com/holdline/holdline/cmd/bench/measure"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// Options are common to all runs.
+type Options struct {
+	Linkd, Dir string
+	Profile    bool // Linkd is ../linkdprofile
+	Say        func(format string, args ...any)
+}
+
+// Size is one run.
+type Size struct {
+	Name     string        `json:"name"`
+	Switches int           `json:"switches"`
+	Agents   int           `json:"agents"`
+	Rate     float64       `json:"calls_per_second"`
+	Desks    int           `json:"cisco_clients"`
+	Steady   time.Duration `json:"steady_ns"`
+	Kills    int           `json:"kills"`
+	Wipe     bool          `json:"wipe"`
+}
+
+// standbyAge is how long all standbys have had their monitors before a crash: they need 5 s.
+const standbyAge = 6 * time.Second
+
+// Run measures one size.
+func Run(ctx context.Context, o Options, size Size) (res Result, err error) {
+	r := &rig{Options: o, size: size}
+	defer r.close()
+	res.Size = size
+	if err := r.start(ctx); err != nil {
+		return res, fmt.Errorf("start: %w", err)
+	}
+	res.Start = measure.Milliseconds(time.Since(r.began))
+	leader, err := r.settled(ctx, true)
+	if err != nil {
+		return res, err
+	}
+	r.Say("%s: started in %.0f s", size.Name, res.Start/1000)
+	if r.Profile {
+		r.Say("the leader's profiles are at http://%s/debug/pprof/", leader.Profile)
+	}
+	term := status(ctx, leader).GetApplied().GetTerm()
+	for _, t := range r.tServers {
+		t.locked(func() { t.faults = Faults{} })
+	}
+	r.traffic(true)
+	if err := r.steady(ctx, leader, &res); err != nil {
+		return res, err
+	}
+	if err := r.operate(ctx, leader, &res); err != nil {
+		return res, err
+	}
+	var backlog, reattach measure.Times
+	for i := range size.Kills {
+		b, a, err := r.crash(ctx, i == size.Kills-1, &res)
+		if err != nil {
+			return res, fmt.Errorf("crash %d: %w", i+1, err)
+		}
+		backlog, reattach = append(backlog, b), append(reattach, a)
+	}
+	res.Backlog, res.Reattach = backlog.Summary(), reattach.Summary()
+	if size.Wipe {
+		if err := r.wipe(ctx, &res); err != nil {
+			return res, fmt.Errorf("wipe a node: %w", err)
+		}
+	}
+	return res, r.check(ctx, term, &res)
+}
+
+// memoryEvery is the time between two samples of the nodes' memory.
+const memoryEvery = 5 * time.Second
+
+// steady measures CPU, memory and latency without faults.
+func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) error {
+	if err := sleep(ctx, standbyAge); err != nil {
+		return err
+	}
+	pids := []int{leader.PID()}
+	for _, n := range r.cluster.Nodes {
+		if n != leader {
+			pids = append(pids, n.PID())
+		}
+	}
+	for _, t := range r.tServers {
+		t.locked(func() { t.times = measure.Times{} })
+	}
+	var used []time.Duration
+	for _, pid := range pids {
+		used = append(used, measure.ProcessTime(pid))
+	}
+	before, _ := r.totals()
+	began, cpu := time.Now(), measure.StartCPU(pids)
+	for left := r.size.Steady; left > 0; left -= memoryEvery {
+		if err := sleep(ctx, min(left, memoryEvery)); err != nil {
+			return err
+		}
+		most := 0
+		for _, pid := range pids {
+			most = max(most, measure.ResidentMiB(pid))
+		}
+		res.Memory = append(res.Memory, most)
+	}
+	took := time.Since(began).Seconds()
+	events, live := r.totals()
+	res.Machine, res.LiveCalls, res.Events = cpu.Stop(), live, float64(events-before)/took
+	for i, pid := range pids {
+		cores := (measure.ProcessTime(pid) - used[i]).Seconds() / took
+		res.Cores, res.CPUPerEvent = append(res.Cores, cores), res.CPUPerEvent+measure.Ratio(cores*1e6, res.Events)
+	}
+	var times measure.Times
+	for _, t := range r.tServers {
+		t.locked(func() { times, t.times = append(times, t.times...), nil })
+	}
+	res.Latency = times.Summary()
+	r.Say("%s: %.0f events/s, cores %.2f, %v MiB, p99 %.0f ms; others used %.0f %% of the machine", r.size.Name, res.Events, res.Cores, res.peak(), res.Latency.P99, 100*res.Machine.Others)
+	return nil
+}
+
+// operate times the requests behind linkctl status, the web UI's lists and Prometheus.
+func (r *rig) operate(ctx context.Context, leader *holdline.Node, res *Result) error {
+	api := leader.Operator()
+	res.Requests = make(map[string]measure.MS)
+	for name, ask := range map[string]func() error{
+		"status":  func() error { _, err := api.Status(ctx, connect.NewRequest(&apipb.StatusRequest{})); return err },
+		"calls":   func() error { _, err := api.Calls(ctx, connect.NewRequest(&apipb.CallsRequest{})); return err },
+		"devices": func() error { _, err := api.Devices(ctx, connect.NewRequest(&apipb.DevicesRequest{})); return err },
+		"metrics": func() error {
+			response, err := http.Get("http://" + leader.HTTP + "/metrics")
+			if err == nil {
+				defer response.Body.Close()
+				_, err = io.Copy(io.Discard, response.Body)
+			}
+			return err
+		},
+	} {
+		var times measure.Times
+		for range 5 {
+			began := time.Now()
+			if err := ask(); err != nil {
+				return fmt.Errorf("request %s: %w", name, err)
+			}
+			times = append(times, time.Since(began))
+		}
+		res.Requests[name] = times.Summary().P50
+	}
+	return nil
+}
+
+// crash kills the leader and starts it again. The next crash does not wait for the resync, unless
+// that is to be timed.
+func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, reattach time.Duration, err error) {
+	leader, err := r.settled(ctx, false)
+	if err != nil {
+		return 0, 0, err
+	}
+	observers := slices.DeleteFunc(slices.Clone(r.tServers), func(t *tServer) bool { return t.node.Load() == leader })
+	crash := time.Now()
+	for _, t := range observers {
+		t.locked(func() { t.outage = outage{crash: crash.Sub(r.began)} })
+	}
+	leader.Kill()
+	gone := time.Since(crash)
+	if err := sleep(ctx, time.Second); err != nil { // polling would take CPU from the failover
+		return 0, 0, err
+	}
+	last, err := r.reattached(ctx)
+	if err == nil {
+		err = r.desksOpen(ctx)
+	}
+	if err != nil {
+		return 0, 0, err
+	}
+	for _, t := range observers {
+		t.locked(func() {
+			if backlog = max(backlog, t.outage.delivered-t.outage.crash); t.outage.resumed == 0 {
+				err = fmt.Errorf("a T-Server on node %s has received no event since", t.node.Load().ID)
+			}
+		})
+	}
+	if err != nil {
+		return 0, 0, err
+	}
+	if resync {
+		if err := r.await(ctx, func() string { _, _, missing := r.leading(ctx, true); return missing }); err != nil {
+			return 0, 0, err
+		}
+		res.Resync = measure.Milliseconds(time.Since(crash))
+	}
+	restart := time.Now()
+	if err := leader.Start(); err != nil {
+		return 0, 0, err
+	}
+	next, err := r.settled(ctx, false)
+	if err != nil {
+		return 0, 0, err
+	}
+	steps, _ := next.Steps(ctx)
+	var trace []string
+	for _, s := range steps {
+		trace = append(trace, fmt.Sprintf("%s %d", s.Name, s.At.Sub(crash).Milliseconds()))
+	}
+	r.Say("%s: process gone %d ms, backlog %d ms, reattachment %d ms, restart %d ms %q", r.size.Name,
+		gone.Milliseconds(), backlog.Milliseconds(), last.Sub(crash).Milliseconds(), time.Since(restart).Milliseconds(), trace)
+	return backlog, last.Sub(crash), sleep(ctx, standbyAge)
+}
+
+// wipe replaces the disk of the follower that has no T-Servers.
+func (r *rig) wipe(ctx context.Context, res *Result) error {
+	leader, err := r.settled(ctx, false)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(r.cluster.Nodes, func(n *holdline.Node) bool {
+		return n != leader && n != r.tServers[0].node.Load() && n != r.tServers[1].node.Load()
+	})
+	if i < 0 {
+		return fmt.Errorf("leader %s has no T-Server", leader.ID)
+	}
+	n := r.cluster.Nodes[i]
+	n.Kill()
+	if err := os.RemoveAll(n.Data); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := n.Start(); err != nil {
+		return err
+	}
+	_, err = r.settled(ctx, false)
+	res.Join = measure.Milliseconds(time.Since(began))
+	r.Say("%s: a wiped node was a hot standby after %.0f ms", r.size.Name, res.Join)
+	return err
+}
+
+// drainLimit is how long clients may take to receive the last events.
+const drainLimit = 10 * time.Second
+
+// check pauses the traffic and compares the clients and the cluster with the switches. term is
+// Raft's before the first crash.
+func (r *rig) check(ctx context.Context, term uint64, res *Result) error {
+	r.traffic(false)
+	for end := time.Now().Add(drainLimit); ; {
+		var s *apipb.StatusResponse
+		if err := r.await(ctx, func() (missing string) { _, s, missing = r.leading(ctx, false); return missing }); err != nil {
+			return err
+		}
+		events, live := r.totals()
+		f := Faults{StuckCalls: int(s.Calls) - live, Elections: int(s.Applied.Term-term) - r.size.Kills, Reconnects: -r.size.Kills * len(r.switches)}
+		f.Lost = 2 * int(events)
+		for _, t := range r.tServers {
+			t.locked(func() { f.add(t.faults); f.Lost -= int(t.received) })
+		}
+		for _, d := range r.desks {
+			f.CiscoLost += d.missing()
+		}
+		if res.Faults, res.Checked = f, 2*events; f.Lost+f.CiscoLost == 0 && f.StuckCalls == 0 || time.Now().After(end) {
+			return nil
+		}
+		if err := sleep(ctx, 200*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
