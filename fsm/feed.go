@@ -38,6 +38,7 @@ type Feed struct {
 type kept struct {
 	record  *fsmpb.Record // nil: only encoded
 	at      Position
+	sw      string
 	encoded []byte
 	hash    uint64
 }
@@ -98,6 +99,21 @@ func (f *Feed) After(p Position, fn func(*fsmpb.Record) bool) error {
 	return nil
 }
 
+// AfterIn is After for the reader of one switch. fn gets every position, but nil for the records of
+// other switches, which are not decoded.
+func (f *Feed) AfterIn(sw string, p Position, fn func(Position, *fsmpb.Record) bool) error {
+	if p.Before(f.floor) || ofIsland(p.Index) && !ofIsland(f.last.Index) {
+		return ErrCursorTooOld
+	}
+	f.after(p, func(k kept) bool {
+		if k.sw != "" && k.sw != sw {
+			return fn(k.at, nil)
+		}
+		return fn(k.at, k.read())
+	})
+	return nil
+}
+
 // At gives the record at a position, if the feed holds it.
 func (f *Feed) At(p Position) (r *fsmpb.Record, ok bool) {
 	f.after(Position{Index: p.Index, Offset: max(p.Offset, 1) - 1}, func(k kept) bool {
@@ -152,7 +168,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 		f.cool(n - feedWarm)
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k := kept{record: r, at: PositionOf(r.Position)}
+	k := kept{record: r, at: PositionOf(r.Position), sw: r.Switch}
 	k.encoded = f.encode(r)
 	k.hash = hashOf(kindRecord, k.encoded)
 	f.chunks[n-1][f.filled] = k

@@ -10,9 +10,10 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Each connection reads the whole feed, so a thousand agent desktops would each wake for every log
-// entry. An idle connection with few monitors parks instead. Its listener's dispatcher reads the
-// feed once for all of them, and wakes one at the first record that may concern it.
+// If each connection read the whole feed, a thousand agent desktops would each wake for every log
+// entry. A listener's dispatcher reads it once, and notes the last record that concerns each device
+// and session. A connection with few monitors skips to the dispatcher's position if nothing
+// concerns it, and parks there until something does.
 
 const (
 	// maxParkedMonitors bounds the monitors of a connection that parks.
@@ -20,6 +21,8 @@ const (
 	// maxParked is how long a connection stays parked while the feed moves. It then records its
 	// position, which must stay within the feed for a replay.
 	maxParked = time.Second
+	// maxSubjects bounds what the dispatcher remembers; it then starts again.
+	maxSubjects = 1 << 18
 )
 
 // cursor is a position in the feed, and the number of records up to it.
@@ -53,7 +56,10 @@ type dispatcher struct {
 	mu sync.Mutex
 	cursor
 	terms  terms
-	since  time.Time // when the first one parked
+	last   map[subjectOf]fsm.Position // nil: the dispatcher is stopped
+	all    fsm.Position               // the last record that may concern every connection
+	woke   time.Time                  // when all were last woken
+	used   bool                       // a connection has parked since then
 	parked map[*parking]bool
 	by     map[subjectOf][]*parking
 }
@@ -62,20 +68,51 @@ func newDispatcher() *dispatcher {
 	return &dispatcher{first: make(chan struct{}, 1), parked: make(map[*parking]bool), by: make(map[subjectOf][]*parking)}
 }
 
+// subjects lists what concerns a connection; nil if it has to read every record.
+func (c *Conn) subjects() []subjectOf {
+	s := &c.Session
+	if !s.met || len(s.monitors.byXref) > maxParkedMonitors {
+		return nil
+	}
+	list := []subjectOf{{session: s.ID}}
+	for _, m := range s.monitors.byXref {
+		if m.typ != fsmpb.MonitorType_DEVICE_TYPE || m.Device == "" {
+			return nil
+		}
+		list = append(list, subjectOf{device: m.Device})
+	}
+	return list
+}
+
+// skip moves the connection to the dispatcher's position if no record on the way concerns it.
+func (c *Conn) skip() bool {
+	subjects, d := c.subjects(), c.l.dispatcher
+	if subjects == nil {
+		return false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !c.at.Before(d.at) || !d.clear(c.at, subjects) {
+		return false
+	}
+	c.at, c.seq = d.at, d.seq
+	return true
+}
+
+// clear reports whether no record that the dispatcher has read after a position concerns the
+// subjects. The caller holds mu.
+func (d *dispatcher) clear(after fsm.Position, subjects []subjectOf) bool {
+	return d.last != nil && !after.Before(d.all) && !slices.ContainsFunc(subjects, func(s subjectOf) bool { return after.Before(d.last[s]) })
+}
+
 // awaitFeed returns a channel that is closed when the connection has to read the feed again:
 // changed, unless it parks. seen are the terms from before its last pass.
 func (c *Conn) awaitFeed(changed <-chan struct{}, seen terms) <-chan struct{} {
-	s := &c.Session
-	if !s.met || s.owes || len(s.queue)+len(s.pending)+len(c.due)+len(c.held) > 0 || c.gap != nil || c.fetching || c.paused() || len(s.monitors.byXref) > maxParkedMonitors {
+	s, subjects := &c.Session, c.subjects()
+	if subjects == nil || s.owes || len(s.queue)+len(s.pending)+len(c.due)+len(c.held) > 0 || c.gap != nil || c.fetching || c.paused() {
 		return changed
 	}
-	p := &parking{subjects: []subjectOf{{session: s.ID}}, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}
-	for _, m := range s.monitors.byXref {
-		if m.typ != fsmpb.MonitorType_DEVICE_TYPE || m.Device == "" {
-			return changed
-		}
-		p.subjects = append(p.subjects, subjectOf{device: m.Device})
-	}
+	p := &parking{subjects: subjects, woken: make(chan struct{}), cursor: cursor{c.at, c.seq}}
 	if !c.l.dispatcher.park(p, seen) {
 		return changed
 	}
@@ -93,18 +130,18 @@ func (c *Conn) unpark() {
 	}
 }
 
-// park fails if the dispatcher has passed something that the connection has not seen.
+// park fails if the dispatcher has passed something that the connection must see.
 func (d *dispatcher) park(p *parking, seen terms) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.parked) == 0 {
-		d.cursor, d.terms, d.since = p.cursor, seen, time.Now()
+	if d.last == nil {
+		d.cursor, d.all, d.terms, d.woke, d.last = p.cursor, p.at, seen, time.Now(), make(map[subjectOf]fsm.Position)
 		signal(d.first)
 	}
-	if p.at.Before(d.at) || seen != d.terms {
+	if !d.clear(p.at, p.subjects) || seen != d.terms {
 		return false
 	}
-	d.parked[p] = true
+	d.parked[p], d.used = true, true
 	for _, s := range p.subjects {
 		d.by[s] = append(d.by[s], p)
 	}
@@ -134,7 +171,9 @@ func (d *dispatcher) wakeAll() {
 	}
 }
 
-func (d *dispatcher) wakeFor(s subjectOf) {
+// wakeFor notes that the record at a position concerns a subject.
+func (d *dispatcher) wakeFor(s subjectOf, at fsm.Position) {
+	d.last[s] = at
 	for len(d.by[s]) > 0 {
 		d.wake(d.by[s][0])
 	}
@@ -156,53 +195,58 @@ func (l *Listener) dispatch(ctx context.Context) {
 	}
 }
 
-// pass reads the new records, and reports whether connections are still parked.
+// pass reads the new records, and reports whether the dispatcher is still running.
 func (d *dispatcher) pass(l *Listener) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.parked) == 0 {
+	if d.last == nil {
 		return false
 	}
 	v := l.d.Replica.View()
-	if l.termsOf(v) != d.terms || v.Feed().After(d.at, func(r *fsm.Record) bool {
-		if r.Switch == "" || r.Switch == l.place.Switch {
-			d.wakeConcerned(r)
+	stop := l.termsOf(v) != d.terms || len(d.last) > maxSubjects || v.Feed().AfterIn(l.place.Switch, d.at, func(at fsm.Position, r *fsm.Record) bool {
+		if r != nil {
+			d.wakeConcerned(r, at)
 		}
-		d.cursor = cursor{fsm.PositionOf(r.Position), d.seq + 1}
-		return len(d.parked) > 0
-	}) != nil || time.Since(d.since) >= maxParked {
-		d.wakeAll()
+		d.cursor = cursor{at, d.seq + 1}
+		return true
+	}) != nil
+	if stop || time.Since(d.woke) >= maxParked {
+		if d.wakeAll(); stop || !d.used {
+			d.last = nil
+		}
+		d.woke, d.used = time.Now(), false
 	}
-	return len(d.parked) > 0
+	return d.last != nil
 }
 
 // wakeConcerned wakes the connections for which Conn.record may do something with a record.
-func (d *dispatcher) wakeConcerned(r *fsm.Record) {
+func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call:
 		for _, h := range k.Call.Heard {
-			d.wakeFor(subjectOf{device: h.Device})
+			d.wakeFor(subjectOf{device: h.Device}, at)
 		}
 	case *fsmpb.Record_Agent:
-		d.wakeFor(subjectOf{device: k.Agent.Device})
+		d.wakeFor(subjectOf{device: k.Agent.Device}, at)
 	case *fsmpb.Record_Feature:
-		d.wakeFor(subjectOf{device: k.Feature.Device})
+		d.wakeFor(subjectOf{device: k.Feature.Device}, at)
 	case *fsmpb.Record_Private:
-		d.wakeFor(subjectOf{device: k.Private.Via})
+		d.wakeFor(subjectOf{device: k.Private.Via}, at)
 	case *fsmpb.Record_Relayed:
-		d.wakeFor(subjectOf{device: k.Relayed.Device})
+		d.wakeFor(subjectOf{device: k.Relayed.Device}, at)
 	case *fsmpb.Record_Reply:
-		d.wakeFor(subjectOf{session: k.Reply.Session})
+		d.wakeFor(subjectOf{session: k.Reply.Session}, at)
 	case *fsmpb.Record_MonitorEnded:
-		d.wakeFor(subjectOf{session: k.MonitorEnded.Session})
+		d.wakeFor(subjectOf{session: k.MonitorEnded.Session}, at)
 	case *fsmpb.Record_Session:
-		d.wakeFor(subjectOf{session: k.Session.Session})
+		d.wakeFor(subjectOf{session: k.Session.Session}, at)
 	case *fsmpb.Record_Route:
-		d.wakeFor(subjectOf{session: k.Route.Session})
+		d.wakeFor(subjectOf{session: k.Route.Session}, at)
 	case *fsmpb.Record_RouteOver:
-		d.wakeFor(subjectOf{session: k.RouteOver.Session})
+		d.wakeFor(subjectOf{session: k.RouteOver.Session}, at)
 	case *fsmpb.Record_Unsynced, *fsmpb.Record_Renamed:
 	default:
+		d.all = at
 		d.wakeAll()
 	}
 }

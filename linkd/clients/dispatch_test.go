@@ -85,6 +85,11 @@ func TestDispatcherWakesOnlyTheConcerned(t *testing.T) {
 		if park(conns[9]) {
 			t.Error("a connection parked with unread events")
 		}
+		conns[1].unpark()
+		conns[1].at, conns[1].seq = before.Last(), before.Total()
+		if !conns[1].skip() || conns[1].seq != m.View().Feed().Total() || conns[9].skip() {
+			t.Error("a connection must skip other devices' events, and none of its own")
+		}
 		if conns[0].unpark(); conns[0].at != m.View().Feed().Last() {
 			t.Errorf("a connection without events reads on after %v, want the end of the feed", conns[0].at)
 		}

@@ -30,28 +30,33 @@ func (c *Conn) pump() {
 			c.gap = nil
 			c.mark(c.at)
 		}
-		v := c.View()
-		err := v.Feed().After(c.at, func(r *fsm.Record) bool {
-			if (r.Switch == "" || r.Switch == c.l.place.Switch) && c.awaitsSecret(r) {
+		c.skip()
+		v, skipped := c.View(), false
+		err := v.Feed().AfterIn(c.l.place.Switch, c.at, func(at fsm.Position, r *fsm.Record) bool {
+			if r != nil && c.awaitsSecret(r) {
 				return false
 			}
-			c.at = fsm.PositionOf(r.Position)
-			c.seq++
+			c.at = at
+			if c.seq++; r == nil {
+				return true
+			}
+			before := len(c.Out)
 			c.record(v, r)
 			if c.gap != nil || c.ended != nil {
 				return false
 			}
 			c.mark(c.at)
+			skipped = len(c.Out) > before && c.skip()
 			if len(c.Out) >= flushAt {
 				c.Flush()
 			}
-			return !c.paused()
+			return !skipped && !c.paused()
 		})
 		if err != nil {
 			c.fellBehind(v, err)
 			return
 		}
-		if c.gap == nil && !c.at.Before(v.Feed().Last()) {
+		if !skipped && c.gap == nil && !c.at.Before(v.Feed().Last()) {
 			c.seq = v.Feed().Total()
 			due := c.due
 			c.due = nil
