@@ -15,11 +15,13 @@ const (
 	unpaced = 8                    // entries in a row that go at once: a takeover, a call's copies
 )
 
-// patient says whether a command can wait for others: an event, a device snapshot, or tidying up.
+// patient says whether a command can wait for others: a call's event, any relayed event, or tidying up.
 func patient(c *fsmpb.Command) bool {
 	switch c.GetFact().GetBody().(type) {
-	case *fsmpb.Fact_Call, *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private, *fsmpb.Fact_Other, *fsmpb.Fact_DeviceSnapshot:
+	case *fsmpb.Fact_Call:
 		return true
+	case *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private, *fsmpb.Fact_Other:
+		return c.GetFact().Verbatim != nil
 	}
 	return c.GetExpire() != nil || c.GetSessionProgress() != nil
 }

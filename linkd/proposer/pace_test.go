@@ -37,12 +37,9 @@ func TestPace(t *testing.T) {
 				t.Errorf("6,000 events within a second took %d entries, want one in %v", n, pace)
 			}
 		},
-		"agent events and device snapshots share them too": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
+		"relayed agent events share them too": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
 			for i := range 6000 {
-				f := &fsmpb.Fact{Epoch: 1, Ordinal: uint64(i + 1), Body: &fsmpb.Fact_Agent{Agent: new(fsmpb.AgentEvent)}}
-				if i%2 == 0 {
-					f.Body = &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: new(fsmpb.DeviceSnapshot)}
-				}
+				f := &fsmpb.Fact{Epoch: 1, Ordinal: uint64(i + 1), Verbatim: new(fsmpb.Verbatim), Body: &fsmpb.Fact_Agent{Agent: new(fsmpb.AgentEvent)}}
 				if err := s.Send(t.Context(), func(uint64) *fsmpb.Command { return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}} }, nil); err != nil {
 					t.Fatal(err)
 				}
