@@ -57,6 +57,7 @@ func (t routes) offer(r *Route, why string) {
 	r.Call = t.calls.became(r.Call)
 	c := t.calls.at(r.Call)
 	r.Calling, r.Data, r.Registration = CallingOf(c), attachedTo(c), 0
+	point, _ := t.devices.find(r.Switch, r.Device)
 	switch next := t.routersLeft(r); {
 	case t.timeMS >= lastChance(r):
 		t.byDefault(r, why)
@@ -66,7 +67,7 @@ func (t routes) offer(r *Route, why string) {
 	case t.awaitsRouter(r):
 		r.DueMs = lastChance(r)
 		t.put(r)
-	case len(r.Tried) > 0:
+	case len(r.Tried) > 0, t.firstRoutable(point) != "":
 		t.byDefault(r, why)
 	default: // Holdline does not route here, unless a router registers
 		r.DueMs = 0

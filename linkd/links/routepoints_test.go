@@ -353,17 +353,27 @@ func TestRoutePointWaitsForItsRouter(t *testing.T) {
 	})
 }
 
-// Another application may route where no client of ours has registered.
-func TestRoutePointWithoutRouterIsLeftAlone(t *testing.T) {
+// Without a router, calls take the default route. Without that too, another application may route.
+func TestRoutePointWithoutRouter(t *testing.T) {
 	onBothSwitches(t, func(t *testing.T, r *router) {
-		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "sw", Devices: []*fsmpb.DeviceSetup{
-			{Id: "6000", Kind: fsmpb.DeviceKind_ROUTE_POINT, DefaultRoute: "1905"},
-		}}}})
+		setDefault := func(to string) {
+			r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "sw", Devices: []*fsmpb.DeviceSetup{
+				{Id: "6000", Kind: fsmpb.DeviceKind_ROUTE_POINT, DefaultRoute: to},
+			}}}})
+		}
+		setDefault("1905")
 		route := r.arrives("+19005550001")
 		r.hears(9500*time.Millisecond, "end routeingTimerExpired")
 		r.want(route.Call, "+19005550001 connected, 1905 alerting")
 
 		r.client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_CancelRouter{CancelRouter: &fsmpb.CancelRouter{Registration: route.Registration}}})
+		setDefault("1906")
+		r.do(switchsim.Move{Action: "inbound", Device: "+19005550003", To: "6000"})
+		if r.hears(time.Second, ""); r.callAt("1906", "alerting") == 0 {
+			t.Error("the call has not taken the default route")
+		}
+
+		setDefault("")
 		r.do(switchsim.Move{Action: "inbound", Device: "+19005550002", To: "6000"})
 		r.hears(9500*time.Millisecond, "")
 		if r.callAt("6000", "queued") == 0 {
