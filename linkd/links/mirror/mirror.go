@@ -55,6 +55,7 @@ type Mirror struct {
 	lastOwn      time.Time
 	began        time.Time            // the epoch's first fact took effect
 	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
+	voided       time.Time            // when events were last moved to a flow's void
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
 	forgot  time.Time // when all that waited was last dropped
@@ -73,6 +74,7 @@ type flow struct {
 	over    time.Time   // when something was left over: it was given up without its copy
 	waiting []*keptFact // of ours, that did not take effect yet
 	credits []keptFact  // that took effect, and that ours did not bring yet
+	void    []*keptFact // of ours, given up because they seemed to predate the other monitor
 	last    time.Time
 }
 
@@ -123,6 +125,9 @@ func (m *Mirror) Commit(f *fsmpb.Fact) {
 			m.passOver(via, name, s)
 		}
 		if own = m.candidate(m.flows[via], waits, m.theirNames); own == "" {
+			if m.cancelVoid(f, m.flows[via], name, now) {
+				return
+			}
 			s := m.flow(m.unpaired, via, name, nil, now)
 			s.last = now
 			s.credit(f, now)
@@ -146,6 +151,7 @@ func (m *Mirror) Commit(f *fsmpb.Fact) {
 	case i > 0: // the other one passed over those before
 		m.took(s, i+1)
 		s.dropCredits()
+	case len(s.void) > 0 && m.cancelVoid(f, map[string]*flow{own: s}, "", now):
 	case len(s.waiting) > 0 && s.aligned:
 		m.disagree(via, own)
 		s.credit(f, now)
@@ -241,6 +247,7 @@ func (m *Mirror) passOver(via, name string, s *flow) {
 		return
 	}
 	missed := s.aligned && !s.waiting[n-1].at.Before(heard) // the other connection was to bring it
+	m.keepVoid(s, s.waiting[:n])
 	if m.took(s, n); missed {
 		m.disagree(via, name)
 	}

@@ -1,0 +1,47 @@
+package mirror
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// A partitioned node receives a call's events, and only later applies the epoch that carried them.
+// A second call looks the same, and is committed before its copies arrive.
+func TestMirror_CatchesUpOnANewEpoch(t *testing.T) {
+	for link, names := range map[string][2]string{"ours": {"900", "901"}, "theirs": {"77", "78"}} {
+		t.Run(link, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m := New("ours", 1000)
+				m.Watched("1000", 1)
+				m.Keep(monitorUp("1000"))
+				commit := func(facts ...*fsmpb.Fact) {
+					for _, f := range facts {
+						f.Link, f.Epoch = link, 2
+						m.Commit(f)
+					}
+				}
+				time.Sleep(2 * Quiet)
+				arrive(m, "1000 DELIVERED 900 1000", false)
+				arrive(m, "1000 ESTABLISHED 900 1000", false)
+				time.Sleep(time.Second)
+				commit(monitorUp("1000"), &fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true}}},
+					fact("1000 DELIVERED "+names[0]+" 1000"), fact("1000 ESTABLISHED "+names[0]+" 1000"))
+				time.Sleep(2 * time.Second)
+				commit(fact("1000 DELIVERED " + names[1] + " 1000"))
+				arrive(m, "1000 DELIVERED 901 1000", false)
+				arrive(m, "1000 HELD 900 1000", false)
+				for i, want := range []string{"900", "901"} {
+					if got := m.Name("1000", &fsmpb.CallName{Link: link, Call: names[i], Epoch: 2}); got != want {
+						t.Errorf("call %s is %q on our connection, want %s", names[i], got, want)
+					}
+				}
+				if left := m.Left(false)[1:]; len(left) != 1 || words(left[0]) != "1000 HELD 900 1000" || m.Mismatches() != 0 {
+					t.Errorf("left %v after %d mismatches, want only Held and none", left, m.Mismatches())
+				}
+			})
+		})
+	}
+}
