@@ -37,6 +37,14 @@ func (s *factSink) inherit(all bool) (first *fsmpb.Fact, left []*fsmpb.Fact) {
 	return inheritanceFact(h), append(left, events...)
 }
 
+// inheritResumed keeps the monitors and call IDs of a connection that this node also drove in the
+// epoch before. v and sw are the state before the claim.
+func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch) {
+	if a.before != nil && a.before.epoch == sw.Epoch && v.Level() >= fsm.LevelInheritance {
+		a.sink.resumed = inheritanceFact(&fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)})
+	}
+}
+
 func inheritanceFact(h *fsmpb.Inheritance) *fsmpb.Fact {
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: h}}
 }

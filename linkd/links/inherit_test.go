@@ -96,3 +96,30 @@ func TestTakeoverStartsWhatTheStandbyLacks(t *testing.T) {
 		}
 	})
 }
+
+// Nothing but the switch's call ID identifies a call with a withheld number and no linkage ID.
+func TestReelectedLeaderKeepsCallIDs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *switchsim.Options) {
+			o.CSTA.NoLinkage, o.Habits.HideCallers, o.Habits.TrunkConnections = true, true, true
+		}, "a")
+		defer r.close()
+		r.configure("relay", "true")
+		r.begin("a")
+		r.do(switchsim.Move{Action: "inbound", To: "1900"})
+		r.do(switchsim.Move{Action: "answer", Device: "1900"})
+		time.Sleep(2 * mirror.Quiet)
+		before := r.epoch()
+		r.nodes["a"].resign()
+		time.Sleep(100 * time.Millisecond)
+		r.nodes["a"].lead()
+		r.await(5*time.Second, "the next epoch", func(v *fsm.State) bool { return r.epoch() > before && ready(v) })
+		time.Sleep(time.Second)
+		if sw, _ := r.state().Switch("sw"); fsm.NameEpoch(sw) != before || fsm.MonitorEpoch(sw) != before {
+			t.Errorf("call IDs are of epoch %d and monitors of %d, want those of %d", fsm.NameEpoch(sw), fsm.MonitorEpoch(sw), before)
+		}
+		if n := r.state().Counters(); n.Unsynced+n.Repairs != 0 || r.state().CallCount() != 1 {
+			t.Errorf("snapshots corrected %d parties and %d streams, and %d calls are up", n.Unsynced, n.Repairs, r.state().CallCount())
+		}
+	})
+}

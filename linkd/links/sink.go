@@ -28,6 +28,7 @@ type factSink struct {
 	mirror   *mirror.Mirror // nil: nobody else reads the switch
 	unwatch  func()         // ends what the mirror is told
 	kept     []*fsmpb.Fact  // without a mirror
+	resumed  *fsmpb.Fact    // the inheritance of a connection that was driven before; else nil
 	opened   chan struct{}  // closed when all that was kept is on its way
 	overflow chan struct{}  // closed when more than limit facts are kept
 	epoch    uint64
@@ -194,8 +195,7 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("facts of link "+s.link, unapplied)
-	var inherited *fsmpb.Fact
-	left := s.kept
+	inherited, left := s.resumed, s.kept
 	if s.mirror != nil {
 		inherited, left = s.inherit(all)
 	}

@@ -60,6 +60,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 		return fmt.Errorf("claim link %s: %w", a.link.name, err)
 	}
 	a.epoch, a.leader.complete = claim.ID, false
+	a.inheritResumed(v, sw)
 	a.sink.open(a.epoch, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts, all)
 	a.read() // not before: what a driver kept may be more than the sink keeps
 	a.m.o.Mark(failover.Claimed, a.sw)
