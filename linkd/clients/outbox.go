@@ -172,6 +172,15 @@ func (o *outbox) run() {
 	}
 }
 
+// unackedOf gives a function that counts the bytes written to a connection that its peer has not
+// received. A simulated connection counts them itself.
+func unackedOf(nc net.Conn) func() (int, bool) {
+	if c, ok := nc.(interface{ Unacknowledged() int }); ok {
+		return func() (int, bool) { return c.Unacknowledged(), true }
+	}
+	return unackedOfTCP(nc)
+}
+
 // write reports whether all went out.
 func (o *outbox) write(octets []byte) bool {
 	_ = o.nc.SetWriteDeadline(time.Now().Add(o.timeout))

@@ -7,10 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unackedOf gives a function that asks TCP how many of the octets written to a
+// unackedOfTCP gives a function that asks TCP how many of the octets written to a
 // connection the peer hasn't acknowledged. They die with this process's socket,
 // so their events count as not delivered.
-func unackedOf(nc net.Conn) func() (int, bool) {
+func unackedOfTCP(nc net.Conn) func() (int, bool) {
 	if secured, ok := nc.(*tls.Conn); ok {
 		nc = secured.NetConn() // which has a little more to write: that counts as not arrived
 	}

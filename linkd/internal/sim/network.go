@@ -227,6 +227,7 @@ type conn struct {
 	at       net.Addr
 	far      *conn
 	in       []segment
+	inFlight int // bytes written that the far end has not read
 	deadline time.Time
 	blocked  time.Time // since when nothing can arrive
 	silenced bool
@@ -258,9 +259,17 @@ func (c *conn) Write(b []byte) (int, error) {
 		return 0, &net.OpError{Op: "write", Net: "tcp", Err: c.broken}
 	}
 	if len(b) > 0 {
+		c.inFlight += len(b)
 		c.send(slices.Clone(b))
 	}
 	return len(b), nil
+}
+
+// Unacknowledged stands in for the kernel's count of bytes that TCP has not delivered.
+func (c *conn) Unacknowledged() int {
+	c.owner.mu.Lock()
+	defer c.owner.mu.Unlock()
+	return c.inFlight
 }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -311,6 +320,7 @@ func (c *conn) receive(b []byte) (n int, until time.Time, err error) {
 		return 0, until, io.EOF
 	default:
 		n = copy(b, c.in[0].data)
+		c.far.inFlight -= n
 		if c.in[0].data = c.in[0].data[n:]; len(c.in[0].data) == 0 {
 			c.in = c.in[1:]
 		}

@@ -180,7 +180,9 @@ func (w *world) check(want *expectation) {
 			}
 		}
 		for _, fault := range report.Faults[len(o.report.Faults):] {
-			if !w.crossed(fault) {
+			// Without a quorum MonitorStart fails. The client must still have its monitors in the end.
+			refused := !want.quorum && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
+			if !w.crossed(fault) && !refused {
 				w.fail("protocol violation: %s", fault)
 			}
 		}
