@@ -49,6 +49,8 @@ type Options struct {
 	// Applied calls fn with each fact that takes effect from now on, in the order
 	// of the log, until stop is called; fn must not wait.
 	Applied func(fn func(*fsmpb.Fact)) (stop func())
+	// Late is called by such a fn, and returns how far behind the leader the fact is applied; nil: never.
+	Late func() time.Duration
 	// Ended tells at once whether another node's process is known to have ended, so that
 	// its connections are closed.
 	Ended func(node string) bool
@@ -126,6 +128,9 @@ type Manager struct {
 func New(o Options) *Manager {
 	none, cancel := context.WithCancel(context.Background())
 	cancel() // a leader may come and go before Run
+	if o.Late == nil {
+		o.Late = func() time.Duration { return 0 }
+	}
 	m := &Manager{
 		run: none, looked: make(chan struct{}),
 		o: o, log: o.Logger, metrics: newMetrics(o.Metrics, o.Logger),

@@ -134,7 +134,7 @@ func (s *factSink) startMirror(l *link) {
 		s.beforeClaim(func(m *mirror.Mirror) {
 			if f == nil { // the state comes from a snapshot, which has most of what waits here
 				m.Restart()
-			} else if m.Commit(f); !m.LacksMonitors() {
+			} else if m.CommitLate(f, s.m.o.Late()); !m.LacksMonitors() {
 				return
 			}
 			s.tellMonitors(m, l)

@@ -27,6 +27,7 @@ type Replica struct {
 	clock   Clock
 	fatal   func(error) // this node can't go on
 	spoil   bool
+	late    lateness
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -186,6 +187,7 @@ func (r *Replica) WatchFacts(fn func(*fsmpb.Fact)) (stop func()) {
 func (r *Replica) tellWatchers(e *fsmpb.Entry, results []fsm.Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.late.observe(e.TimeMs)
 	for i, c := range e.Commands {
 		f := c.GetFact()
 		if f == nil || results[i].Err != nil || results[i].Again {

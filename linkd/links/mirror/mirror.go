@@ -55,7 +55,6 @@ type Mirror struct {
 	lastOwn      time.Time
 	began        time.Time            // the epoch's first fact took effect
 	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
-	voided       time.Time            // when events were last moved to a flow's void
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
 	forgot  time.Time // when all that waited was last dropped
@@ -74,7 +73,6 @@ type flow struct {
 	over    time.Time   // when something was left over: it was given up without its copy
 	waiting []*keptFact // of ours, that did not take effect yet
 	credits []keptFact  // that took effect, and that ours did not bring yet
-	void    []*keptFact // of ours, given up because they seemed to predate the other monitor
 	last    time.Time
 }
 
@@ -95,20 +93,26 @@ func New(link string, limit int) *Mirror {
 }
 
 // Commit takes a fact that took effect: it cancels its copy, or leaves a credit.
-func (m *Mirror) Commit(f *fsmpb.Fact) {
+func (m *Mirror) Commit(f *fsmpb.Fact) { m.CommitLate(f, 0) }
+
+// CommitLate is Commit on a node that applies the fact some time after it was proposed. Our events
+// of that time are newer than the other connection's epoch, monitors and snapshots, and must be kept.
+func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	now := time.Now()
+	proposed := now.Add(-late)
 	if f.Epoch != m.epoch {
-		m.newEpoch(f, now)
+		m.readAll(now)
+		m.newEpoch(f, proposed)
 	}
 	if h := f.GetInheritance(); fsm.Inherits(h, f.Ordinal) {
 		m.inherited(h)
 	}
 	if u := f.GetMonitor(); u != nil {
 		m.readAll(now) // it says nothing of what came before
-		m.theirMonitor(u, now)
+		m.theirMonitor(u, proposed)
 	}
 	if s := f.GetDeviceSnapshot(); s.GetCallsKnown() {
-		m.compared[s.Device] = now
+		m.compared[s.Device] = proposed
 	}
 	via, name := FlowOf(f)
 	if via == "" {
@@ -125,9 +129,6 @@ func (m *Mirror) Commit(f *fsmpb.Fact) {
 			m.passOver(via, name, s)
 		}
 		if own = m.candidate(m.flows[via], waits, m.theirNames); own == "" {
-			if m.cancelVoid(f, m.flows[via], name, now) {
-				return
-			}
 			s := m.flow(m.unpaired, via, name, nil, now)
 			s.last = now
 			s.credit(f, now)
@@ -151,7 +152,6 @@ func (m *Mirror) Commit(f *fsmpb.Fact) {
 	case i > 0: // the other one passed over those before
 		m.took(s, i+1)
 		s.dropCredits()
-	case len(s.void) > 0 && m.cancelVoid(f, map[string]*flow{own: s}, "", now):
 	case len(s.waiting) > 0 && s.aligned:
 		m.disagree(via, own)
 		s.credit(f, now)
@@ -247,7 +247,6 @@ func (m *Mirror) passOver(via, name string, s *flow) {
 		return
 	}
 	missed := s.aligned && !s.waiting[n-1].at.Before(heard) // the other connection was to bring it
-	m.keepVoid(s, s.waiting[:n])
 	if m.took(s, n); missed {
 		m.disagree(via, name)
 	}
@@ -262,9 +261,8 @@ func (m *Mirror) passOverAll() {
 }
 
 // newEpoch begins with another connection on the other side.
-func (m *Mirror) newEpoch(first *fsmpb.Fact, now time.Time) {
-	m.readAll(now)
-	m.began, m.compared = now, make(map[string]time.Time)
+func (m *Mirror) newEpoch(first *fsmpb.Fact, began time.Time) {
+	m.began, m.compared = began, make(map[string]time.Time)
 	if m.epoch != 0 {
 		m.beforeMonitors, m.theirMonitors = m.theirMonitors, make(map[string]time.Time)
 		clear(m.unpaired)

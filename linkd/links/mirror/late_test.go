@@ -17,22 +17,22 @@ func TestMirror_CatchesUpOnANewEpoch(t *testing.T) {
 				m := New("ours", 1000)
 				m.Watched("1000", 1)
 				m.Keep(monitorUp("1000"))
-				commit := func(facts ...*fsmpb.Fact) {
+				commit := func(late time.Duration, facts ...*fsmpb.Fact) {
 					for _, f := range facts {
 						f.Link, f.Epoch = link, 2
-						m.Commit(f)
+						m.CommitLate(f, late)
 					}
 				}
 				time.Sleep(2 * Quiet)
 				arrive(m, "1000 DELIVERED 900 1000", false)
 				arrive(m, "1000 ESTABLISHED 900 1000", false)
-				time.Sleep(time.Second)
-				commit(monitorUp("1000"), &fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true}}},
+				arrive(m, "1000 HELD 900 1000", false) // the Raft log never gets it
+				time.Sleep(settle / 4)
+				commit(300*time.Millisecond, monitorUp("1000"), &fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "1000", CallsKnown: true}}},
 					fact("1000 DELIVERED "+names[0]+" 1000"), fact("1000 ESTABLISHED "+names[0]+" 1000"))
-				time.Sleep(2 * time.Second)
-				commit(fact("1000 DELIVERED " + names[1] + " 1000"))
+				time.Sleep(settle / 2)
+				commit(0, fact("1000 DELIVERED "+names[1]+" 1000"))
 				arrive(m, "1000 DELIVERED 901 1000", false)
-				arrive(m, "1000 HELD 900 1000", false)
 				for i, want := range []string{"900", "901"} {
 					if got := m.Name("1000", &fsmpb.CallName{Link: link, Call: names[i], Epoch: 2}); got != want {
 						t.Errorf("call %s is %q on our connection, want %s", names[i], got, want)

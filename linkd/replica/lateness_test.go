@@ -1,0 +1,25 @@
+package replica
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestLateness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const start = 1_800_000_000_000
+		var r Replica
+		for i, step := range []struct{ wait, entry, want int64 }{
+			{0, 0, 0}, {1000, 1000, 0},
+			{20_000, 2000, 19_000}, {0, 15_000, 6000}, {0, 21_000, 0}, // a partition heals
+			{6000, 25_000, 2000}, {6000, 31_000, 0}, // log time stood still for 2 s
+			{1000, 90_000, 0}, {1000, 91_000, 0}, // it catches up
+		} {
+			time.Sleep(time.Duration(step.wait) * time.Millisecond)
+			if r.late.observe(start + step.entry); r.Late().Milliseconds() != step.want {
+				t.Errorf("step %d: %s late, want %d ms", i, r.Late(), step.want)
+			}
+		}
+	})
+}
