@@ -60,7 +60,8 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 
 test: ## every test that fits into minutes
-	go test -timeout 15m $$(go list ./... | grep -vxF "$$(go list $(CLUSTERS))")
+# Less garbage collection saves the compiler and the simulations CPU time.
+	GOGC=300 go test -timeout 20m $$(go list ./... | grep -vxF "$$(go list $(CLUSTERS))")
 # Uncached: drill builds linkd itself, which Go's test cache doesn't see.
 	go test -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
