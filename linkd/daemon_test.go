@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -64,13 +65,17 @@ func (l *lines) wait(t *testing.T, text string) {
 	}
 }
 
-// freeAddresses are some at which nobody listens.
+// freeAddresses are some at which nobody listens. They lie below the ephemeral ports, which other
+// tests and outgoing connections could take before a node opens them.
 func freeAddresses(t *testing.T, n int) (free []string) {
 	t.Helper()
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
+	const lowest, highest = 10240, 32767
+	for tries := 0; len(free) < n; tries++ {
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(highest-lowest+1)))
+		if err != nil && tries > 1000 {
 			t.Fatal(err)
+		} else if err != nil {
+			continue
 		}
 		defer l.Close() // at the end: each gets another port
 		free = append(free, l.Addr().String())
