@@ -37,5 +37,8 @@ func TestDefaultRouteWithoutARouter(t *testing.T) {
 			}
 			return false
 		})
+		if asked, _ := r.asked("RouteRegister"); asked != 1 {
+			t.Errorf("the switch received RouteRegister %d times, want once", asked)
+		}
 	})
 }

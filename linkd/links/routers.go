@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 // routers are the driven link's registrations as the router of route points.
@@ -39,15 +41,27 @@ func (r *routers) step(v *fsm.State) {
 		}
 	}
 	for device, j := range r.jobs {
-		// A client waits for the switch's response to a registration of its own.
-		again := pending[device] && l.GetLastOrdinal() >= j.fact
-		if (!wanted[device] || again) && j.up && !j.open {
+		switch {
+		case !j.up || j.open:
+		case pending[device] && l.GetLastOrdinal() >= j.fact:
+			r.confirm(device, j)
+		case !wanted[device]:
 			j.open = true
 			r.a.conn.Unroute(device, func() {
 				r.a.post(func() { j.open, j.up = false, false })
 			})
 		}
 	}
+}
+
+// confirm answers a client with the registration that the switch already has.
+func (r *routers) confirm(device string, j *job) {
+	j.open = true
+	r.a.m.wg.Go(func() { // the sink may wait for the Raft log
+		r.a.sink.Fact(driver.RouterFact(&fsmpb.RouterUp{Device: device, Up: true}))
+		last := r.a.sink.Last()
+		r.a.post(func() { j.open, j.fact = false, last })
+	})
 }
 
 // register retries ever more seldom, unless a client routes the device.
