@@ -270,6 +270,7 @@ func (t *TServer) snapshot(device string, e *element) {
 	}
 	t.update(func() {
 		m := t.monitors[device]
+		t.found(m.settled()) // any replay is over, and the snapshot includes the events in doubt
 		if m.synced {
 			for call, state := range parts {
 				if m.parts[call] != state {
