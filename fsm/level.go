@@ -52,6 +52,9 @@ const (
 	// messagesLost.
 	LevelGaps = 11
 
+	// levelOvertaken: a Delivered that overtook its transfer on another monitor is reported once.
+	levelOvertaken = 11
+
 	// LevelClock: log time catches up with the wall clock after an outage.
 	LevelClock = 11
 

@@ -199,6 +199,20 @@ func TestSingleStepTransfer(t *testing.T) {
 		2 delivered C | B=connected C=alerting`)
 }
 
+// The new party's monitor is ahead of the others.
+func TestSingleStepTransferOvertakenByDelivered(t *testing.T) {
+	r := connected(t, "C")
+	e := "Transferred x/A other=C list=x/B<x/B,x/C"
+	r.say("C: Delivered x/C calling=B\nA: " + e + "\nB: " + e)
+	r.seen()
+	r.say("B: Delivered x/C calling=B")
+	if r.sinceLevel(levelOvertaken, "once") == "" {
+		r.want("1 delivered C | B=connected C=alerting")
+	} else {
+		r.want("")
+	}
+}
+
 // Nobody is watched until the new party rings: the call waits for it.
 func TestSingleStepTransferOfOutsideCall(t *testing.T) {
 	r := newRig(t, "A", "C")

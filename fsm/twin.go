@@ -135,14 +135,16 @@ func (src *source) twinOf(c *Call, typ fsmpb.EventType, dev, via string) int {
 
 // toldSince tells whether an event of this kind told of the device since the
 // call last became another: what Transferred or Conferenced lists comes again
-// as an event of its own.
+// as an event of its own, unless the device's own Delivered overtook it.
 func (t *txn) toldSince(c *Call, typ fsmpb.EventType, dev string) bool {
 	for i := len(c.Recent) - 1; i >= 0; i-- {
 		switch tr := c.Recent[i]; {
 		case tr.Device == dev && tr.Type == typ:
 			return true
 		case tr.Type == fsmpb.EventType_TRANSFERRED || tr.Type == fsmpb.EventType_CONFERENCED:
-			return false
+			return t.level >= levelOvertaken && typ == fsmpb.EventType_DELIVERED && slices.ContainsFunc(c.Recent[:i], func(o *fsmpb.Transition) bool {
+				return o.Type == typ && o.Device == dev && slices.Index(o.Seen, dev) == 0
+			})
 		}
 	}
 	return true
