@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -40,9 +41,16 @@ func (s *stage) everyEventTold(since mark) {
 		s.t.Fatal(err)
 	}
 	told := make([]map[string][]tserver.Entry, len(s.TServers))
-	for i, c := range s.TServers {
-		told[i] = c.Journal()
-	}
+	s.until("there are 1,000 events to compare", func(context.Context) bool {
+		n := 0
+		for i, c := range s.TServers {
+			told[i] = c.Journal()
+			for device, have := range told[i] {
+				n += len(have) - since.told[i][device]
+			}
+		}
+		return n >= 1000
+	})
 	happened := map[string][]tserver.Entry{}
 	for _, tr := range s.Switch.History(since.seq - min(since.seq, underWay)) {
 		name := tserver.EventName(tr.Event)
@@ -65,9 +73,6 @@ func (s *stage) everyEventTold(since mark) {
 		}
 	}
 	s.t.Logf("%d events compared with what the switch did", compared)
-	if compared < 1000 {
-		s.t.Errorf("only %d events were compared", compared)
-	}
 }
 
 // follow checks that what a client was told of a device is what happened there.
