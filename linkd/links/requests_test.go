@@ -139,9 +139,10 @@ func TestIntentsOfADeadLeaderStay(t *testing.T) {
 // A request that was not written when its link died goes out on the next one.
 func TestLinkDiesBeforeTheRequestIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
+		r := stillRig(t, nil, "a")
 		defer r.close()
 		r.configure("max_outstanding", "1")
+		r.nodes["a"].start()
 		r.begin("a")
 		r.fault(switchsim.Fault{Kind: "mute", Services: []string{"SetDoNotDisturb"}})
 		first := r.request(&fsmpb.Request{Service: fsmpb.Service_SET_DO_NOT_DISTURB, Device: "1900", On: true})

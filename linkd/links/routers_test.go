@@ -15,9 +15,10 @@ import (
 // crossRefIdentifier may be another call's.
 func TestRouteSelectOfALostAssociation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, nil, "a")
+		r := stillRig(t, nil, "a")
 		defer r.close()
-		r.configure("max_outstanding", "1")
+		r.configure("max_outstanding", "1") // before the first link opens
+		r.nodes["a"].start()
 		r.begin("a")
 		r.client(&fsmpb.ClientCommand{Invoke: 2, Body: &fsmpb.ClientCommand_RegisterRouter{RegisterRouter: &fsmpb.RegisterRouter{Device: "6000"}}})
 		time.Sleep(5 * time.Second)
