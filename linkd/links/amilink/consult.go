@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,6 +21,9 @@ func (r *request) consult() error {
 	}
 	c, err := r.connected()
 	if err != nil {
+		return err
+	}
+	if err := r.awaitBridge(c); err != nil {
 		return err
 	}
 	var first *call
@@ -58,6 +62,26 @@ func (r *request) consult() error {
 		}
 		return true
 	})
+}
+
+// awaitBridge waits while a channel's call has been answered and its parties are still entering
+// their bridge. Established is reported at the answer, a moment before a transfer is possible.
+func (r *request) awaitBridge(c *channel) error {
+	w := &watcher{seen: make(chan error, 1), shows: func() bool {
+		return c.call == nil || !r.picture.waits(c) || c.call.find(func(x *channel) bool { return x.answered && x.dialler != nil }) == nil
+	}}
+	r.InTurn(func() {
+		if w.shows() {
+			w.seen <- nil
+		} else {
+			r.watchers = append(r.watchers, w)
+		}
+	})
+	defer r.InTurn(func() { r.watchers = slices.DeleteFunc(r.watchers, func(x *watcher) bool { return x == w }) })
+	if r.wait(w.seen) != nil {
+		return errWrongState // nothing has been written
+	}
+	return nil
 }
 
 // consulting finds the channel that talks in the request's active call and holds its held one.
