@@ -1,9 +1,9 @@
 package main
 
 const description = `Simulates devices, agents and calls, and reports them to CTI clients over
-CSTA XML (ECMA-323 Annex J framing, with or without ECMA-354 sessions),
-BroadWorks Xsi (Xsi-Events and Xsi-Actions over HTTP) or the Asterisk Manager
-Interface (user cti, secret secret).
+CSTA XML (ECMA-323 Annex J framing, with or without ECMA-354 sessions), CSTA in
+ASN.1 BER (--encoding ber), BroadWorks Xsi (Xsi-Events and Xsi-Actions over
+HTTP) or the Asterisk Manager Interface (user cti, secret secret).
 
 EXAMPLE
 

@@ -1,7 +1,7 @@
 // Package switchsim is a simulated telephony switch that speaks CSTA XML (ECMA-323, ECMA-354) to CTI clients, or Xsi as
 // BroadWorks does, or AMI as Asterisk does: the far end of Holdline's link drivers, and the judge of what those send. It puts together what the
 // packages below it are, and serves it over HTTP. It never pauses, holds or sends again for a client's sake, and shares no
-// code with the codecs under test.
+// code with the codecs under test. For BER, callers wrap its connections with package cstaber.
 //
 //	model      calls, devices, agents, queues, the people who make traffic: everything that is so, and no protocol
 //	host       lets the model live in real time, with faults, for any number of faces
