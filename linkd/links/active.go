@@ -29,7 +29,7 @@ type activeLink struct {
 	sw       string
 	link     *link
 	conn     driver.Conn
-	settings Settings
+	settings Settings // at the time of the claim; see current
 	log      hclog.Logger
 
 	sink    *factSink
@@ -67,6 +67,10 @@ func newActiveLink(s *switchLeader, l *link, conn driver.Conn, settings Settings
 	a.stuckCalls.a = a
 	return a
 }
+
+// current returns the link's present settings. Only leadersOptions may be read from them: the
+// connection keeps the others that it was opened with.
+func (a *activeLink) current() *Settings { return &a.link.config.Load().settings }
 
 // run looks and acts until the connection is over or not ours any more.
 func (a *activeLink) run(ctx context.Context) error {

@@ -22,7 +22,7 @@ type pace struct {
 }
 
 // due is when a request may be sent, with the gaps of a link whose switch says status.
-func (p *pace) due(q *fsmpb.Request, s Settings, status string) (at time.Time) {
+func (p *pace) due(q *fsmpb.Request, s *Settings, status string) (at time.Time) {
 	least := time.Duration(0)
 	switch status {
 	case fsm.StatusOverloadImminent, fsm.StatusOverloadReached:

@@ -95,7 +95,7 @@ func (r *requests) step(ctx context.Context, v *fsm.State) {
 		case err == nil && i.Request.Relay.GetQuery():
 			r.query(ctx, i, d)
 		case err == nil:
-			if at := r.pace.due(i.Request, a.settings, a.conn.Status()); time.Until(at) > 0 {
+			if at := r.pace.due(i.Request, a.current(), a.conn.Status()); time.Until(at) > 0 {
 				a.wakeAt(at)
 				continue
 			}

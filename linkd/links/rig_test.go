@@ -453,13 +453,14 @@ var stateNames = map[fsmpb.ConnectionState]string{
 	fsmpb.ConnectionState_HOLD: "hold", fsmpb.ConnectionState_QUEUED_STATE: "queued", fsmpb.ConnectionState_FAIL: "fail",
 }
 
-// configure changes a setting of the switch for connections to come. It takes
-// effect at once on those without monitors.
+// configure changes a setting of the switch, and returns when every running node has read it.
+// Connections without monitors are reopened at once.
 func (r *rig) configure(name, value string) {
 	sw, _ := r.state().Switch("sw")
 	settings := slices.DeleteFunc(slices.Clone(sw.Settings), func(o *fsmpb.Option) bool { return o.Name == name })
 	settings = append(settings, &fsmpb.Option{Name: name, Value: value})
 	r.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "sw", Protocol: sw.Protocol, Settings: settings}}}})
+	time.Sleep(provisionGap)
 	synctest.Wait()
 }
 

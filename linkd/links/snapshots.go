@@ -21,8 +21,15 @@ type snapshots struct {
 }
 
 func newSnapshots(a *activeLink) snapshots {
-	perSecond := a.settings.ResyncRate
-	return snapshots{a: a, jobs: make(jobs), limit: rate.NewLimiter(rate.Limit(perSecond), max(1, perSecond/10))}
+	return snapshots{a: a, jobs: make(jobs)}
+}
+
+// limiter returns the limiter for the current resync_rate.
+func (s *snapshots) limiter() *rate.Limiter {
+	if perSecond := s.a.current().ResyncRate; s.limit == nil || s.limit.Limit() != rate.Limit(perSecond) {
+		s.limit = rate.NewLimiter(rate.Limit(perSecond), max(1, perSecond/10))
+	}
+	return s.limit
 }
 
 // step takes snapshots of the devices that wait for one: those of clients'
@@ -52,7 +59,7 @@ func (s *snapshots) step(v *fsm.State) {
 			continue
 		}
 		if now := time.Now(); !fsm.Awaited(v, d) {
-			slot := s.limit.ReserveN(now, 1)
+			slot := s.limiter().ReserveN(now, 1)
 			if d := slot.DelayFrom(now); d > 0 {
 				slot.CancelAt(now)
 				a.wakeAt(now.Add(d))

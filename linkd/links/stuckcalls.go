@@ -34,7 +34,7 @@ type quietParty struct {
 // step asks about calls that have been quiet for too long.
 func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 	a := s.a
-	if a.settings.StuckCalls == "ignore" || !a.readiness.ready || a.m.o.SkipResync {
+	if !a.readiness.ready || a.m.o.SkipResync {
 		return
 	}
 	now := time.Now()
@@ -44,6 +44,9 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 	}
 	s.looked = now
 	a.wakeAt(now.Add(stuckCallsGap))
+	if a.current().StuckCalls == "ignore" {
+		return
+	}
 	logTime := max(v.TimeMS(), a.m.o.Clock.Boottime().Milliseconds()+a.offset)
 	asked := 0
 	still := make(map[quietParty]time.Time)

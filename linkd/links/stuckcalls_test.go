@@ -135,3 +135,22 @@ func TestAudit_Off(t *testing.T) {
 		}
 	})
 }
+
+// The setting applies to a link that is already active, in both directions.
+func TestAudit_SwitchedOnTheActiveLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := forgetting(t, &fsmpb.Settings{StuckAlertingMs: 60_000, StuckHeldMs: 60_000, StuckConnectedMs: 60_000})
+		defer r.close()
+		for _, step := range []struct {
+			setting string
+			stuck   int
+		}{{"ignore", 3}, {"ask", 0}} {
+			r.configure("stuck_calls", step.setting)
+			time.Sleep(2 * time.Minute)
+			synctest.Wait()
+			if n := r.stuck(); n != step.stuck || r.epoch() != 1 {
+				t.Errorf("stuck_calls = %s: %d stuck calls in epoch %d, want %d in epoch 1", step.setting, n, r.epoch(), step.stuck)
+			}
+		}
+	})
+}
