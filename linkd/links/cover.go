@@ -70,12 +70,18 @@ func (a *activeLink) needCover(all bool) {
 	a.sink.cover.needed = provable && sw.GetEpoch() != 0 && monitored && !continues
 }
 
+// overlapped reports whether the sink has kept every event since the active link last worked. The
+// caller holds mu.
+func (s *factSink) overlapped() bool {
+	return s.mirror != nil && s.cover.overlapped.After(s.mirror.Forgot())
+}
+
 // gap says why events may be missing before the claim; empty: none is. The caller holds mu, and has
 // taken what is left in the mirror.
 func (s *factSink) gap() string {
 	switch {
 	case !s.cover.needed:
-	case s.mirror == nil || !s.cover.overlapped.After(s.mirror.Forgot()):
+	case !s.overlapped():
 		return "no hot standby covered the change of link"
 	case s.mirror.Dropped():
 		return "the hot standby's events did not match the Raft log"

@@ -32,12 +32,14 @@ type placer struct {
 	term  uint64
 	asks  chan chan struct{} // for a decision now; closed once it is carried out
 	calls sync.WaitGroup
+	// abandoned has the switches whose last leader, even if it responds, commits no more events.
+	abandoned sync.Map
 
 	down     map[string]time.Time // since when each switch has not been served
 	retried  map[string]bool      // its links were retried, because another node has one
 	measured time.Time
-	failed   time.Time // the last transfer
-	warned   string    // about a transfer to this node
+	failed   time.Time       // the last transfer
+	warned   map[string]bool // about a failed transfer to these nodes
 
 	mu      sync.Mutex
 	sources map[route]*source
@@ -68,7 +70,7 @@ func (s *source) rtt() time.Duration {
 }
 
 func newPlacer(m *Manager, term uint64) *placer {
-	return &placer{m: m, term: term, asks: make(chan chan struct{}), retried: make(map[string]bool), sources: make(map[route]*source)}
+	return &placer{m: m, term: term, asks: make(chan chan struct{}), retried: make(map[string]bool), warned: make(map[string]bool), sources: make(map[route]*source)}
 }
 
 // run surveys and decides until ctx ends.
@@ -78,8 +80,7 @@ func (p *placer) run(ctx context.Context) {
 	tick := time.NewTicker(surveyEvery)
 	defer tick.Stop()
 	for asked := make(chan struct{}); ; {
-		p.survey(ctx)
-		p.decide(ctx)
+		p.place(ctx)
 		close(asked)
 		select {
 		case asked = <-p.asks:
@@ -91,8 +92,10 @@ func (p *placer) run(ctx context.Context) {
 	}
 }
 
-// consult returns after a new survey and its consequences. ctx has ended if leadership moved.
-func (p *placer) consult(ctx context.Context) error {
+// consult returns after a new survey and its consequences, for a switch that is about to be claimed
+// without a planned switchover. ctx has ended if leadership moved.
+func (p *placer) consult(ctx context.Context, sw string) error {
+	p.abandoned.Store(sw, true)
 	done := make(chan struct{})
 	select {
 	case p.asks <- done:
@@ -260,7 +263,8 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 		l, claimed := v.Link(sw.Link)
 		s.Inherited = claimed && l.Term != p.term
 		// A living old leader reads its link until the new one has claimed its own.
-		reads := claimed && (l.Node == p.m.o.NodeID && p.m.mayRead(l) || slices.ContainsFunc(c.Others, func(m placement.Member) bool {
+		_, abandoned := p.abandoned.Load(sw.Name)
+		reads := claimed && !abandoned && (l.Node == p.m.o.NodeID && p.m.mayRead(l) || slices.ContainsFunc(c.Others, func(m placement.Member) bool {
 			_, has := m.Report[sw.Name]
 			return m.ID == l.Node && has && len(m.Through) == 0 && !p.m.o.Ended(m.ID)
 		}))
@@ -282,37 +286,53 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 	}
 }
 
-// decide moves leadership if the policy says so.
-func (p *placer) decide(ctx context.Context) {
-	c := p.cluster()
-	p.retry(c)
-	move, due := p.m.policy.Decide(time.Now(), c)
-	if !due || ctx.Err() != nil || p.m.o.HandOver == nil || time.Since(p.failed) < moveRetry {
-		return
+// place surveys, and moves leadership if the policy says so. If a successor does not take over, the
+// next best one is tried, because a claim may be waiting for the outcome.
+func (p *placer) place(ctx context.Context) {
+	for refused := []string{}; ; {
+		p.survey(ctx)
+		c := p.cluster()
+		for i, m := range c.Others {
+			c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
+		}
+		p.retry(c)
+		move, due := p.m.policy.Decide(time.Now(), c)
+		if !due || ctx.Err() != nil || p.m.o.HandOver == nil || len(refused) == 0 && time.Since(p.failed) < moveRetry {
+			return
+		}
+		if failed := p.move(ctx, move, c); !failed || move.Optional {
+			return
+		}
+		refused = append(refused, move.Next)
 	}
+}
+
+// move transfers leadership if the budget allows it, and reports whether the transfer failed.
+func (p *placer) move(ctx context.Context, move placement.Move, c *placement.Cluster) (failed bool) {
 	if move.Optional && !p.reachesAll(ctx, move.To, c) {
 		p.failed = time.Now()
-		return
+		return true
 	}
 	if !p.m.policy.Spend(time.Now(), move) {
-		return
+		return false
 	}
-	quiet := p.warned == move.Next
+	quiet := p.warned[move.Next]
 	if !quiet && (move.Reason == placement.Reach || move.Reason == placement.Cover) {
 		p.m.log.Warn("leadership moves to where the links are", "to", move.To, "next", move.Next, "reason", move.Reason)
 	} else if !quiet {
 		p.m.log.Info("transferring leadership", "to", move.To, "reason", move.Reason)
 	}
 	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
-		if p.failed, p.warned = time.Now(), move.Next; !quiet {
+		if p.failed, p.warned[move.Next] = time.Now(), true; !quiet {
 			p.m.log.Warn("leadership did not move", "to", move.Next, "error", err)
 		}
-		return
+		return true
 	}
 	select { // no link is claimed before the term's duties have ended
 	case <-ctx.Done():
 	case <-time.After(moveRetry):
 	}
+	return false
 }
 
 // retry cuts short the pause between two attempts to connect, once another node has succeeded.

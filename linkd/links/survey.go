@@ -63,6 +63,9 @@ func (m *Manager) paths(needed []string) placement.Report {
 		}
 		if o, known := r[sw]; known {
 			p.Activity, p.Tunnelled = latest(p.Activity, o.Activity), p.Tunnelled && o.Tunnelled
+			if o.Standby > p.Standby {
+				p.Gap = o.Gap
+			}
 			p.Standby, p.Uncommitted = max(p.Standby, o.Standby), max(p.Uncommitted, o.Uncommitted)
 			if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {
 				p.RTT = o.RTT

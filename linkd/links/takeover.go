@@ -77,12 +77,14 @@ func (a *activeLink) consult(ctx context.Context, all bool) error {
 	p, v := a.m.placer.Load(), a.m.o.Replica.View()
 	sw, _ := v.Switch(a.sw)
 	old, _ := v.Link(sw.GetLink())
-	own, _ := a.link.path(false)
 	handedOver := all && old.GetUp()
-	if p == nil || sw.GetEpoch() == 0 || handedOver || a.before != nil || a.settings.Standby != Hot || a.conn.Redelivers() || own.Standby >= mirror.Quiet {
+	if p == nil || sw.GetEpoch() == 0 || handedOver || a.before != nil || a.settings.Standby != Hot || a.conn.Redelivers() {
 		return nil
 	}
-	if err := p.consult(ctx); err != nil {
+	if own, _ := a.link.path(true); own.Standby >= mirror.Quiet && !own.Gap {
+		return nil
+	}
+	if err := p.consult(ctx, a.sw); err != nil {
 		return err
 	}
 	return a.conn.Err()

@@ -151,19 +151,26 @@ func (p *Policy) observe(now time.Time, c *Cluster) {
 
 func has(m *Member, sw Switch) bool { _, ok := m.Report[sw.Name]; return ok }
 
-// worth counts the switches, and their calls, that a leader would serve, and serve without a gap.
-type worth struct{ reach, cover int }
+// worth counts the switches, and their calls, that a leader would serve; those for which its standby
+// is old enough to have the missing events; and those for which it is known to have them all.
+type worth struct{ reach, cover, whole int }
 
 func (w worth) compare(o worth) int {
-	return cmp.Or(cmp.Compare(w.reach, o.reach), cmp.Compare(w.cover, o.cover))
+	return cmp.Or(cmp.Compare(w.reach, o.reach), cmp.Compare(w.cover, o.cover), cmp.Compare(w.whole, o.whole))
 }
 
-func (w *worth) add(sw Switch, reach, cover bool) {
-	if reach {
-		w.reach += 1 + sw.Calls
+// add counts a switch. intact says that no event is missing, and covers that the standby of path
+// is old enough.
+func (w *worth) add(sw Switch, path Path, reach, intact, covers bool) {
+	if !reach {
+		return
 	}
-	if reach && cover {
+	w.reach += 1 + sw.Calls
+	if intact || covers {
 		w.cover += 1 + sw.Calls
+	}
+	if intact || covers && !path.Gap {
+		w.whole += 1 + sw.Calls
 	}
 }
 
@@ -176,9 +183,9 @@ func (p *Policy) ownWorth(now time.Time, c *Cluster) (w worth) {
 		for _, m := range c.Others {
 			missing, others = max(missing, m.Report[sw.Name].Uncommitted), others || has(&m, sw)
 		}
-		own := c.Leader.Report[sw.Name].Standby
-		w.add(sw, sw.Served || has(&c.Leader, sw) || others && (!beaten || now.Sub(since) < connectWait && !c.Leader.Drained),
-			sw.Served || missing == 0 && !sw.Inherited || own >= max(sw.Down, min(missing, sw.Down+aligned))+settle)
+		own := c.Leader.Report[sw.Name]
+		w.add(sw, own, sw.Served || has(&c.Leader, sw) || others && (!beaten || now.Sub(since) < connectWait && !c.Leader.Drained),
+			sw.Served || missing == 0 && !sw.Inherited, own.Standby >= max(sw.Down, min(missing, sw.Down+aligned))+settle)
 	}
 	return w
 }
@@ -189,7 +196,7 @@ func worthOf(m *Member, c *Cluster) (w worth) {
 		path, reaches := m.Report[sw.Name]
 		own, ours := c.Leader.Report[sw.Name]
 		tunnel := c.Tunnels && m.direct() && (ours && !own.Tunnelled || sw.Served)
-		w.add(sw, reaches || tunnel, sw.Served && m.direct() || path.Standby >= max(sw.Down, path.Uncommitted)+settle)
+		w.add(sw, path, reaches || tunnel, sw.Served && m.direct(), path.Standby >= max(sw.Down, path.Uncommitted)+settle)
 	}
 	return w
 }

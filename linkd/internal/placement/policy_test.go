@@ -24,6 +24,7 @@ func healthy() *Cluster {
 func TestDecide(t *testing.T) {
 	lost := func(c *Cluster) { c.Leader.Report, c.Switches[0].Served = Report{}, false }
 	holds := Report{"pbx": {Standby: time.Hour, Uncommitted: time.Second}}
+	gap := Report{"pbx": {Standby: time.Hour, Gap: true}}
 	far := func(c *Cluster) { c.Leader.Report, c.Others[1].Report = standby(30*ms), standby(ms) }
 	for name, test := range map[string]struct {
 		change func(*Cluster, *Policy)
@@ -57,6 +58,26 @@ func TestDecide(t *testing.T) {
 		"a new leader without a standby": {
 			change: func(c *Cluster, _ *Policy) {
 				c.Switches[0], c.Leader.Report = Switch{Name: "pbx", Inherited: true}, Report{"pbx": {}}
+			},
+			want: Move{"n2", "n2", Cover, false},
+		},
+		"a new leader whose standby is old, but has a gap": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0], c.Leader.Report = Switch{Name: "pbx", Inherited: true}, gap
+				c.Others[0].Report = gap
+			},
+			want: Move{"n3", "n3", Cover, false},
+		},
+		"every standby has a gap": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0], c.Leader.Report = Switch{Name: "pbx", Inherited: true}, gap
+				c.Others[0].Report, c.Others[1].Report = gap, gap
+			},
+		},
+		"a standby with a gap is better than none": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0], c.Leader.Report = Switch{Name: "pbx", Inherited: true}, Report{"pbx": {}}
+				c.Others[0].Report, c.Others[1].Report = gap, nil
 			},
 			want: Move{"n2", "n2", Cover, false},
 		},

@@ -12,7 +12,7 @@ type Survey struct {
 	Switches map[string]Activity `json:",omitempty"`
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
-	// Needed lists the switches without an active link. Only their reports have Uncommitted.
+	// Needed lists the switches without an active link. Only their reports have Uncommitted and Gap.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last
 	// received anything.
@@ -39,6 +39,8 @@ type Path struct {
 	Standby time.Duration `json:",omitempty"`
 	// Uncommitted is the age of the standby's oldest event that the Raft log lacks.
 	Uncommitted time.Duration `json:",omitempty"`
+	// Gap says that a claim of this standby would be followed by messagesLost.
+	Gap bool `json:",omitempty"`
 	// RTT is the shortest recent round trip; 0: not measured.
 	RTT time.Duration `json:",omitempty"`
 }

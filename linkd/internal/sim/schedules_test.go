@@ -24,6 +24,9 @@ var schedules = map[string][]Episode{
 	"leadership leaves a node before it has claimed its link, and returns": {{
 		{"transfer", 1, 0, 100, 0}, {"transfer", 2, 100, 100, 0}, {"transfer", 1, 2000, 100, 0},
 	}},
+	"leadership returns to a young standby while the last leader is stalled": {{
+		{"pause", 1, 101, 3795, 77}, {"join", 1, 369, 312, 25}, {"join", 1, 482, 4481, 22}, {"transfer", 0, 739, 374, 26},
+	}},
 	"flipped bits":                                           {{{"bit-flip", 0, 0, 500, 1}}, {{"bit-flip", 0, 0, 500, 2}}, {{"bit-flip", 1, 0, 500, 3}, {"transfer", 1, 3000, 100, 0}}},
 	"the first write of a new disk fails":                    {{{"wipe", 0, 0, 160, 24}, {"full-disk", 0, 100, 1500, 0}, {"torn-write", 0, 1059, 3835, 78}}},
 	"a client reconnects while its session is being claimed": {{{"silence", 0, 0, 5000, 0}, {"full-disk", 0, 83, 587, 0}, {"torn-write", 0, 1125, 3899, 0}, {"reconnect", 2, 1622, 100, 0}}},
@@ -34,7 +37,7 @@ func TestSchedules(t *testing.T) {
 	for name, episodes := range schedules {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(setting(t, "SIM_REPEAT", 3)) {
-				mustHold(t, Options{Seed: 6 + seed, Episodes: episodes, Strict: true})
+				mustHold(t, Options{Seed: 7 + seed, Episodes: episodes, Strict: true})
 			}
 		})
 	}

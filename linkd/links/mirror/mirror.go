@@ -377,6 +377,20 @@ func (m *Mirror) Forgot() time.Time { return m.forgot }
 // Dropped reports whether Left omitted events because it could not compare them with the Raft log.
 func (m *Mirror) Dropped() bool { return m.dropped }
 
+// WouldDrop reports whether Left would omit such events now.
+func (m *Mirror) WouldDrop() bool {
+	m.readAll(time.Now())
+	m.passOverAll()
+	for device, calls := range m.flows {
+		for _, s := range calls {
+			if !s.aligned && len(s.waiting) > 0 && m.ownMonitors[device].fact != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // WaitsSince tells whether a copy that came before at still waits.
 func (m *Mirror) WaitsSince(at time.Time) bool {
 	m.readAll(at)
