@@ -187,8 +187,8 @@ func TestPairSnapshotsThousandsOfDNs(t *testing.T) {
 	for i := range dns {
 		monitored = append(monitored, fmt.Sprint(10000+i))
 	}
-	s := newStage(t, SceneOptions{Rate: 20, Agents: 800, Seed: 74, Relay: true, Serve: "any", Monitored: monitored,
-		Tune:     func(o *switchsim.Options) { o.Agents += dns },
+	s := newStage(t, SceneOptions{Rate: 20, Agents: 900, Seed: 74, Relay: true, Serve: "any", Monitored: monitored,
+		Tune:     func(o *switchsim.Options) { o.Agents += dns }, // stations beyond 900 are numbered from 10000
 		Settings: fmt.Sprintf("dn_range {\n from = %q\n to = %q\n}", monitored[0], monitored[dns-1])})
 	s.compared(nil)
 	s.aligned()

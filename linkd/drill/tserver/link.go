@@ -77,12 +77,21 @@ func (l *link) associate() error {
 	}
 }
 
+// invokeIDs is how many requests can be outstanding. An ID is reused only after its response.
+const invokeIDs = 8999
+
 // request sends a request; answer is called by the reader with the response.
 func (l *link) request(name, children string, answer func(*element)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.last = l.last%8999 + 1
-	invoke := fmt.Sprintf("%04d", l.last)
+	if len(l.waiting) >= invokeIDs {
+		return fmt.Errorf("%s: all %d invoke IDs are in use", name, invokeIDs)
+	}
+	var invoke string
+	for invoke == "" || l.waiting[invoke] != nil {
+		l.last = l.last%invokeIDs + 1
+		invoke = fmt.Sprintf("%04d", l.last)
+	}
 	if answer != nil {
 		l.waiting[invoke] = answer
 	}
