@@ -41,7 +41,13 @@ func IslandIndex(s *State, node string, timeMS int64) uint64 {
 		return 0
 	}
 	seconds := uint64(max(timeMS/second-islandEpoch, 0))
-	return islands + (number%islandNumbers*islandSeconds+seconds%islandSeconds)*islandIDs
+	first := islands + number%islandNumbers*islandSeconds*islandIDs
+	// With a clock that is too early, an island could end at the index of the last one, and the
+	// cluster would ignore its calls as a duplicate.
+	if last := s.nodes.at(node).GetIslandTakenIn(); last >= first && last-first < islandSeconds*islandIDs {
+		seconds = max(seconds%islandSeconds, (last-first)/islandIDs+1)
+	}
+	return first + seconds%islandSeconds*islandIDs
 }
 
 // AloneOn yields the switches that a node serves alone while it is cut off.

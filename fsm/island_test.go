@@ -153,6 +153,21 @@ func TestIslandsIDs(t *testing.T) {
 	}
 }
 
+// The clock does not tell two islands apart if it is before islandEpoch, or stands still.
+func TestSecondIslandAtTheSameTimeIsTakenIn(t *testing.T) {
+	r := newIslands(t)
+	var ids []uint64
+	for range 2 {
+		i := r.cutOff("n-west", true)
+		i.claim("l1")
+		ids = append(ids, i.call("s1", part("1002", fsmpb.ConnectionState_CONNECTED)))
+		r.heal(i)
+	}
+	if r.wantCalls(ids[1]); ids[0] == ids[1] {
+		t.Errorf("both islands gave a call the ID %d", ids[0])
+	}
+}
+
 // The island's calls take the place of the cluster's, with their IDs, and nothing is merged.
 func TestHealing(t *testing.T) {
 	r := newIslands(t)
