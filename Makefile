@@ -152,7 +152,7 @@ $(BIN)/linkd bin/linkdprofile bin/bench: always
 $(BIN)/linkd:
 	$(BUILD) -pgo=$(PGO) -o $@ ./cmd/linkd
 bin/linkdprofile:
-	cd cmd/bench && go build -o ../../$@ ./linkdprofile
+	cd cmd/bench && go build -trimpath -o ../../$@ ./linkdprofile
 bin/bench:
 	cd cmd/bench && go build -o ../../$@ .
 .PHONY: always
@@ -173,9 +173,10 @@ bench-profile: bin/linkdprofile bin/bench ## processor profiles of nodes under l
 	bin/bench profile --linkd bin/linkdprofile $(BENCH)
 
 pgo: ## make the profile again that bin/linkd is built with
-	rm -f bench-out/profile-*.pprof
+	rm -f bench-out/profile-*.pprof bench-out/relay/profile-*.pprof
 	$(MAKE) bench-profile
-	go tool pprof -proto bench-out/profile-*.pprof > $(PGO)
+	$(MAKE) bench-profile BENCH='--relay --out bench-out/relay'
+	go tool pprof -proto bench-out/profile-*.pprof bench-out/relay/profile-*.pprof > $(PGO)
 
 test-bench: ## the tests of the benchmarks
 	cd cmd/bench && go test -timeout 5m ./...

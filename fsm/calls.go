@@ -67,6 +67,7 @@ func (s *data) name(kind string, id uint64, old, names []*fsmpb.CallName) {
 	if slices.EqualFunc(old, names, func(a, b *fsmpb.CallName) bool { return a.Link == b.Link && a.Call == b.Call }) {
 		return
 	}
+	s.renames++
 	for _, n := range old {
 		s.names.delete(bearerKey(n, kind, id))
 	}

@@ -65,6 +65,7 @@ type data struct {
 	signedBy   tree[string, struct{}] // SignOn.By and signOnKey
 	homes      tree[string, struct{}] // site and deviceKey of the DNs that it owns
 	bound      tree[string, uint64]   // link and the switch's call ID → relayed call
+	renames    uint64                 // counts changes of names and bound on this node: see lookup
 	streams    tree[string, uint64]   // deviceKey and relayed call → relayed call, while the device has a connection
 	sited      int                    // switches and devices that say where they are
 	asked      uint64                 // the newest Session.Asked

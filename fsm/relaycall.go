@@ -33,6 +33,7 @@ func streamKey(c *relayedCall, device string) string {
 
 func (s *data) relayedChanged(old, c *relayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
+		s.renames++
 		if was != nil && s.bound.at(boundKey(was.Link, was.Call)) == old.Id {
 			s.bound.delete(boundKey(was.Link, was.Call))
 		}
@@ -105,7 +106,8 @@ func (t relay) follow(c *relayedCall) {
 
 // byName finds the call that a name was last bound to on the present fact's link.
 func (t relay) byName(name string) *relayedCall {
-	return t.at(t.bound.at(boundKey(t.src.link.Name, name)))
+	link := t.src.link.Name
+	return t.at(t.lastBound.get(link, name, t.renames, func() uint64 { return t.bound.at(boundKey(link, name)) }))
 }
 
 // current reports whether a call is bound in the present fact's epoch.

@@ -33,6 +33,8 @@ type txn struct {
 	audit  bool   // a snapshot is applied that the stuck-call watch asked for
 	step   bool   // a step of the plan is applied
 
+	lastNamed, lastBound lookup
+
 	relaying bool // a relayed message is applied: what the model makes of it is not for relayed streams
 	ownEvent bool // a client changes a call without the switch: relayed streams get the model's event
 	dequeued bool // a queued connection has changed: see routes.follow
