@@ -26,6 +26,7 @@ func (w *Watch) stand(ctx context.Context, own Report) {
 	}
 	clock.Sleep(ctx, time.Duration(len(ahead))*turn)
 	w.giveWay(ctx, ahead)
+	w.takeTurn(ctx, own.Term)
 	// An election asked for here passes by pre-vote and the check of a known
 	// leader, so both are looked at again right before.
 	term := w.o.Raft.CurrentTerm()
@@ -46,6 +47,21 @@ func (w *Watch) stand(ctx context.Context, own Report) {
 func (w *Watch) giveWay(ctx context.Context, ahead []string) {
 	for n := 0; n < longest && w.anyStands(ctx, ahead); n++ {
 		clock.Sleep(ctx, turn)
+	}
+}
+
+// takeTurn waits if this node has just told a later candidate that it does not stand: that one is
+// standing now, and the two would split the vote. From its return on, this node reports that it stands.
+func (w *Watch) takeTurn(ctx context.Context, term uint64) {
+	for ; ctx.Err() == nil; clock.Sleep(ctx, turn/8) {
+		w.mu.Lock()
+		free := time.Since(w.conceded) >= longest*turn/2 || w.o.Raft.CurrentTerm() != term
+		if free {
+			w.turnTaken = time.Now()
+		}
+		if w.mu.Unlock(); free {
+			return
+		}
 	}
 }
 
@@ -77,10 +93,17 @@ func (w *Watch) anyStands(ctx context.Context, ids []string) bool {
 	return false
 }
 
-// standing answers whether this node stands for election, or was elected.
+// standing answers whether this node stands for election, is about to, or was elected. A negative
+// answer is binding: see takeTurn.
 func (w *Watch) standing(context.Context, string, []byte) ([]byte, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	state := w.o.Raft.State()
-	return json.Marshal(state == raft.Candidate || state == raft.Leader)
+	yes := state == raft.Candidate || state == raft.Leader || time.Since(w.turnTaken) < 2*turn
+	if !yes {
+		w.conceded = time.Now()
+	}
+	return json.Marshal(yes)
 }
 
 // leaderless tells whether this node knows of no leader and doesn't stand itself.

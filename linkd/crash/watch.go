@@ -115,6 +115,8 @@ type Watch struct {
 	running sync.WaitGroup
 	ctx     context.Context // of Run
 	over    bool            // Run is over
+
+	conceded, turnTaken time.Time // see takeTurn
 }
 
 // New makes a Watch; it works while Run runs.

@@ -175,6 +175,21 @@ func TestEvidence(t *testing.T) {
 			probes: []answer{refused}, reports: map[string]Report{"n3": says(4)},
 			change: func(f *fake) { f.stands = map[string]bool{"a3": true} }, want: 1,
 		},
+		"n3 has less, but was told that this node does not stand, and wins": {
+			probes: []answer{refused}, reports: map[string]Report{"n3": says(4)}, early: true,
+			change: func(f *fake) {
+				ask := f.handler[stands]
+				time.AfterFunc(10*time.Millisecond, func() { _, _ = ask(context.Background(), "n3", nil) })
+				time.AfterFunc(2*turn, func() { f.change(func() { f.leader, f.term = "n3", 4 }) })
+			},
+		},
+		"n3 has less, was told that this node does not stand, and never stands": {
+			probes: []answer{refused}, reports: map[string]Report{"n3": says(4)}, early: true, want: 1,
+			change: func(f *fake) {
+				ask := f.handler[stands]
+				time.AfterFunc(10*time.Millisecond, func() { _, _ = ask(context.Background(), "n3", nil) })
+			},
+		},
 		"n3 speaks of another term": {probes: []answer{refused}, reports: map[string]Report{"n3": {Process: n1, Term: 2, LastTerm: 3, LastIndex: 5}}},
 		"its next life leads": {
 			probes: []answer{restarted}, reports: map[string]Report{"n3": says(5)},
