@@ -168,8 +168,7 @@ func set[T any](part *T, v T) {
 	}
 }
 
-// readCallEvent reads a call's event; nil if m is none. Digits dialled after the answer,
-// account numbers and PINs among them, stay behind.
+// readCallEvent reads a call's event; nil if m is none.
 func readCallEvent(m csta.Message) *fsmpb.CallEvent {
 	p, ok := partsOf(m)
 	if !ok {

@@ -23,9 +23,9 @@ func (r *linkRelay) MonitorData(device string) []byte {
 	return d.GetMonitorData()
 }
 
-func (r *linkRelay) Dialling(call string) bool {
+func (r *linkRelay) Answered(call string) (known, answered bool) {
 	c, ok := r.l.m.o.Replica.View().CallByName(r.l.name, call)
-	return ok && !c.Answered
+	return ok, c.GetAnswered()
 }
 
 // relayed is order for a request that goes to the switch as its client wrote it.

@@ -48,6 +48,8 @@ func (s *Settings) handshake(ctx context.Context, nc net.Conn, address string) (
 	if err := secured.HandshakeContext(ctx); err != nil {
 		if errors.As(err, new(*tls.CertificateVerificationError)) {
 			err = fmt.Errorf("%w; check tls_ca and tls_server_name", err)
+		} else if errors.As(err, new(tls.RecordHeaderError)) {
+			err = fmt.Errorf("%w; use the switch's TLS port, or remove tls = true", err)
 		}
 		return nil, fmt.Errorf("TLS handshake with the switch: %w", err)
 	}

@@ -58,7 +58,8 @@ func (m *monitors) event(ref string, event csta.Message, sum uint32) {
 
 func (m *monitors) tell(event csta.Message, body []byte, device string, sum uint32) {
 	if f := m.eventFact(m.cutter, event, body, device); f != nil {
-		if f.Verbatim.GetSecret() == nil { // a checksum would give a short secret away
+		hidden := f.GetCall().GetType() == fsmpb.EventType_DIGITS_DIALED && f.GetCall().Digits == ""
+		if f.Verbatim.GetSecret() == nil && !hidden { // a checksum would give a short secret away
 			f.TextSum = sum
 		}
 		m.Tell(f)

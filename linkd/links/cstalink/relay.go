@@ -47,15 +47,12 @@ func (w *wire) verbatim(f *fsmpb.Fact) *fsmpb.Fact {
 // eventFact makes the fact of an event that a device's monitor carried; nil if there is none.
 func (w *wire) eventFact(cutter *relay.Cutter, event csta.Message, body []byte, device string) *fsmpb.Fact {
 	f := cstamap.Fact(event, device)
+	secrecy := w.hideDigits(f.GetCall())
 	if !w.relays() {
 		return f
 	}
 	if f == nil {
 		f = &fsmpb.Fact{Body: &fsmpb.Fact_Other{Other: &fsmpb.OtherEvent{Via: device, Name: strings.Clone(event.Name())}}}
-	}
-	secrecy := relay.CutSecrets
-	if e := f.GetCall(); e.GetType() == fsmpb.EventType_DIGITS_DIALED && !w.o.Relay.Dialling(e.Subject.GetCall()) {
-		secrecy, e.Digits = relay.CutDialled, ""
 	}
 	m, err := cutter.Cut(body, secrecy)
 	if err != nil {

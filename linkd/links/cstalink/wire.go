@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	lru "github.com/hashicorp/golang-lru"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/csta"
@@ -33,6 +34,8 @@ type wire struct {
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	unknown atomic.Uint64     // messages that nobody asked for
 
+	answered *lru.Cache // call IDs: see hideDigits
+
 	// For whoever has the turn.
 	frame  []byte // body of the message that is being dispatched
 	cutter *relay.Cutter
@@ -50,6 +53,7 @@ func newWire(nc net.Conn, o Options) *wire {
 		cutter:  new(relay.Cutter),
 		edition: o.Edition, pending: make(map[uint16]*request),
 	}
+	w.answered, _ = lru.New(recentAnswers) // fails only for a size below 1
 	w.Reserve()
 	w.Go(func() {
 		<-w.Done()

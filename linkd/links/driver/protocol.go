@@ -124,8 +124,8 @@ type Relay interface {
 	Driven() bool
 	// MonitorData is the private data that a device's clients gave in MonitorStart.
 	MonitorData(device string) []byte
-	// Dialling reports whether a call is known and has not been answered.
-	Dialling(call string) bool
+	// Answered reports whether the state knows a call, and has it as answered.
+	Answered(call string) (known, answered bool)
 	// Keep stores secret values in memory.
 	Keep(secrets []byte) *fsmpb.SecretRef
 }
