@@ -141,6 +141,7 @@ func TestInspect(t *testing.T) {
 		`<RecordMessage><callToBeRecorded><callID>5</callID><deviceID>1</deviceID></callToBeRecorded></RecordMessage>`: {Record, true, []Subject{{"5", "1"}}},
 		`<SingleStepConferenceCall><participationType>silent</participationType></SingleStepConferenceCall>`:           {Listen, true, nil},
 		`<MakeCall><callingDevice>1</callingDevice><calledDirectoryNumber>2</calledDirectoryNumber></MakeCall>`:        {Control, true, []Subject{{Device: "1"}}},
+		`<Unknown><participationType>silent</participationType></Unknown>`:                                             {Kind: Listen},
 		`<Unknown><device>1</device></Unknown>`:                                                                        {},
 	} {
 		if d := cmp.Diff(want, Inspect([]byte(doc), csta.Ed4.Namespace())); d != "" {

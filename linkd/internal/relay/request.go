@@ -101,14 +101,17 @@ func Inspect(body []byte, namespace string) Request {
 	s.Prolog()
 	root := parse(&s)
 	known, ok := services[root.name]
-	if !ok || s.Err != nil {
-		return Request{}
+	var r Request
+	if r.Standard = ok && s.Err == nil; r.Standard {
+		r.Kind = known.kind
 	}
-	r := Request{Kind: known.kind, Standard: true}
 	for _, n := range root.children {
 		if n.name == "participationType" && n.text != "active" && r.Kind == Control {
 			r.Kind = Listen
 		}
+	}
+	if !r.Standard {
+		return r
 	}
 	if IsVendors(namespace) { // the name may mean anything there
 		if r.Standard = false; r.Kind == Query {
