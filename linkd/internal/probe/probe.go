@@ -130,7 +130,7 @@ func Run(ctx context.Context, o Options) *Report {
 	return r
 }
 
-// first opens the first association. Without a login it lets the switch choose the edition, and
+// first opens the first association. Without a login or protocol version it lets the switch choose the edition, and
 // also tries the other kind of association, the other encoding and the other framings.
 func (r *Report) first(ctx context.Context, link config.Link) *association {
 	configured := r.settings
@@ -139,7 +139,8 @@ func (r *Report) first(ctx context.Context, link config.Link) *association {
 	}
 	a := r.open(ctx, link)
 	var dial *net.OpError
-	if a.conn != nil || configured.LoginFile != "" || errors.As(a.err, &dial) && dial.Op == "dial" {
+	explicitOnly := configured.ProtocolVersion != "" && configured.Encoding != relay.BER
+	if a.conn != nil || configured.LoginFile != "" || explicitOnly || errors.As(a.err, &dial) && dial.Op == "dial" {
 		return a
 	}
 	for _, r.settings = range alternatives(r.settings) {

@@ -29,6 +29,7 @@ func TestReport(t *testing.T) {
 	for name, test := range map[string]struct {
 		pbx  cstaface.Options
 		deny switchsim.Fault
+		more string // settings of the switch
 		want []string
 	}{
 		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
@@ -36,6 +37,7 @@ func TestReport(t *testing.T) {
 		"HiPath framing":  {pbx: berSwitch("hipath", false, ""), want: []string{"10 of 10 monitors", `framing = "hipath"`}},
 		"no framing":      {pbx: berSwitch("none", true, ""), want: []string{"10 of 10 monitors", `framing = "none"`}},
 		"BER with login":  {pbx: berSwitch("", false, "cti"), want: []string{"No link can be used", `set encoding = "ber"`}},
+		"refused version": {more: "association = \"explicit\"\nprotocol_version = \"urn:example:priv5\"", want: []string{"No link can be used", "protocol_version"}},
 		"no linkage":      {pbx: cstaface.Options{NoLinkage: true}, want: []string{"linkage IDs no"}},
 		"one association": {pbx: cstaface.Options{MaxAssociations: 1}, want: []string{`standby = "cold"`}},
 		"older edition":   {pbx: cstaface.Options{Edition: 4}, want: []string{"10 of 10 monitors", "edition = 4"}},
@@ -45,7 +47,7 @@ func TestReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				shared, err := config.ParseShared("pbx.hcl", []byte(file))
+				shared, err := config.ParseShared("pbx.hcl", []byte(strings.Replace(file, "{", "{\n"+test.more, 1)))
 				if err != nil {
 					t.Fatal(err)
 				}
