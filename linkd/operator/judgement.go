@@ -239,7 +239,11 @@ func open(l *apipb.LinkInfo) bool {
 }
 
 func (j *judgement) links() {
-	for i, l := range j.Links {
+	// A drained node, such as a witness, needs no path to the switch.
+	links := slices.DeleteFunc(slices.Clone(j.Links), func(l *apipb.LinkInfo) bool {
+		return slices.ContainsFunc(j.Members, func(m *apipb.Member) bool { return m.Id == l.Node && m.State == "drained" })
+	})
+	for i, l := range links {
 		if l.SilentMs > 0 {
 			f := LinkSilent.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no answer for %s", l.Name, l.Switch, l.Node, (time.Duration(l.SilentMs) * time.Millisecond).Truncate(100*time.Millisecond))
 			f.Node = l.Node
@@ -248,11 +252,11 @@ func (j *judgement) links() {
 		same := func(o *apipb.LinkInfo) bool {
 			return o.Name == l.Name && o.State == l.State && o.LastError == l.LastError
 		}
-		if open(l) || l.State == "idle" || l.State == "disabled" || l.State == "unreachable node" /* said of the member */ || slices.IndexFunc(j.Links, same) != i {
+		if open(l) || l.State == "idle" || l.State == "disabled" || l.State == "unreachable node" /* said of the member */ || slices.IndexFunc(links, same) != i {
 			continue
 		}
 		var nodes []string
-		for _, o := range j.Links[i:] {
+		for _, o := range links[i:] {
 			if same(o) {
 				nodes = append(nodes, o.Node)
 			}

@@ -65,6 +65,9 @@ func TestJudgement(t *testing.T) {
 		want   []string // name, object: text
 	}{
 		"all is well": {func(*apipb.StatusResponse) {}, "ok", nil},
+		"a witness has no path to the switch": {func(r *apipb.StatusResponse) {
+			r.Members[1].State, r.Links[1].State = "drained", "down"
+		}, "ok", nil},
 		"a member is down": {func(r *apipb.StatusResponse) { lost(r, 2) }, "degraded",
 			[]string{"node_unreachable n3: n3 can't be asked: connection refused"}},
 		"two are down": {func(r *apipb.StatusResponse) { lost(r, 2); lost(r, 1) }, "unhealthy",
