@@ -31,11 +31,14 @@ const bom = "\uFEFF"
 // Read reads and decodes a file; see Decode. Its errors name the file.
 func Read(name string) ([]byte, error) { return readFile(name, Decode) }
 
+// ReadLines is Read for credentials: it leaves the bytes of a legacy code page unchanged.
+func ReadLines(name string) ([]byte, error) { return readFile(name, toLines) }
+
 // ReadPassword returns a file's text without trailing white space, which cmd.exe's echo adds,
 // and without leading empty lines. Unlike Read, it leaves the bytes of a legacy code page
 // unchanged, because the peer compares bytes.
 func ReadPassword(name string) (string, error) {
-	text, err := readFile(name, toLines)
+	text, err := ReadLines(name)
 	return string(bytes.TrimRight(text[len(emptyLines.Find(text)):], " \t\n")), err
 }
 

@@ -4,8 +4,9 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
-	"os"
 	"strings"
+
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // Login is the name and password of an association.
@@ -14,13 +15,13 @@ type Login struct{ User, Password string }
 // ReadLogins reads a file of lines "name:password". It skips empty lines and those that start
 // with #. Errors never quote the file.
 func ReadLogins(file string) ([]Login, error) {
-	content, err := os.ReadFile(file)
+	content, err := textfile.ReadLines(file)
 	if err != nil {
 		return nil, fmt.Errorf("read login_file: %w", err)
 	}
 	var logins []Login
-	for i, line := range strings.Split(strings.TrimPrefix(string(content), "\ufeff"), "\n") {
-		if line = strings.TrimSuffix(line, "\r"); strings.TrimSpace(line) == "" || line[0] == '#' {
+	for i, line := range strings.Split(string(content), "\n") {
+		if strings.TrimSpace(line) == "" || line[0] == '#' {
 			continue
 		}
 		user, password, ok := strings.Cut(line, ":")
