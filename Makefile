@@ -107,7 +107,7 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 	done
 
 simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
-	SIM_NO_SILENT_LOSS=1 SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
+	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
 
 simulate-cuts: ## every combination of cuts, 20 times, with and without witness and island
 	SIM_CUTS=1280 go test ./linkd/internal/sim -run TestEveryCut -count 1 -timeout 0 -v

@@ -38,6 +38,8 @@ type activeLink struct {
 	before  *factSink     // has the connection's facts so far, if this node drove it in an earlier term; else nil
 	resumed chan struct{} // closed when this node leads again and drives the connection on
 
+	handedOver bool // the old leader read its link until this one had all monitors
+
 	epoch   uint64    // 0: not claimed
 	claimed uint64    // facts up to this ordinal came before the claim, or the fence
 	fenced  bool      // no copy of an old epoch's facts can come any more

@@ -16,6 +16,7 @@ import (
 type cover struct {
 	overlapped time.Time // when the active link was last known to have overlapped with this one
 	needed     bool      // the claim follows a link that was not read to its end
+	all        bool      // the claim also commits the events that are not aligned
 }
 
 // drivenSwitches returns how long ago each active link of a term received anything.
@@ -51,29 +52,36 @@ func (l *link) overlaps(heard time.Duration) {
 	})
 }
 
-// needCover notes whether the coming claim leaves a gap that only a hot standby can fill. all says
-// that the old leader has offered to read its link until the claim.
-func (a *activeLink) needCover(all bool) {
-	v := a.m.o.Replica.View()
+// continues reports whether the coming claim leaves no gap, whatever a hot standby has.
+func (a *activeLink) continues(v *fsm.State) bool {
 	sw, _ := v.Switch(a.sw)
 	old, _ := v.Link(sw.GetLink())
+	return a.before != nil || a.conn.Redelivers() || a.handedOver && old.GetUp() && a.m.mayRead(old)
+}
+
+// needCover notes whether the coming claim leaves a gap that only a hot standby can fill.
+func (a *activeLink) needCover() {
+	v := a.m.o.Replica.View()
+	sw, _ := v.Switch(a.sw)
 	monitored := false
 	for d := range v.Devices(a.sw) {
 		if monitored = v.Wanted(d); monitored {
 			break
 		}
 	}
-	continues := a.before != nil || a.conn.Redelivers() || all && old.GetUp() && a.m.mayRead(old)
+	continues := a.continues(v)
 	provable := a.m.o.Survey != nil && v.Level() >= fsm.LevelGaps // without surveys no standby is known to overlap
 	a.sink.mu.Lock()
 	defer a.sink.mu.Unlock()
 	a.sink.cover.needed = provable && sw.GetEpoch() != 0 && monitored && !continues
 }
 
-// overlapped reports whether the sink has kept every event since the active link last worked. The
-// caller holds mu.
+// overlapped reports whether the sink has all monitors, and has kept every event since the active
+// link last worked. The caller holds mu.
 func (s *factSink) overlapped() bool {
-	return s.mirror != nil && s.cover.overlapped.After(s.mirror.Forgot())
+	v := s.m.o.Replica.View()
+	l, _ := v.Link(s.link)
+	return s.mirror != nil && s.cover.overlapped.After(s.mirror.Forgot()) && s.mirror.Covers(v, l.GetSwitch())
 }
 
 // gap says why events may be missing before the claim; empty: none is. The caller holds mu, and has

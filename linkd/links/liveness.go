@@ -154,7 +154,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 			if oldest := m.Oldest(); !oldest.IsZero() {
 				p.Uncommitted = max(time.Since(oldest), 1)
 			}
-			p.Gap = !sink.overlapped() || m.WouldDrop()
+			p.Gap = !sink.overlapped() || !sink.cover.all && m.WouldDrop()
 		})
 	}
 	return p, ok

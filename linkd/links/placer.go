@@ -300,22 +300,23 @@ func (p *placer) place(ctx context.Context) {
 		if !due || ctx.Err() != nil || p.m.o.HandOver == nil || len(refused) == 0 && time.Since(p.failed) < moveRetry {
 			return
 		}
-		if failed := p.move(ctx, move, c); !failed || move.Optional {
+		if move.Optional && !p.reachesAll(ctx, move.To, c) {
+			p.failed = time.Now()
+			return
+		}
+		// Only the first attempt is charged, or a candidate that keeps failing would use up the budget.
+		if len(refused) == 0 && !p.m.policy.Spend(time.Now(), move) {
+			return
+		}
+		if p.move(ctx, move) || move.Optional {
 			return
 		}
 		refused = append(refused, move.Next)
 	}
 }
 
-// move transfers leadership if the budget allows it, and reports whether the transfer failed.
-func (p *placer) move(ctx context.Context, move placement.Move, c *placement.Cluster) (failed bool) {
-	if move.Optional && !p.reachesAll(ctx, move.To, c) {
-		p.failed = time.Now()
-		return true
-	}
-	if !p.m.policy.Spend(time.Now(), move) {
-		return false
-	}
+// move transfers leadership, and reports whether that worked.
+func (p *placer) move(ctx context.Context, move placement.Move) bool {
 	quiet := p.warned[move.Next]
 	if !quiet && (move.Reason == placement.Reach || move.Reason == placement.Cover) {
 		p.m.log.Warn("leadership moves to where the links are", "to", move.To, "next", move.Next, "reason", move.Reason)
@@ -326,13 +327,13 @@ func (p *placer) move(ctx context.Context, move placement.Move, c *placement.Clu
 		if p.failed, p.warned[move.Next] = time.Now(), true; !quiet {
 			p.m.log.Warn("leadership did not move", "to", move.Next, "error", err)
 		}
-		return true
+		return false
 	}
 	select { // no link is claimed before the term's duties have ended
 	case <-ctx.Done():
 	case <-time.After(moveRetry):
 	}
-	return false
+	return true
 }
 
 // retry cuts short the pause between two attempts to connect, once another node has succeeded.

@@ -52,7 +52,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	if err := a.consult(ctx, all); err != nil {
 		return err
 	}
-	a.needCover(all)
+	a.needCover()
 	claim, err := a.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
@@ -76,11 +76,10 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 func (a *activeLink) consult(ctx context.Context, all bool) error {
 	p, v := a.m.placer.Load(), a.m.o.Replica.View()
 	sw, _ := v.Switch(a.sw)
-	old, _ := v.Link(sw.GetLink())
-	handedOver := all && old.GetUp()
-	if p == nil || sw.GetEpoch() == 0 || handedOver || a.before != nil || a.settings.Standby != Hot || a.conn.Redelivers() {
+	if p == nil || sw.GetEpoch() == 0 || a.continues(v) || a.settings.Standby != Hot {
 		return nil
 	}
+	a.sink.beforeClaim(func(*mirror.Mirror) { a.sink.cover.all = all })
 	if own, _ := a.link.path(true); own.Standby >= mirror.Quiet && !own.Gap {
 		return nil
 	}
@@ -136,7 +135,8 @@ const uncoveredWait = time.Second
 const lifeGap = 50 * time.Millisecond
 
 // overlap starts the monitors while the old leader still reads, if it does, and
-// returns when it is time to claim. all says that the old one was read until then.
+// returns when it is time to claim. all says that the old one offered to be read until then. Only
+// if its node was still alive after the last monitor came up does it set handedOver.
 func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err error) {
 	// The claim makes the old leader close its link, so this one must be known to work.
 	if err := a.link.confirm(ctx, a.conn, a.settings.ConnectTimeout); err != nil {
@@ -145,15 +145,17 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 	if a.m.o.Unheard != nil && a.m.o.Unheard(old.Node) {
 		return false, nil
 	}
-	life := crash.Alive // of the old leader's node, as long as nothing else is known
+	life := crash.Alive   // of the old leader's node, as long as nothing else is known
+	var checked time.Time // when the probe began that life comes from
 	asking, stop := context.WithCancel(ctx)
 	var asked sync.WaitGroup
 	defer asked.Wait()
 	defer stop()
 	asked.Go(func() {
 		for old.Node != a.m.o.NodeID && asking.Err() == nil {
+			sent := time.Now()
 			now := a.m.o.Vital(asking, old.Node)
-			a.post(func() { life = now })
+			a.post(func() { life, checked = now, sent })
 			clock.Sleep(asking, lifeGap)
 		}
 	})
@@ -185,13 +187,19 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 				due = a.settledAt(up, due)
 			}
 		}
-		if !time.Now().Before(due) {
+		timeout := time.After(time.Until(due))
+		switch {
+		case time.Now().Before(due):
+		case !up.IsZero() && old.Node != a.m.o.NodeID && checked.Before(up):
+			timeout = nil // the probe has a timeout of its own
+		default:
+			a.handedOver = !up.IsZero() && life == crash.Alive
 			return handingOver, nil
 		}
 		select {
 		case <-changed:
 		case <-a.wake:
-		case <-time.After(time.Until(due)):
+		case <-timeout:
 		case <-a.sink.overflow:
 			return handingOver, nil
 		case <-a.conn.Done():

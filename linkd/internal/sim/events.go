@@ -26,8 +26,8 @@ func (w *world) audience(t model.Transition) (devices []string) {
 
 // checkEvents compares each monitor's events since the last check with what the switch
 // sent. Unless exact, events may have been replaced by those of a resync, and only the
-// client's own checks apply. It reports whether all streams were complete.
-func (w *world) checkEvents(exact bool) (whole bool) {
+// client's own checks apply. An excused loss is only counted. It reports whether all streams were complete.
+func (w *world) checkEvents(exact, excused bool) (whole bool) {
 	o := &w.oracle
 	if o.received == nil {
 		o.received, o.happened = map[string]int{}, map[string][]tserver.Entry{}
@@ -40,7 +40,7 @@ func (w *world) checkEvents(exact bool) (whole bool) {
 	}
 	o.seq = w.switchSeq()
 	journal := w.client.Journal()
-	excused, resynced := o.unaligned.Swap(false) && !w.o.Strict, false
+	resynced := false
 	whole = true
 	for _, device := range w.devices {
 		all, start := journal[device], o.received[device]

@@ -163,13 +163,15 @@ func (w *world) check(want *expectation) {
 	o.mu.Unlock()
 	// An island may form although a quorum goes on. Without a quorum, a loss needs messagesLost.
 	exact := want != nil && want.quorum && !(o.islands.Swap(false) && report.Lost > o.report.Lost)
+	reported := report.Lost > o.report.Lost
+	excused := o.unaligned.Swap(false) && reported && !w.o.Strict
 	if w.o.Relay {
-		w.checkStreams(exact && !w.o.Island)
+		w.checkStreams(exact && !w.o.Island, excused)
 	}
 	// checkStreams has compared the events of a relayed switch whose copies vary.
 	plain := !w.o.Relay || w.o.Switch == nil
-	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && (w.o.Strict || w.o.NoSilentLoss) && report.Lost == o.report.Lost))
-	if whole && report.Lost > o.report.Lost {
+	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && !reported), excused)
+	if whole && reported {
 		w.count(func(r *Result) { r.Needless++ })
 	}
 	if want != nil {

@@ -25,9 +25,9 @@ func (w *world) startRelay(pbx *stack, o *switchsim.Options) error {
 }
 
 // checkStreams is checkEvents for a relayed switch: it compares whole messages.
-func (w *world) checkStreams(exact bool) {
+func (w *world) checkStreams(exact, excused bool) {
 	r := w.streams.Check(time.Now())
-	switch excused := w.oracle.unaligned.Swap(false) && !w.o.Strict; {
+	switch {
 	case !exact || w.o.Gaps:
 	case len(r.Problems) == 0:
 		w.count(func(total *Result) { total.Events += r.Compared })

@@ -70,7 +70,6 @@ func TestRandomFaults(t *testing.T) {
 	faults, episodes := 0, 0
 	for seed := uint64(setting(t, "SIM_SEED", 1)); faults < setting(t, "SIM_FAULTS", 250); seed++ {
 		o := Options{Seed: seed, Nodes: 3, Settings: os.Getenv("SIM_SETTINGS"), Strict: os.Getenv("SIM_STRICT") != ""}
-		o.NoSilentLoss = os.Getenv("SIM_NO_SILENT_LOSS") != ""
 		if seed%5 == 0 {
 			o.Nodes = 5
 		}

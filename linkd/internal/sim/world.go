@@ -52,10 +52,8 @@ type Options struct {
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
 	// Strict makes it a violation to lose events when the first link that is claimed after an
-	// unplanned election has just been opened. It has no events to fill the gap with.
+	// unplanned election has just been opened. Otherwise such a loss only needs messagesLost.
 	Strict bool
-	// NoSilentLoss requires messagesLost for events that are lost without a quorum. Strict implies it.
-	NoSilentLoss bool
 	// Planted are defects in the daemons that the run should detect.
 	Planted  linkd.Faults
 	LogLevel hclog.Level // of the nodes' lines in the history; default info

@@ -73,6 +73,19 @@ func (m *Mirror) Monitors(device string) bool {
 	return m.ownMonitors[device].fact != nil || device == "" && len(m.ownMonitors) > 0
 }
 
+// Covers reports whether our connection has each wanted monitor that the other one had.
+func (m *Mirror) Covers(v *fsm.State, sw string) bool {
+	if v.MonitorsIn(sw, m.stamps.monitors) == m.ownTally {
+		return true
+	}
+	for d := range v.MonitoredIn(sw, m.stamps.monitors) {
+		if v.Wanted(d) && m.ownMonitors[d.Id].fact == nil {
+			return false
+		}
+	}
+	return true
+}
+
 // Left is what is to be put into a new epoch, in its order: our monitors, then
 // what did not take effect. all says that the other connection is known to have
 // been read until now: then also what isn't aligned counts.

@@ -45,3 +45,23 @@ func TestMirror_CatchesUpOnANewEpoch(t *testing.T) {
 		})
 	}
 }
+
+// An old fact that is applied late is no evidence that the other connection missed what waits.
+func TestMirror_KeepsItsBacklogWhileCatchingUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New("ours", 1000)
+		m.Watched("1000", 1)
+		m.Keep(monitorUp("1000"))
+		time.Sleep(2 * Quiet)
+		arrive(m, "1000 DELIVERED 900 1000", false)
+		arrive(m, "1000 DELIVERED 901 1000", false)
+		time.Sleep(2 * Quiet)
+		f := fact("1000 DELIVERED 900 1000")
+		f.Link, f.Epoch = "ours", 1
+		m.CommitLate(f, 2*Quiet)
+		m.Sweep()
+		if left := m.Left(false)[1:]; len(left) != 1 || words(left[0]) != "1000 DELIVERED 901 1000" {
+			t.Errorf("left %v, want only the second call's Delivered", left)
+		}
+	})
+}

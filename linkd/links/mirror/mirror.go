@@ -52,6 +52,7 @@ type Mirror struct {
 	seq          uint64 // counts what came
 	waiting      int
 	lastTheirs   time.Time // event of the other connection
+	lastProposed time.Time // the same by log time, which is earlier on a node that is catching up
 	lastOwn      time.Time
 	began        time.Time            // the epoch's first fact took effect
 	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
@@ -118,7 +119,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	if via == "" {
 		return
 	}
-	m.lastTheirs = now
+	m.lastTheirs, m.lastProposed = now, proposed
 	if m.recognise(f, via, name, now) {
 		return
 	}
@@ -446,7 +447,7 @@ func (m *Mirror) Sweep() {
 			case !over(s):
 			case m.ownMonitors[via].fact == nil && len(s.waiting) == 0: // ours doesn't bring it
 				delete(calls, name)
-			case len(s.waiting) > 0 && m.lastTheirs.Sub(s.last) > Quiet,
+			case len(s.waiting) > 0 && m.lastProposed.Sub(s.last) > Quiet,
 				len(s.credits) > 0 && m.lastOwn.Sub(s.last) > Quiet:
 				if s.aligned {
 					m.disagree(via, name)
