@@ -239,9 +239,11 @@ func open(l *apipb.LinkInfo) bool {
 }
 
 func (j *judgement) links() {
-	// A drained node, such as a witness, needs no path to the switch.
+	// A link has not failed before its first attempt ends. A drained node, such as a witness, needs
+	// no path to the switch.
 	links := slices.DeleteFunc(slices.Clone(j.Links), func(l *apipb.LinkInfo) bool {
-		return slices.ContainsFunc(j.Members, func(m *apipb.Member) bool { return m.Id == l.Node && m.State == "drained" })
+		return l.State == "connecting" && l.LastError == "" ||
+			slices.ContainsFunc(j.Members, func(m *apipb.Member) bool { return m.Id == l.Node && m.State == "drained" })
 	})
 	for i, l := range links {
 		if l.SilentMs > 0 {

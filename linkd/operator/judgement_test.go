@@ -68,6 +68,9 @@ func TestJudgement(t *testing.T) {
 		"a witness has no path to the switch": {func(r *apipb.StatusResponse) {
 			r.Members[1].State, r.Links[1].State = "drained", "down"
 		}, "ok", nil},
+		"a standby's first attempt": {func(r *apipb.StatusResponse) { r.Links[1].State = "connecting" }, "ok", nil},
+		"a standby's second attempt": {func(r *apipb.StatusResponse) { r.Links[1].State, r.Links[1].LastError = "connecting", "i/o timeout" }, "degraded",
+			[]string{"link_lost a: link a of switch pbx on n2 is connecting: i/o timeout"}},
 		"a member is down": {func(r *apipb.StatusResponse) { lost(r, 2) }, "degraded",
 			[]string{"node_unreachable n3: n3 can't be asked: connection refused"}},
 		"two are down": {func(r *apipb.StatusResponse) { lost(r, 2); lost(r, 1) }, "unhealthy",
