@@ -132,7 +132,7 @@ func (p *placer) survey(ctx context.Context) {
 		}
 		from.busy = true
 		done := make(chan struct{})
-		if r.through == "" && !from.silent {
+		if r.through == "" && !from.silent || from.fresh() {
 			all, slowest = append(all, awaited{from, done}), max(slowest, from.rtt())
 		}
 		p.calls.Go(func() { defer close(done); p.ask(ctx, r, from, s) })
@@ -208,11 +208,13 @@ func (p *placer) request(c *placement.Cluster) placement.Survey {
 		probe, p.measured = true, time.Now()
 	}
 	for _, sw := range c.Switches {
-		if !sw.Served {
+		doubted := slices.ContainsFunc(p.m.all(), func(l *link) bool { return l.config.Load().Switch == sw.Name && l.doubted() })
+		// The link may be closed and replaced between two surveys, so the standbys report beforehand.
+		if !sw.Served || doubted {
 			s.Needed = append(s.Needed, sw.Name)
 		}
 		// An unanswered probe means nothing until another link's is answered.
-		if probe || slices.ContainsFunc(p.m.all(), func(l *link) bool { return l.config.Load().Switch == sw.Name && l.doubted() }) {
+		if probe || doubted {
 			s.Probe = append(s.Probe, sw.Name)
 		}
 	}

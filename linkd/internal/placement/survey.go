@@ -12,7 +12,8 @@ type Survey struct {
 	Switches map[string]Activity `json:",omitempty"`
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
-	// Needed lists the switches without an active link. Only their reports have Uncommitted and Gap.
+	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
+	// Uncommitted and Gap.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last
 	// received anything.

@@ -78,6 +78,17 @@ func TestLeadershipPlacement(t *testing.T) {
 	}
 }
 
+// The leader's path returns just after it has closed its link. Only a standby that it reaches
+// through the witness has the events.
+func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {
+	const leaderAndWitness = 1<<0 | 1<<3 | 1<<5
+	var episodes []Episode
+	for lasts := 1500; lasts <= 2300; lasts += 200 {
+		episodes = append(episodes, Episode{{Cut, 0, 425, lasts, leaderAndWitness}})
+	}
+	mustHold(t, Options{Seed: 27, Strict: true, Relay: true, Witness: true, Delay: 15 * time.Millisecond, Episodes: episodes})
+}
+
 // The kind's bound on the gap applies, and no event may be lost.
 func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
