@@ -63,6 +63,8 @@ func table(t *testing.T, path string, settings []setting.Field, old string) stri
 		}
 		if tag, ok := f.Tag.Lookup("default"); ok {
 			def = "`" + tag + "`"
+		} else if f.Value.Kind() == reflect.Bool {
+			def = "`false`"
 		}
 		if f.Label {
 			name = "label"
