@@ -261,7 +261,7 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 		if !linked[sw.Name] {
 			continue
 		}
-		s := placement.Switch{Name: sw.Name}
+		s := placement.Switch{Name: sw.Name, Island: sw.Island != ""}
 		l, claimed := v.Link(sw.Link)
 		s.Inherited = claimed && l.Term != p.term
 		// A living old leader reads its link until the new one has claimed its own.

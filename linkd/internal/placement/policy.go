@@ -16,8 +16,9 @@ const (
 	// connectWait is how long the leader may try to connect after another node has succeeded.
 	connectWait = 5 * time.Second
 
-	// A move for contact or proximity needs the same successor for this long.
+	// An optional move needs the same successor for this long.
 	contactWait   = 2 * time.Second
+	directWait    = 5 * time.Second
 	proximityWait = 30 * time.Second
 	// Far is the least round trip between two nodes, and the least gain, that is worth a move.
 	// It is compared with minima, which scheduling noise does not raise.
@@ -40,6 +41,7 @@ const (
 	Cover     Reason = "its hot standby has the missing events"
 	Drained   Reason = "this node is drained"
 	Contact   Reason = "it reaches more members"
+	Direct    Reason = "it needs fewer tunnels"
 	Preferred Reason = "it is at the preferred site"
 	Proximity Reason = "it is nearer to the switches"
 )
@@ -54,6 +56,8 @@ type Switch struct {
 	Down time.Duration
 	// Inherited: its last link was another term's, so there is a gap whether or not it has events yet.
 	Inherited bool
+	// Island: it is reached through its island's node, whichever node leads.
+	Island bool
 }
 
 // Member is a node as the leader sees it.
@@ -260,8 +264,14 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 			return to(m, Contact), contactWait
 		}
 	}
-	// A successor that needed a tunnel where the leader does not would be one more point of failure.
-	all = slices.DeleteFunc(all, func(m *Member) bool { return len(m.Report) == 0 && len(c.Leader.Report) > 0 })
+	// A tunnel is one more point of failure, and is kept even after the leader's own path returns.
+	ownPaths := directPaths(&c.Leader, c)
+	if i := slices.IndexFunc(all, func(m *Member) bool { return directPaths(m, c) > ownPaths }); i >= 0 {
+		return to(all[i], Direct), directWait
+	}
+	all = slices.DeleteFunc(all, func(m *Member) bool {
+		return directPaths(m, c) < ownPaths || len(m.Report) == 0 && len(c.Leader.Report) > 0
+	})
 	if p.Site != "" {
 		if i := slices.IndexFunc(all, func(m *Member) bool { return m.Site == p.Site }); i >= 0 && c.Leader.Site != p.Site {
 			return to(all[i], Preferred), proximityWait
@@ -278,6 +288,17 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 		return to(best, Proximity), proximityWait
 	}
 	return Move{}, 0
+}
+
+// directPaths counts the switches that a node reaches without a tunnel, among those that the leader
+// serves on a working link.
+func directPaths(m *Member, c *Cluster) (n int) {
+	for _, sw := range c.Switches {
+		if path, ok := m.Report[sw.Name]; ok && !path.Tunnelled && !sw.Island && sw.Served && has(&c.Leader, sw) {
+			n++
+		}
+	}
+	return n
 }
 
 // distance is a node's mean round trip to the served switches, weighted by their traffic; Never

@@ -25,6 +25,7 @@ func TestDecide(t *testing.T) {
 	lost := func(c *Cluster) { c.Leader.Report, c.Switches[0].Served = Report{}, false }
 	holds := Report{"pbx": {Standby: time.Hour, Uncommitted: time.Second}}
 	gap := Report{"pbx": {Standby: time.Hour, Gap: true}}
+	tunnelled := Report{"pbx": {Tunnelled: true}}
 	far := func(c *Cluster) { c.Leader.Report, c.Others[1].Report = standby(30*ms), standby(ms) }
 	for name, test := range map[string]struct {
 		change func(*Cluster, *Policy)
@@ -91,12 +92,16 @@ func TestDecide(t *testing.T) {
 		"a follower reaches more members": {
 			change: func(c *Cluster, _ *Policy) { c.Others[0].Through = []string{"n3"} }, want: Move{"n3", "n3", Contact, true}, after: contactWait,
 		},
-		"nearer":                 {change: func(c *Cluster, _ *Policy) { far(c) }, want: Move{"n3", "n3", Proximity, true}, after: proximityWait},
-		"nearer, but turned off": {change: func(c *Cluster, p *Policy) { far(c); p.Nearest = false }},
-		"nearer, but no voter":   {change: func(c *Cluster, _ *Policy) { far(c); c.Others[1].Voter = false }},
-		"noise on one host":      {change: func(c *Cluster, _ *Policy) { far(c); c.Others[0].RTT, c.Others[1].RTT = ms, ms }},
-		"preferred site":         {change: func(_ *Cluster, p *Policy) { p.Site = "west" }, want: Move{"n2", "n2", Preferred, true}, after: proximityWait},
-		"at the preferred site":  {change: func(c *Cluster, p *Policy) { far(c); p.Site = "east" }},
+		"the leader tunnels": {
+			change: func(c *Cluster, _ *Policy) { c.Leader.Report, c.Others[0].Report = tunnelled, Report{} }, want: Move{"n3", "n3", Direct, true}, after: directWait,
+		},
+		"the leader tunnels to an island": {change: func(c *Cluster, _ *Policy) { c.Leader.Report, c.Switches[0].Island = tunnelled, true }},
+		"nearer":                          {change: func(c *Cluster, _ *Policy) { far(c) }, want: Move{"n3", "n3", Proximity, true}, after: proximityWait},
+		"nearer, but turned off":          {change: func(c *Cluster, p *Policy) { far(c); p.Nearest = false }},
+		"nearer, but no voter":            {change: func(c *Cluster, _ *Policy) { far(c); c.Others[1].Voter = false }},
+		"noise on one host":               {change: func(c *Cluster, _ *Policy) { far(c); c.Others[0].RTT, c.Others[1].RTT = ms, ms }},
+		"preferred site":                  {change: func(_ *Cluster, p *Policy) { p.Site = "west" }, want: Move{"n2", "n2", Preferred, true}, after: proximityWait},
+		"at the preferred site":           {change: func(c *Cluster, p *Policy) { far(c); p.Site = "east" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, p, began := healthy(), &Policy{Nearest: true}, time.Unix(1e9, 0)
