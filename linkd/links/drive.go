@@ -83,7 +83,9 @@ func (a *activeLink) readOn() {
 		defer m.draining.Add(-1)
 		ctx, cancel := context.WithTimeout(m.run, drainTimeout)
 		defer cancel()
-		m.wg.Go(func() { m.report(ctx, &fsmpb.LinkReport{Link: l.name, Epoch: a.epoch, Up: true, Reason: HandingOver}) })
+		if _, works := l.path(false); works { // else the next leader must assume a gap
+			m.wg.Go(func() { m.report(ctx, &fsmpb.LinkReport{Link: l.name, Epoch: a.epoch, Up: true, Reason: HandingOver}) })
+		}
 		m.wg.Go(func() {
 			_, _ = m.o.Replica.WaitFor(ctx, func(v *fsm.State) bool { return a.superseded(v) })
 			cancel()

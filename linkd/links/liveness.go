@@ -25,6 +25,8 @@ const (
 	surveysToCloseStandby = 8
 	// muteAfter is how long a probe may be unanswered before the link is not reported as working.
 	muteAfter = 500 * time.Millisecond
+	// muteAtMost bounds that time on a slow path: the only round trips known may be those of an outage.
+	muteAtMost = 3 * muteAfter
 	// rttSamples is how many probes a link's round trip is the minimum of.
 	rttSamples = 4
 )
@@ -63,7 +65,7 @@ func (v *vitals) activity() (event, heard time.Time) {
 func (v *vitals) mute() bool {
 	limit := muteAfter
 	if len(v.rtts) > 0 {
-		limit = max(limit, 4*slices.Min(v.rtts))
+		limit = min(max(limit, 4*slices.Min(v.rtts)), muteAtMost)
 	}
 	return !v.asked.IsZero() && time.Since(v.asked) >= limit
 }

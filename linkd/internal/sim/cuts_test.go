@@ -89,6 +89,14 @@ func TestPathReturnsAfterTheLinkIsClosed(t *testing.T) {
 	mustHold(t, Options{Seed: 27, Strict: true, Relay: true, Witness: true, Delay: 15 * time.Millisecond, Episodes: episodes})
 }
 
+// Short cuts inflate the round trips that are known of the leader's tunnel. Then it loses the tunnel,
+// and must neither keep it for long nor hand over as if it still worked.
+func TestDeadTunnelAfterShortCuts(t *testing.T) {
+	mustHold(t, Options{Seed: 70, Strict: true, Island: true, Episodes: []Episode{
+		{{Cut, 0, 573, 19839, 46}}, {{Transfer, 1, 0, 100, 0}}, {{Cut, 0, 663, 1657, 61}}, {{Cut, 0, 841, 1534, 42}}, {{Cut, 0, 309, 8005, 2}},
+	}})
+}
+
 // The kind's bound on the gap applies, and no event may be lost.
 func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
