@@ -50,6 +50,11 @@ func TestASiteIsCutOff(t *testing.T) {
 	for i := range cuts {
 		leader := s.index(s.leader())
 		off := [][]int{{leader}, {(leader + 1) % 3}, {0, 1, 2}}[i%3]
+		if slices.Contains(off, leader) { // a younger standby cannot fill the gap
+			if err := sleep(s.ctx, alignTime); err != nil {
+				t.Fatal(err)
+			}
+		}
 		want := []uint32{signedOn, signedOn, signedOn}
 		for _, n := range off {
 			t.Logf("%s is cut off", s.Cluster.Nodes[n].Site)
