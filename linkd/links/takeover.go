@@ -193,7 +193,8 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 		case !up.IsZero() && old.Node != a.m.o.NodeID && checked.Before(up):
 			timeout = nil // the probe has a timeout of its own
 		default:
-			a.handedOver = !up.IsZero() && life == crash.Alive
+			// An offer to an earlier leader proves nothing: its node may have restarted since.
+			a.handedOver = !up.IsZero() && life == crash.Alive && a.leader.term <= old.Term+1
 			return handingOver, nil
 		}
 		select {
