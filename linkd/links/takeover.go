@@ -135,8 +135,8 @@ const uncoveredWait = time.Second
 const lifeGap = 50 * time.Millisecond
 
 // overlap starts the monitors while the old leader still reads, if it does, and
-// returns when it is time to claim. all says that the old one offered to be read until then. Only
-// if its node was still alive after the last monitor came up does it set handedOver.
+// returns when it is time to claim. all says that the old one offered to be read until then. It
+// sets handedOver if that offer is current and its node was alive after the last monitor came up.
 func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err error) {
 	// The claim makes the old leader close its link, so this one must be known to work.
 	if err := a.link.confirm(ctx, a.conn, a.settings.ConnectTimeout); err != nil {

@@ -5,7 +5,8 @@
 //  2. Cover: the switches for which its hot standby has the events that the Raft log lacks.
 //  3. It is not drained.
 //  4. Contact: the members that it can reach.
-//  5. The operator's preferred site, or else the round trip to the switches.
+//  5. Direct: the switches that it reaches without a tunnel.
+//  6. The operator's preferred site, or else the round trip to the switches.
 //
 // The first three move leadership at once, and the others only after a lasting difference. Each
 // node limits how often it gives leadership away, so that conflicting views cannot cause a loop.

@@ -130,8 +130,8 @@ func Run(ctx context.Context, o Options) *Report {
 	return r
 }
 
-// first opens the first association. Without a login or protocol version it lets the switch choose the edition, and
-// also tries the other kind of association, the other encoding and the other framings.
+// first opens the first association. Without a login or protocol version it lets the switch choose
+// the edition, and also tries the other kind of association, the other encoding and the other framings.
 func (r *Report) first(ctx context.Context, link config.Link) *association {
 	configured := r.settings
 	if configured.LoginFile == "" && configured.ProtocolVersion == "" {
