@@ -44,6 +44,9 @@ const (
 	levelMonitorAll = 11 // the switch setting monitor_all
 	levelDrainTime  = 11 // a drained node has the time at which it was drained
 
+	// levelCuts: a node has the number of times that it was cut off.
+	levelCuts = 11
+
 	// levelNodeLoss: the loss of a site's nodes does not end its clients' sign-ons early, or stop
 	// default routes to the DNs of a switch there that is still served.
 	levelNodeLoss = 11

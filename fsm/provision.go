@@ -276,6 +276,9 @@ func (t provisioning) putNode(n *Node) Result {
 	n = proto.CloneOf(n)
 	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // the first is the operators' to say
 	n.CutOff, n.IslandTakenIn = was.GetCutOff() && t.level >= LevelSites, was.GetIslandTakenIn()
+	if t.level >= levelCuts {
+		n.Cuts = was.GetCuts()
+	}
 	if t.level >= LevelMembers && was.GetBootId() != n.BootId {
 		n.SinceMs = t.timeMS
 	}

@@ -156,7 +156,9 @@ func (t *txn) reached(id string, is bool) {
 		return
 	}
 	n = proto.CloneOf(n)
-	n.CutOff = !is
+	if n.CutOff = !is; n.CutOff && t.level >= levelCuts {
+		n.Cuts++
+	}
 	t.nodes.put(n)
 	if is {
 		for _, s := range slices.Collect(t.Sessions()) {

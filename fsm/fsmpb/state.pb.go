@@ -1486,6 +1486,7 @@ type Node struct {
 	SinceMs       int64                  `protobuf:"varint,13,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`                     // that this process has been there
 	CutOff        bool                   `protobuf:"varint,14,opt,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"`                        // level 7: the leader doesn't reach it
 	DrainedMs     int64                  `protobuf:"varint,25,opt,name=drained_ms,json=drainedMs,proto3" json:"drained_ms,omitempty"`               // level 11: when it was drained; 0: it is not, or the time is unknown
+	Cuts          uint64                 `protobuf:"varint,26,opt,name=cuts,proto3" json:"cuts,omitempty"`                                          // level 11: how often it has been cut off
 	IslandTakenIn uint64                 `protobuf:"varint,30,opt,name=island_taken_in,json=islandTakenIn,proto3" json:"island_taken_in,omitempty"` // level 7: the last of its islands whose calls the cluster took over
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1622,6 +1623,13 @@ func (x *Node) GetCutOff() bool {
 func (x *Node) GetDrainedMs() int64 {
 	if x != nil {
 		return x.DrainedMs
+	}
+	return 0
+}
+
+func (x *Node) GetCuts() uint64 {
+	if x != nil {
+		return x.Cuts
 	}
 	return 0
 }
@@ -8085,7 +8093,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04term\x18\r \x01(\x04R\x04term\x12\x0e\n" +
 	"\x02up\x18\x0e \x01(\bR\x02up\x12\x19\n" +
 	"\bsince_ms\x18\x0f \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06reason\x18\x10 \x01(\tR\x06reason\"\xb3\x03\n" +
+	"\x06reason\x18\x10 \x01(\tR\x06reason\"\xc7\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12!\n" +
@@ -8104,7 +8112,8 @@ const file_state_proto_rawDesc = "" +
 	"\bsince_ms\x18\r \x01(\x03R\asinceMs\x12\x17\n" +
 	"\acut_off\x18\x0e \x01(\bR\x06cutOff\x12\x1d\n" +
 	"\n" +
-	"drained_ms\x18\x19 \x01(\x03R\tdrainedMs\x12&\n" +
+	"drained_ms\x18\x19 \x01(\x03R\tdrainedMs\x12\x12\n" +
+	"\x04cuts\x18\x1a \x01(\x04R\x04cuts\x12&\n" +
 	"\x0fisland_taken_in\x18\x1e \x01(\x04R\rislandTakenIn\"P\n" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +

@@ -844,6 +844,13 @@ func (m *Node) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf0
 	}
+	if m.Cuts != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Cuts))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xd0
+	}
 	if m.DrainedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.DrainedMs))
 		i--
@@ -7538,6 +7545,9 @@ func (m *Node) SizeVT() (n int) {
 	}
 	if m.DrainedMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.DrainedMs))
+	}
+	if m.Cuts != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Cuts))
 	}
 	if m.IslandTakenIn != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandTakenIn))

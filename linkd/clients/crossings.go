@@ -60,8 +60,9 @@ func (x *Crossings) Watch(ctx context.Context, r Replica) {
 		for sw := range now.Switches() {
 			was, known := before.Node(sw.Island)
 			is, _ := now.Node(sw.Island)
-			// The node's process may have been an island if it was cut off, or has been replaced.
-			if sw.Island != "" && known && (was.CutOff != is.GetCutOff() || was.BootId != is.GetBootId() ||
+			// The node's process may have been an island if it was cut off, or has been replaced. A node
+			// that catches up sees the start and end of a cut together, and only the count shows it.
+			if sw.Island != "" && known && (was.CutOff != is.GetCutOff() || was.Cuts != is.GetCuts() || was.BootId != is.GetBootId() ||
 				was.IslandTakenIn != is.GetIslandTakenIn() || before.Arriving(sw.Name) != now.Arriving(sw.Name)) {
 				x.note(sw.Name, before, now, is.GetCutOff())
 			}
