@@ -32,6 +32,12 @@ type Replica interface {
 	WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error)
 }
 
+// LogTime carries the leader's log time, in ms since the Unix epoch, to the followers with each survey.
+type LogTime interface {
+	NowMS() int64
+	LeaderTime(logMS int64)
+}
+
 // Clock is the time since some fixed moment, suspends of the machine included.
 type Clock interface{ Boottime() time.Duration }
 
@@ -51,6 +57,8 @@ type Options struct {
 	Applied func(fn func(*fsmpb.Fact)) (stop func())
 	// Late is called by such a fn, and returns how far behind the leader the fact is applied; nil: never.
 	Late func() time.Duration
+	// LogTime gives Late its reference. May be nil.
+	LogTime LogTime
 	// Ended tells at once whether another node's process is known to have ended, so that
 	// its connections are closed.
 	Ended func(node string) bool

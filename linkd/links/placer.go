@@ -190,6 +190,9 @@ func (p *placer) ask(ctx context.Context, r route, from *source, s placement.Sur
 // request is the next survey.
 func (p *placer) request(c *placement.Cluster) placement.Survey {
 	s := placement.Survey{Switches: make(map[string]placement.Activity), Driven: p.m.drivenSwitches(p.term)}
+	if p.m.o.LogTime != nil {
+		s.LogMS = p.m.o.LogTime.NowMS()
+	}
 	all := append([]placement.Member{c.Leader}, c.Others...)
 	for _, m := range all {
 		for sw, path := range m.Report {

@@ -37,6 +37,9 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 	if m.o.Replica.View().Island() != nil {
 		return placement.Report{} // its links are not the cluster's
 	}
+	if s.LogMS != 0 && m.o.LogTime != nil {
+		m.o.LogTime.LeaderTime(s.LogMS)
+	}
 	for _, l := range m.all() {
 		sw := l.config.Load().Switch
 		if others, ok := s.Switches[sw]; ok {

@@ -23,3 +23,17 @@ func TestLateness(t *testing.T) {
 		}
 	})
 }
+
+func TestLatenessOfANodeThatNeverCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const start, behind = 1_800_000_000_000, 8000
+		var r Replica
+		for ms := int64(0); ms < 30_000; ms += 1000 {
+			r.LeaderTime(start + ms)
+			if r.late.observe(start + ms - behind); r.Late().Milliseconds() != behind {
+				t.Fatalf("after %d ms: %s late, want %d ms", ms, r.Late(), behind)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}

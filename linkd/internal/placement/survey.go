@@ -8,6 +8,8 @@ import "time"
 type Survey struct {
 	// For names another member, to which the recipient forwards the request.
 	For string `json:",omitempty"`
+	// LogMS is the leader's log time, from which the recipient knows how far it lags.
+	LogMS int64 `json:",omitempty"`
 	// Switches has the latest that any node has received from each switch.
 	Switches map[string]Activity `json:",omitempty"`
 	// Probe lists the switches whose links the recipient should probe.

@@ -48,7 +48,7 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 		calls[name] = s
 	case len(s.waiting) > 0:
 	case now.Sub(s.last) > Quiet:
-		s.credits, s.aligned = nil, true
+		s.credits, s.aligned = nil, s.aligned || m.logPassed(via, now)
 	case !s.aligned && now.Sub(s.over) > Quiet:
 		if _, long := m.monitored(via, now); long {
 			s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return now.Sub(c.at) > creditLife })
@@ -58,13 +58,30 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 	return s
 }
 
+// realign is called after a fact and its copy have cancelled each other. If they came at about the
+// same time and nothing else is left, both connections are at the same point of the flow.
+func (m *Mirror) realign(device string, s *flow, arrived, proposed time.Time) {
+	if s.aligned || len(s.waiting)+len(s.credits) > 0 || arrived.Sub(proposed).Abs() > settle {
+		return
+	}
+	// An event from before the other connection's monitor may only resemble the fact.
+	both, _ := m.monitored(device, arrived)
+	s.aligned = both && arrived.Sub(m.theirMonitors[device]) > settle
+}
+
 // monitored tells whether both connections' monitors on a device are up, and whether
 // they have been for long.
 func (m *Mirror) monitored(device string, now time.Time) (both, long bool) {
 	u, theirs := m.ownMonitors[device], m.theirMonitors[device]
 	_, both = m.theirMonitors[device]
 	both = both && u.fact != nil
-	return both, both && min(now.Sub(u.at), now.Sub(theirs)) > settle
+	return both, both && m.logPassed(device, now) && now.Sub(theirs) > settle
+}
+
+// logPassed tells whether the node has applied what the switch said before our monitor on a device came up.
+func (m *Mirror) logPassed(device string, now time.Time) bool {
+	u := m.ownMonitors[device]
+	return u.fact != nil && now.Sub(u.at) > settle+m.late
 }
 
 // begins tells whether an event is one that only the beginning of a call at its

@@ -65,3 +65,29 @@ func TestMirror_KeepsItsBacklogWhileCatchingUp(t *testing.T) {
 		}
 	})
 }
+
+// A restarted node starts its monitors while it is 8 s behind. What it applies for the next 8 s has no copy.
+func TestMirror_StartsItsMonitorsWhileCatchingUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const behind = 8 * time.Second
+		m := New("ours", 1000)
+		m.Watched("1000", 1)
+		m.Keep(monitorUp("1000"))
+		commit := func(late time.Duration, text string) {
+			f := fact(text)
+			f.Link, f.Epoch = "ours", 1
+			m.CommitLate(f, late)
+		}
+		time.Sleep(1500 * time.Millisecond)
+		commit(behind, "1000 DELIVERED 900 1000")
+		time.Sleep(Quiet + 500*time.Millisecond)
+		arrive(m, "1000 HELD 900 1000", false)
+		commit(behind, "1000 ESTABLISHED 900 1000")
+		time.Sleep(3 * time.Second)
+		commit(3*time.Second, "1000 HELD 900 1000")
+		arrive(m, "1000 RETRIEVED 900 1000", false)
+		if left := m.Left(false)[1:]; len(left) != 1 || words(left[0]) != "1000 RETRIEVED 900 1000" || m.Mismatches() != 0 {
+			t.Errorf("left %v after %d mismatches, want only Retrieved and none", left, m.Mismatches())
+		}
+	})
+}

@@ -51,11 +51,13 @@ type Mirror struct {
 	followed     stamps // that Follow took last
 	seq          uint64 // counts what came
 	waiting      int
-	lastTheirs   time.Time // event of the other connection
-	lastProposed time.Time // the same by log time, which is earlier on a node that is catching up
+	lastTheirs   time.Time     // event of the other connection
+	lastProposed time.Time     // the same by log time, which is earlier on a node that is catching up
+	late         time.Duration // how far the node lagged at the last fact
 	lastOwn      time.Time
 	began        time.Time            // the epoch's first fact took effect
 	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
+	overtaken    time.Time            // of what took effect before that, ours is to bring no copy any more
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
 	forgot  time.Time // when all that waited was last dropped
@@ -69,7 +71,7 @@ type Mirror struct {
 type flow struct {
 	// aligned: all that both connections bring of it is compared one by one. It
 	// isn't if it may have begun before our monitor did, or after a disagreement;
-	// it is again once it was quiet, or nothing was left over of it for as long.
+	// it is again once it was quiet, nothing was left over of it for as long, or realign says so.
 	aligned bool
 	over    time.Time   // when something was left over: it was given up without its copy
 	waiting []*keptFact // of ours, that did not take effect yet
@@ -101,6 +103,7 @@ func (m *Mirror) Commit(f *fsmpb.Fact) { m.CommitLate(f, 0) }
 func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	now := time.Now()
 	proposed := now.Add(-late)
+	m.late = late
 	if f.Epoch != m.epoch {
 		m.readAll(now)
 		m.newEpoch(f, proposed)
@@ -144,15 +147,21 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	case i == 0:
 		ours := s.waiting[0]
 		if s.aligned { // else it may be the copy of a later one
-			m.pass(ours.at)
+			m.pass(ours.at, now)
 		}
 		if m.took(s, 1); ours.fact.TextSum != f.TextSum {
 			m.differ = now.Add(Quiet)
 		}
+		if len(s.credits) > 0 { // they are older, so their copies would have come first
+			s.dropCredits()
+		}
 		m.learn(f, ours.fact)
+		m.realign(via, s, ours.at, proposed)
 	case i > 0: // the other one passed over those before
+		arrived := s.waiting[i].at
 		m.took(s, i+1)
 		s.dropCredits()
+		m.realign(via, s, arrived, proposed)
 	case len(s.waiting) > 0 && s.aligned:
 		m.disagree(via, own)
 		s.credit(f, now)
@@ -199,11 +208,15 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 		}
 	}
 	if i := s.owed(f, now); i >= 0 {
-		took := s.credits[i].fact
+		took := s.credits[i]
+		if s.aligned {
+			m.overtake(took.at)
+		}
 		if s.credits = s.credits[i+1:]; i > 0 {
 			s.over = now
 		}
-		m.learn(took, f)
+		m.learn(took.fact, f)
+		m.realign(via, s, now, took.at)
 		return true
 	} else if len(s.credits) > 0 {
 		if s.aligned {
@@ -218,10 +231,31 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 	return false
 }
 
-// pass notes that an event of ours that came at that moment took effect.
-func (m *Mirror) pass(at time.Time) {
-	if at = at.Add(-settle); m.passed.Before(at) {
+// pass notes that an event of ours took effect.
+func (m *Mirror) pass(arrived, applied time.Time) {
+	if at := arrived.Add(-settle); m.passed.Before(at) {
 		m.passed = at
+	}
+	m.overtake(applied)
+}
+
+// overtake notes that ours has brought the copy of a fact that was applied at that moment.
+func (m *Mirror) overtake(applied time.Time) {
+	if at := applied.Add(-settle); m.overtaken.Before(at) {
+		m.overtaken = at
+	}
+}
+
+// expire drops the credits of an aligned flow once ours has brought what took effect a second later.
+// Left there, they would cancel later events of a flow that repeats itself, such as an agent's states.
+func (m *Mirror) expire(via, name string, s *flow, now time.Time) {
+	stale := func() bool { return s.aligned && len(s.credits) > 0 && s.credits[0].at.Before(m.overtaken) }
+	if !stale() || m.ownMonitors[via].fact == nil {
+		return
+	}
+	if m.readAll(now); stale() {
+		m.disagree(via, name)
+		s.dropCredits()
 	}
 }
 
@@ -443,7 +477,7 @@ func (m *Mirror) Sweep() {
 	over := func(s *flow) bool { return now.Sub(s.last) > Quiet+settle } // what came since may be unread
 	for via, calls := range m.flows {
 		for name, s := range calls {
-			switch {
+			switch m.expire(via, name, s, now); {
 			case !over(s):
 			case m.ownMonitors[via].fact == nil && len(s.waiting) == 0: // ours doesn't bring it
 				delete(calls, name)

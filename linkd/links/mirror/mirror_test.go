@@ -149,9 +149,42 @@ func TestMirror(t *testing.T) {
 				"+1000 RETRIEVED 77 1000;-1000 RETRIEVED 77 1000;~2000;+1000 HELD 77 1000;-1000 HELD 77 1000;+1000 RETRIEVED 77 1000",
 			left: "1000 RETRIEVED 77 1000",
 		},
-		"not soon after something was passed over": {
-			steps: "+1000 HELD 77 1000;+1000 RETRIEVED 77 1000;-1000 RETRIEVED 77 1000;~2000;+1000 HELD 77 1000;-1000 HELD 77 1000;+1000 RETRIEVED 77 1000",
-			all:   "1000 RETRIEVED 77 1000",
+		"aligned by a prompt match after something was passed over": {
+			steps: "+1000 HELD 77 1000;+1000 RETRIEVED 77 1000;-1000 RETRIEVED 77 1000;+1000 HELD 77 1000",
+			left:  "1000 HELD 77 1000",
+		},
+		"not by a match between copies that are far apart": {
+			steps: "+1000 HELD 77 1000;+1000 RETRIEVED 77 1000;~1500;-1000 RETRIEVED 77 1000;+1000 HELD 77 1000",
+			all:   "1000 HELD 77 1000",
+		},
+		"not by a match that leaves something": {
+			steps: "+1000 HELD 77 1000;+1000 RETRIEVED 77 1000;+1000 HELD 77 1000;-1000 HELD 77 1000",
+			all:   "1000 RETRIEVED 77 1000;1000 HELD 77 1000",
+		},
+		"not by an event that may predate the other monitor": {
+			steps: "^1002;?1002;+1002 HELD 77 1002;-1002 HELD 77 1002;+1002 HELD 77 1002",
+			all:   "1002 HELD 77 1002",
+		},
+		"an agent's fact from before our monitor": {
+			steps: "#1000 AGENT_BUSY;~500;@1000 AGENT_READY;#1000 AGENT_READY;~3000;@1000 AGENT_NOT_READY",
+			left:  "1000 AGENT_NOT_READY",
+		},
+		"the same when our copies lag": {
+			steps: "#1000 AGENT_BUSY;~500;#1000 AGENT_READY;@1000 AGENT_READY;~3000;@1000 AGENT_NOT_READY",
+			left:  "1000 AGENT_NOT_READY",
+		},
+		"credits that ours has overtaken do not cancel the next round of an agent's states": {
+			steps: "~6000;#1000 AGENT_BUSY;#1000 AGENT_READY;~1500;+1001 HELD 78 1001;-1001 HELD 78 1001;!;" +
+				"@1000 AGENT_BUSY;#1000 AGENT_BUSY;@1000 AGENT_READY",
+			left: "1000 AGENT_READY", mismatches: 1,
+		},
+		"credits last while our whole connection lags": {
+			steps: "~6000;#1000 AGENT_BUSY;~1500;-1001 HELD 78 1001;~1500;!;@1000 AGENT_BUSY;+1001 HELD 78 1001;+1001 RETRIEVED 78 1001;" +
+				"-1001 RETRIEVED 78 1001;!;@1000 AGENT_READY",
+			left: "1000 AGENT_READY",
+		},
+		"a quiet flow is not aligned before our monitor is up": {
+			steps: "?1002;-1002 HELD 77 1002;~5500;-1002 RETRIEVED 77 1002;^1002;+1002 HELD 77 1002;-1002 HELD 77 1002",
 		},
 		"a second after the monitors came up": { // its first event is in the log before ours brings it
 			steps: "~1001;-7000 QUEUED 77 7000;+7000 QUEUED 77 7000;+7000 DIVERTED 77 7000;+7000 QUEUED 77 7000",

@@ -55,7 +55,7 @@ func (m *Mirror) recognise(f *fsmpb.Fact, via, name string, now time.Time) (done
 		return false
 	}
 	m.lastOwn, s.last = u.At, now
-	m.pass(u.At)
+	m.pass(u.At, now)
 	return true
 }
 
