@@ -39,6 +39,7 @@ type kept struct {
 	record  *fsmpb.Record // nil: only encoded
 	at      Position
 	sw      string
+	replyTo uint64 // session
 	encoded []byte
 	hash    uint64
 }
@@ -47,7 +48,7 @@ type kept struct {
 const feedWarm = 16
 
 // read gives the record.
-func (k kept) read() *fsmpb.Record {
+func (k *kept) read() *fsmpb.Record {
 	if k.record != nil {
 		return k.record
 	}
@@ -92,31 +93,36 @@ func (f *Feed) Behind(p Position) int {
 // The records must not be changed. It returns ErrCursorTooOld if records after p
 // are gone, or if p is from an island's feed and this is the cluster's.
 func (f *Feed) After(p Position, fn func(*fsmpb.Record) bool) error {
-	if p.Before(f.floor) || ofIsland(p.Index) && !ofIsland(f.last.Index) {
-		return ErrCursorTooOld
-	}
-	f.after(p, func(k kept) bool { return fn(k.read()) })
-	return nil
+	return f.Scan(p, func(i FeedItem) bool { return fn(i.Record()) })
 }
 
-// AfterIn is After for the reader of one switch. fn gets every position, but nil for the records of
-// other switches, which are not decoded.
-func (f *Feed) AfterIn(sw string, p Position, fn func(Position, *fsmpb.Record) bool) error {
+// FeedItem is a record that may not be decoded yet.
+type FeedItem struct{ k *kept }
+
+// At is the record's position.
+func (i FeedItem) At() Position { return i.k.at }
+
+// Of reports whether the record concerns a switch, alone or with all others.
+func (i FeedItem) Of(sw string) bool { return i.k.sw == "" || i.k.sw == sw }
+
+// ReplyTo is the session that the record is a reply to; 0 if it is of another kind.
+func (i FeedItem) ReplyTo() uint64 { return i.k.replyTo }
+
+// Record decodes the record, which must not be changed.
+func (i FeedItem) Record() *fsmpb.Record { return i.k.read() }
+
+// Scan is After for a reader that needs only some of the records.
+func (f *Feed) Scan(p Position, fn func(FeedItem) bool) error {
 	if p.Before(f.floor) || ofIsland(p.Index) && !ofIsland(f.last.Index) {
 		return ErrCursorTooOld
 	}
-	f.after(p, func(k kept) bool {
-		if k.sw != "" && k.sw != sw {
-			return fn(k.at, nil)
-		}
-		return fn(k.at, k.read())
-	})
+	f.after(p, func(k *kept) bool { return fn(FeedItem{k}) })
 	return nil
 }
 
 // At gives the record at a position, if the feed holds it.
 func (f *Feed) At(p Position) (r *fsmpb.Record, ok bool) {
-	f.after(Position{Index: p.Index, Offset: max(p.Offset, 1) - 1}, func(k kept) bool {
+	f.after(Position{Index: p.Index, Offset: max(p.Offset, 1) - 1}, func(k *kept) bool {
 		if ok = k.at == p; ok {
 			r = k.read()
 		}
@@ -126,7 +132,7 @@ func (f *Feed) At(p Position) (r *fsmpb.Record, ok bool) {
 }
 
 // after is After for a position that is not below the floor.
-func (f *Feed) after(p Position, fn func(kept) bool) {
+func (f *Feed) after(p Position, fn func(*kept) bool) {
 	if !p.Before(f.last) {
 		return
 	}
@@ -144,7 +150,7 @@ func (f *Feed) after(p Position, fn func(kept) bool) {
 			return p.Before(c[from+i].at)
 		})
 		for ; ri < len(c); ri++ {
-			if !fn(c[ri]) {
+			if !fn(&c[ri]) {
 				return
 			}
 		}
@@ -168,7 +174,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 		f.cool(n - feedWarm)
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k := kept{record: r, at: PositionOf(r.Position), sw: r.Switch}
+	k := kept{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession()}
 	k.encoded = f.encode(r)
 	k.hash = hashOf(kindRecord, k.encoded)
 	f.chunks[n-1][f.filled] = k

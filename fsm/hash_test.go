@@ -176,7 +176,7 @@ func TestFeedColdAndWarm(t *testing.T) {
 	f := &r.m.s.feed
 	cold, warm := 0, 0
 	last := f.floor
-	f.after(f.floor, func(k kept) bool {
+	f.after(f.floor, func(k *kept) bool {
 		if k.record == nil {
 			cold++
 		} else {

@@ -60,7 +60,7 @@ func (s *data) write(w io.Writer) (uint64, error) {
 	for kind, t := range s.tables() {
 		t.write(sw, byte(kind))
 	}
-	s.feed.after(s.feed.floor, func(k kept) bool {
+	s.feed.after(s.feed.floor, func(k *kept) bool {
 		sw.item(kindRecord, k.encoded)
 		return sw.err == nil
 	})

@@ -203,11 +203,15 @@ func (d *dispatcher) pass(l *Listener) bool {
 		return false
 	}
 	v := l.d.Replica.View()
-	stop := l.termsOf(v) != d.terms || len(d.last) > maxSubjects || v.Feed().AfterIn(l.place.Switch, d.at, func(at fsm.Position, r *fsm.Record) bool {
-		if r != nil {
-			d.wakeConcerned(r, at)
+	stop := l.termsOf(v) != d.terms || len(d.last) > maxSubjects || v.Feed().Scan(d.at, func(i fsm.FeedItem) bool {
+		switch {
+		case !i.Of(l.place.Switch):
+		case i.ReplyTo() != 0:
+			d.wakeFor(subjectOf{session: i.ReplyTo()}, i.At())
+		default:
+			d.wakeConcerned(i.Record(), i.At())
 		}
-		d.cursor = cursor{at, d.seq + 1}
+		d.cursor = cursor{i.At(), d.seq + 1}
 		return true
 	}) != nil
 	if stop || time.Since(d.woke) >= maxParked {
@@ -219,7 +223,8 @@ func (d *dispatcher) pass(l *Listener) bool {
 	return d.last != nil
 }
 
-// wakeConcerned wakes the connections for which Conn.record may do something with a record.
+// wakeConcerned wakes the connections for which Conn.record may do something with a record that
+// is not a reply.
 func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call:
@@ -234,8 +239,6 @@ func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
 		d.wakeFor(subjectOf{device: k.Private.Via}, at)
 	case *fsmpb.Record_Relayed:
 		d.wakeFor(subjectOf{device: k.Relayed.Device}, at)
-	case *fsmpb.Record_Reply:
-		d.wakeFor(subjectOf{session: k.Reply.Session}, at)
 	case *fsmpb.Record_MonitorEnded:
 		d.wakeFor(subjectOf{session: k.MonitorEnded.Session}, at)
 	case *fsmpb.Record_Session:

@@ -32,11 +32,16 @@ func (c *Conn) pump() {
 		}
 		c.skip()
 		v, skipped := c.View(), false
-		err := v.Feed().AfterIn(c.l.place.Switch, c.at, func(at fsm.Position, r *fsm.Record) bool {
+		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
+			// A T-Server that returns puts thousands of replies into the feed, just when others attach.
+			var r *fsm.Record
+			if i.Of(c.l.place.Switch) && (i.ReplyTo() == 0 || i.ReplyTo() == c.Session.ID) {
+				r = i.Record()
+			}
 			if r != nil && c.awaitsSecret(r) {
 				return false
 			}
-			c.at = at
+			c.at = i.At()
 			if c.seq++; r == nil {
 				return true
 			}

@@ -74,14 +74,18 @@ func (x *Gaps) cover(feed *fsm.Feed, from, to fsm.Position) error {
 	if !x.upto.Before(to) {
 		return nil
 	}
-	return feed.After(x.upto, func(r *fsm.Record) bool {
-		at := fsm.PositionOf(r.Position)
+	return feed.Scan(x.upto, func(i fsm.FeedItem) bool {
+		at := i.At()
 		if to.Before(at) {
 			return false
 		}
 		x.upto = at
 		x.records++
-		x.add(r, at)
+		if asker := (subjectOf{session: i.ReplyTo()}); asker.session != 0 {
+			x.at[asker] = append(x.at[asker], at)
+		} else {
+			x.add(i.Record(), at)
+		}
 		return true
 	})
 }
@@ -127,8 +131,6 @@ func (x *Gaps) add(r *fsm.Record, at fsm.Position) {
 		if isLinkGap(r) {
 			put(subjectOf{sw: r.Switch, linkGaps: true})
 		}
-	case *fsmpb.Record_Reply:
-		put(subjectOf{session: k.Reply.Session})
 	case *fsmpb.Record_MonitorEnded:
 		put(subjectOf{session: k.MonitorEnded.Session})
 	case *fsmpb.Record_RouteOver:
