@@ -44,6 +44,14 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
+// The old leader has offered a switchover and restarts, and a later leader must not rely on the offer.
+func TestOutagesDuringASwitchoverOfFiveNodes(t *testing.T) {
+	mustHold(t, Options{Seed: 370, Nodes: 5, Episodes: []Episode{{
+		{"transfer", 3, 0, 6350, 1}, {"outage", 4, 27, 1174, 76}, {"latency", 1, 100, 453, 73}, {"full-disk", 4, 220, 3108, 76},
+		{"outage", 2, 744, 10880, 76}, {"restart", 4, 1036, 1679, 92}, {"drain", 3, 1124, 1177, 43}, {"torn-write", 0, 1480, 4539, 17},
+	}}})
+}
+
 func TestSkippedResyncIsDetected(t *testing.T) {
 	o := Options{Seed: 1, Episodes: []Episode{{{"outage", 0, 0, 10000, 0}}, {{"outage", 0, 0, 10000, 0}}}}
 	mustHold(t, o)
