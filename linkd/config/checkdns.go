@@ -50,6 +50,7 @@ func (dn DN) Size() int {
 func (c *Config) Warnings() (all []string) {
 	d := new(decoder)
 	d.checkOwnersExist(c)
+	d.checkIslandsExist(c)
 	for _, w := range d.allWarnings() {
 		all = append(all, w.Text)
 	}

@@ -1,12 +1,24 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // checkIsland: what a BroadWorks' subscriptions brought is known by number, and an island's log counts for
 // itself.
 func (d *decoder) checkIsland(s *Switch) {
 	if s.Island != "" && s.Protocol != "csta" {
 		d.errorf(d.at[&s.Island], "switch %q has protocol = %q: island is for protocol = \"csta\"", s.Name, s.Protocol)
+	}
+}
+
+// checkIslandsExist only warns, because the node may have joined without being a peer in this file.
+func (d *decoder) checkIslandsExist(c *Config) {
+	for _, s := range c.Switches {
+		if s.Island != "" && s.Island != c.Node.ID && !slices.ContainsFunc(c.Cluster.Peers, func(p Peer) bool { return p.ID == s.Island }) {
+			d.warnf(place{}, "switch %q: island names %q, which is not a peer: the switch is not served unless that node joins", s.Name, s.Island)
+		}
 	}
 }
 

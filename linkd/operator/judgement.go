@@ -31,6 +31,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	for _, look := range []func(){j.members, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
+	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
 	if r.Leader == "" {
 		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or mend the network between them", "nobody leads: changes wait until a majority of the voters is up"))
 		r.Health = leaderless
@@ -49,6 +50,20 @@ func (j *judgement) sites(v *fsm.State) {
 				"site %s is cut off: %d of its DNs are out of service", i.Name, i.OutOfService))
 		}
 	}
+}
+
+// preferredSite reports a preferred_site that no node is at, once every member has told its site.
+func (j *judgement) preferredSite(v *fsm.State, site string) {
+	if site == "" {
+		return
+	}
+	for _, m := range j.Members {
+		if _, known := v.Node(m.Id); !known || v.SiteOfNode(m.Id) == site {
+			return
+		}
+	}
+	j.say("", SiteUnknown.Finding(OK, site, "correct preferred_site in the cluster block; linkctl sites lists the sites",
+		"preferred_site is %s, but no node is at that site", site))
 }
 
 // limits are those that keep clients out.

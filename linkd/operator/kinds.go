@@ -47,6 +47,7 @@ const (
 	SiteCutOff
 	AlarmsWait
 	DNSFailing
+	SiteUnknown
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -87,6 +88,7 @@ var kinds = [...]struct{ name, cause string }{
 	SiteCutOff:         {"site_cut_off", "communicationsSubsystemFailure"},
 	AlarmsWait:         {"alarms_wait", "communicationsSubsystemFailure"},
 	DNSFailing:         {"dns_failing", "underlyingResourceUnavailable"},
+	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
 }
 
 // How a finding, or the cluster, is. Degraded: it serves, and something that should be there

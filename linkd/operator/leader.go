@@ -24,6 +24,9 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 	if to == s.o.NodeID {
 		return connect.NewResponse(&apipb.TransferLeaderResponse{From: to, To: to, Already: true}), nil
 	}
+	if n, _ := s.o.Replica.View().Node(to); n.GetDrained() {
+		return nil, connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("node %s is drained and would not keep leadership: run `linkctl members undrain %[1]s` first", to))
+	}
 	var transfer raft.Future
 	if to == "" {
 		transfer = s.o.Raft().LeadershipTransfer()

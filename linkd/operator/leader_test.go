@@ -5,9 +5,11 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -177,5 +179,23 @@ func TestADeposedLeaderDoesNotAnswer(t *testing.T) {
 	serve(t, l, Options{NodeID: "n1", Replica: fixed{machine(t, nil)}, Raft: with(&fakeRaft{self: "n1", leader: "n1", deposed: true})})
 	if r, err := sessionsAt(t, l.Addr().String()); !errors.Is(err, api.ErrNoLeader) {
 		t.Errorf("answered %v, err = %v, want ErrNoLeader", r, err)
+	}
+}
+
+func TestTransferToADrainedNodeIsRefused(t *testing.T) {
+	m, apply := newMachine(t, 1)
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c"}}})
+	for _, id := range []string{"n1", "n2"} {
+		apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: id, Level: fsm.MaxLevel}}}})
+	}
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
+	apply(&fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: "n2", Drained: true}}})
+	s := New(Options{
+		NodeID: "n1", Replica: fixed{m}, Raft: with(&fakeRaft{self: "n1", leader: "n1"}),
+		Leading: func() bool { return true }, Members: func() []raft.Server { return nil },
+	})
+	_, err := s.TransferLeader(t.Context(), connect.NewRequest(&apipb.TransferLeaderRequest{To: "n2"}))
+	if connect.CodeOf(err) != connect.CodeFailedPrecondition || !strings.Contains(err.Error(), "undrain n2") {
+		t.Errorf("transfer to a drained node: %v, want a refusal that says how to undrain it", err)
 	}
 }

@@ -47,6 +47,8 @@ type Options struct {
 	BootID  string
 	Replica Replica
 	Log     proposer.Log
+	// PreferredSite is the node's preferred_site; empty: none.
+	PreferredSite string
 	// Raft is that of the group that the node serves from now.
 	Raft func() Raft
 	// Leading: this node leads and has applied what earlier leaders committed.

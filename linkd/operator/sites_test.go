@@ -54,3 +54,16 @@ func TestDNsOfASite(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownPreferredSite(t *testing.T) {
+	nodes := []*fsmpb.Node{{Id: "n1", Site: "east"}, {Id: "n2", Site: "west"}, {Id: "n3"}}
+	for _, c := range []struct {
+		site        string
+		known, want int
+	}{{"", 3, 0}, {"west", 3, 0}, {"default", 3, 0}, {"wset", 3, 1}, {"north", 2, 0}} {
+		j := &judgement{well()}
+		if j.preferredSite(machine(t, nodes[:c.known]).View(), c.site); len(j.Findings) != c.want {
+			t.Errorf("preferred_site %q with %d nodes known: findings %v, want %d", c.site, c.known, j.Findings, c.want)
+		}
+	}
+}
