@@ -58,11 +58,14 @@ func (t sessions) ofName(c *fsmpb.OpenSession) (free, held []*Session) {
 			return []*Session{o}, nil
 		}
 	}
+	var doubtful []*Session
 	for _, o := range all {
-		switch {
+		switch gone := slices.Contains(c.Gone, o.Attachment); {
 		case o.AttachedMs == 0: // it was made for an association that has not needed it yet
-		case o.Attachment != 0 && o.Answered > since:
-		case o.Attachment != 0 && !slices.Contains(c.Gone, o.Attachment):
+		case o.Attachment != 0 && o.Answered > since && !t.unconfirmed(o):
+		case o.Attachment != 0 && o.Answered > since && !gone:
+			doubtful = append(doubtful, o)
+		case o.Attachment != 0 && !gone:
 			held = append(held, o)
 		case o.Behind != nil && t.timeMS-t.leftMS(o) <= together: // its twin is back: both are known to have gone
 			return []*Session{o}, nil
@@ -70,8 +73,20 @@ func (t sessions) ofName(c *fsmpb.OpenSession) (free, held []*Session) {
 			free = append(free, o)
 		}
 	}
+	if len(free) == 0 {
+		held = append(held, doubtful...)
+	}
 	return free, held
 }
+
+// unconfirmed reports whether a connection has taken up a session and shown no sign of life since.
+// Its client may have left while the command was on its way, and be the one that asks now.
+func (t sessions) unconfirmed(o *Session) bool {
+	return t.level >= LevelHolders && o.Resumed > 0 && o.LastOrdinal == 0 && o.Answered == o.AttachedAt.GetIndex()
+}
+
+// Unasked reports whether one of the Holders attached after they were asked. The next OpenSession asks it.
+func (s *State) Unasked(o *Session) bool { return s.level >= LevelHolders && o.Asked < o.Answered }
 
 // byName finds the session of a client that says who it is and no more; nil if it needs a
 // new one. left is another one that the session is to take up. The command ends with end,
@@ -101,6 +116,11 @@ func (t sessions) vacant(c *fsmpb.OpenSession) (s *Session, held uint64) {
 	free, holders := t.ofName(c)
 	switch {
 	case len(holders) > 0 && c.Since != 0:
+		for _, o := range holders {
+			if t.Unasked(o) {
+				t.edit(o, func(o *Session) { o.Asked = t.index })
+			}
+		}
 		return nil, c.Since
 	case len(holders) > 0:
 		for _, o := range holders {

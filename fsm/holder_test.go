@@ -359,3 +359,39 @@ func TestHoldersNodeIsStartedAnew(t *testing.T) {
 		t.Error("still held")
 	}
 }
+
+// A client leaves a connection whose command is still on its way. That command takes up the session
+// after the client's next connection has asked the holders.
+func TestAttachmentIsNoSignOfLife(t *testing.T) {
+	for name, c := range map[string]struct {
+		then  func(*client, *fsmpb.OpenSession)
+		takes bool
+	}{
+		"it is detached":     {func(late *client, _ *fsmpb.OpenSession) { late.leaves() }, true},
+		"its time is over":   {func(late *client, o *fsmpb.OpenSession) { o.Gone = append(o.Gone, late.attachment) }, true},
+		"it answers":         {func(late *client, _ *fsmpb.OpenSession) { late.answers() }, false},
+		"it makes a request": {func(late *client, _ *fsmpb.OpenSession) { late.start(&fsmpb.StartMonitor{Device: "1000"}) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newMendedStand(t)
+			r.in(func(t *txn) { t.level = LevelHolders })
+			old := r.come(opens("ts", "old"))
+			old.start(&fsmpb.StartMonitor{Device: "1000"})
+			left, next := opens("ts", "left"), opens("ts", "next")
+			r.held(left)
+			r.held(next)
+			left.Gone, next.Gone = []uint64{old.attachment}, []uint64{old.attachment}
+			late := r.come(left)
+			if v := r.m.View(); len(Holders(v, next)) != 1 || !v.Unasked(Holders(v, next)[0]) {
+				t.Fatalf("the next connection waits for %v, want the new holder, not yet asked", Holders(v, next))
+			}
+			if r.held(next); r.m.View().Asked() != r.index {
+				t.Errorf("holders were last asked at %d, want %d", r.m.View().Asked(), r.index)
+			}
+			c.then(late, next)
+			if took := r.come(next).session == old.session; took != c.takes {
+				t.Errorf("the next connection took up the session: %t, want %t", took, c.takes)
+			}
+		})
+	}
+}

@@ -137,14 +137,14 @@ type vital struct {
 }
 
 // await waits for the holders that were asked. Those that haven't answered when their
-// time is over are gone.
+// time is over are gone. It returns early if one has yet to be asked.
 func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession) error {
 	soon, limit := time.After(endedLimit), time.After(answerLimit)
 	look := time.After(0)
 	for {
 		changed, v := l.d.Replica.Changed(), l.d.Replica.View()
 		held := fsm.Holders(v, open)
-		if v.Index() >= open.Since && len(held) == 0 {
+		if v.Index() >= open.Since && (len(held) == 0 || slices.ContainsFunc(held, v.Unasked)) {
 			return nil
 		}
 		select {
