@@ -79,14 +79,15 @@ func (t sessions) ofName(c *fsmpb.OpenSession) (free, held []*Session) {
 	return free, held
 }
 
-// unconfirmed reports whether a connection has taken up a session and shown no sign of life since.
-// Its client may have left while the command was on its way, and be the one that asks now.
+// unconfirmed reports whether a connection has taken up a session and answered no probe since. Its
+// client may have left while its commands were in flight, and be the one that opens a session now.
 func (t sessions) unconfirmed(o *Session) bool {
-	return t.level >= LevelHolders && o.Resumed > 0 && o.LastOrdinal == 0 && o.Answered == o.AttachedAt.GetIndex()
+	return t.level >= LevelHolders && o.Resumed > 0 && o.Answered == o.AttachedAt.GetIndex()
 }
 
-// Unasked reports whether one of the Holders attached after they were asked. The next OpenSession asks it.
-func (s *State) Unasked(o *Session) bool { return s.level >= LevelHolders && o.Asked < o.Answered }
+// NeedsProbe reports whether one of the Holders attached after they were probed. The next OpenSession
+// probes it.
+func (s *State) NeedsProbe(o *Session) bool { return s.level >= LevelHolders && o.Asked < o.Answered }
 
 // byName finds the session of a client that says who it is and no more; nil if it needs a
 // new one. left is another one that the session is to take up. The command ends with end,
@@ -117,7 +118,7 @@ func (t sessions) vacant(c *fsmpb.OpenSession) (s *Session, held uint64) {
 	switch {
 	case len(holders) > 0 && c.Since != 0:
 		for _, o := range holders {
-			if t.Unasked(o) {
+			if t.NeedsProbe(o) {
 				t.edit(o, func(o *Session) { o.Asked = t.index })
 			}
 		}

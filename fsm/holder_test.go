@@ -367,10 +367,14 @@ func TestAttachmentIsNoSignOfLife(t *testing.T) {
 		then  func(*client, *fsmpb.OpenSession)
 		takes bool
 	}{
-		"it is detached":     {func(late *client, _ *fsmpb.OpenSession) { late.leaves() }, true},
-		"its time is over":   {func(late *client, o *fsmpb.OpenSession) { o.Gone = append(o.Gone, late.attachment) }, true},
-		"it answers":         {func(late *client, _ *fsmpb.OpenSession) { late.answers() }, false},
-		"it makes a request": {func(late *client, _ *fsmpb.OpenSession) { late.start(&fsmpb.StartMonitor{Device: "1000"}) }, false},
+		"it is detached":   {func(late *client, _ *fsmpb.OpenSession) { late.leaves() }, true},
+		"its time is over": {func(late *client, o *fsmpb.OpenSession) { o.Gone = append(o.Gone, late.attachment) }, true},
+		"it answers":       {func(late *client, _ *fsmpb.OpenSession) { late.answers() }, false},
+		"its queued request is committed": {func(late *client, o *fsmpb.OpenSession) {
+			late.start(&fsmpb.StartMonitor{Device: "1000"})
+			late.r.held(o)
+			late.leaves()
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newMendedStand(t)
@@ -382,7 +386,7 @@ func TestAttachmentIsNoSignOfLife(t *testing.T) {
 			r.held(next)
 			left.Gone, next.Gone = []uint64{old.attachment}, []uint64{old.attachment}
 			late := r.come(left)
-			if v := r.m.View(); len(Holders(v, next)) != 1 || !v.Unasked(Holders(v, next)[0]) {
+			if v := r.m.View(); len(Holders(v, next)) != 1 || !v.NeedsProbe(Holders(v, next)[0]) {
 				t.Fatalf("the next connection waits for %v, want the new holder, not yet asked", Holders(v, next))
 			}
 			if r.held(next); r.m.View().Asked() != r.index {

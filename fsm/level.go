@@ -58,7 +58,7 @@ const (
 	// levelOvertaken: a Delivered that overtook its transfer on another monitor is reported once.
 	levelOvertaken = 11
 
-	// LevelHolders: a connection that has just taken up a session is asked for a sign of life too.
+	// LevelHolders: a connection that has just taken up a session is probed like any other holder.
 	LevelHolders = 11
 
 	// LevelClock: log time catches up with the wall clock after an outage.

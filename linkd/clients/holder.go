@@ -73,6 +73,7 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 			open.Gone = append(open.Gone, s.Attachment)
 		}
 	}
+	probed := make(map[uint64]bool)
 	for {
 		r, err := l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: proto.CloneOf(open)}})
 		var refusal *fsm.Refusal
@@ -80,7 +81,7 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 			return r.ID, err
 		}
 		open.Since = r.ID
-		if err := cmp.Or(l.await(conn, open), context.Cause(conn)); err != nil {
+		if err := cmp.Or(l.await(conn, open, probed), context.Cause(conn)); err != nil {
 			return 0, err
 		}
 		if others == Yield { // to those, too, that came meanwhile
@@ -137,15 +138,24 @@ type vital struct {
 }
 
 // await waits for the holders that were asked. Those that haven't answered when their
-// time is over are gone. It returns early if one has yet to be asked.
-func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession) error {
+// time is over are gone. It returns early, so that the next proposal probes it, for a holder that
+// attached meanwhile: once per attachment, which it notes in probed, because this node's state may lag.
+func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed map[uint64]bool) error {
 	soon, limit := time.After(endedLimit), time.After(answerLimit)
 	look := time.After(0)
 	for {
 		changed, v := l.d.Replica.Changed(), l.d.Replica.View()
 		held := fsm.Holders(v, open)
-		if v.Index() >= open.Since && (len(held) == 0 || slices.ContainsFunc(held, v.Unasked)) {
-			return nil
+		if v.Index() >= open.Since {
+			done := len(held) == 0
+			for _, s := range held {
+				if v.NeedsProbe(s) && !probed[s.Attachment] {
+					done, probed[s.Attachment] = true, true
+				}
+			}
+			if done {
+				return nil
+			}
 		}
 		select {
 		case <-changed:
