@@ -52,7 +52,7 @@ func (j *judgement) sites(v *fsm.State) {
 	}
 }
 
-// preferredSite reports a preferred_site that no node is at, once every member has told its site.
+// preferredSite reports a preferred_site that no node is at, once every member has registered its site.
 func (j *judgement) preferredSite(v *fsm.State, site string) {
 	if site == "" {
 		return

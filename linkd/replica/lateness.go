@@ -43,6 +43,6 @@ func (l *lateness) compare(logMS int64) time.Duration {
 // behind since its start, or for longer than two periods.
 func (r *Replica) LeaderTime(logMS int64) { r.late.compare(logMS) }
 
-// Late estimates how much later than usual the last entry was applied, as after a partition or
-// on a slow disk. A watcher of facts may call it.
+// Late estimates how long after its proposal the last entry was applied, which is long after a
+// partition or a restart, or on a slow disk. A watcher of facts may call it.
 func (r *Replica) Late() time.Duration { return time.Duration(r.late.last.Load()) }

@@ -48,7 +48,7 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 		calls[name] = s
 	case len(s.waiting) > 0:
 	case now.Sub(s.last) > Quiet:
-		s.credits, s.aligned = nil, s.aligned || m.logPassed(via, now)
+		s.credits, s.aligned, s.provisional = nil, s.aligned || !m.predates(via, now.Add(-m.late)), false
 	case !s.aligned && now.Sub(s.over) > Quiet:
 		if _, long := m.monitored(via, now); long {
 			s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return now.Sub(c.at) > creditLife })
@@ -66,7 +66,7 @@ func (m *Mirror) realign(device string, s *flow, arrived, proposed time.Time) {
 	}
 	// An event from before the other connection's monitor may only resemble the fact.
 	both, _ := m.monitored(device, arrived)
-	s.aligned = both && arrived.Sub(m.theirMonitors[device]) > settle
+	s.aligned, s.provisional = both && arrived.Sub(m.theirMonitors[device]) > settle, true
 }
 
 // monitored tells whether both connections' monitors on a device are up, and whether
@@ -75,13 +75,13 @@ func (m *Mirror) monitored(device string, now time.Time) (both, long bool) {
 	u, theirs := m.ownMonitors[device], m.theirMonitors[device]
 	_, both = m.theirMonitors[device]
 	both = both && u.fact != nil
-	return both, both && m.logPassed(device, now) && now.Sub(theirs) > settle
+	return both, both && !m.predates(device, now.Add(-m.late)) && now.Sub(theirs) > settle
 }
 
-// logPassed tells whether the node has applied what the switch said before our monitor on a device came up.
-func (m *Mirror) logPassed(device string, now time.Time) bool {
+// predates reports whether a fact that was proposed at some time may be older than our monitor on a device.
+func (m *Mirror) predates(device string, proposed time.Time) bool {
 	u := m.ownMonitors[device]
-	return u.fact != nil && now.Sub(u.at) > settle+m.late
+	return u.fact == nil || proposed.Sub(u.at) <= settle
 }
 
 // begins tells whether an event is one that only the beginning of a call at its
@@ -117,9 +117,9 @@ func (s *flow) place(i int) int {
 	return i
 }
 
-func (s *flow) credit(f *fsmpb.Fact, now time.Time) {
+func (s *flow) credit(f *fsmpb.Fact, now, proposed time.Time) {
 	if len(s.credits) < maxCredits {
-		s.credits = append(s.credits, keptFact{fact: f, at: now})
+		s.credits = append(s.credits, keptFact{fact: f, at: now, proposed: proposed})
 	} else {
 		s.aligned, s.over = false, now
 	}

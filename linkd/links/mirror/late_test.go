@@ -91,3 +91,21 @@ func TestMirror_StartsItsMonitorsWhileCatchingUp(t *testing.T) {
 		}
 	})
 }
+
+// On a node that is 8 s behind, a new event resembles a fact from before its monitor.
+func TestMirror_IsNotAlignedByAnOldFact(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New("ours", 1000)
+		m.Watched("1000", 1)
+		m.Keep(monitorUp("1000"))
+		time.Sleep(2 * time.Second)
+		f := agentFact("1000 AGENT_READY")
+		f.Link, f.Epoch = "ours", 1
+		m.CommitLate(f, 8*time.Second)
+		arrive(m, "1000 AGENT_READY", false)
+		arrive(m, "1000 AGENT_BUSY", false)
+		if !m.WouldDrop() {
+			t.Error("the flow is aligned by a match between events that are 8 s apart")
+		}
+	})
+}

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -57,7 +58,7 @@ type Mirror struct {
 	lastOwn      time.Time
 	began        time.Time            // the epoch's first fact took effect
 	passed       time.Time            // of what ours brought before that, nothing is to take effect any more
-	overtaken    time.Time            // of what took effect before that, ours is to bring no copy any more
+	overtaken    time.Time            // our connection has received the copies of facts applied well after this
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
 	forgot  time.Time // when all that waited was last dropped
@@ -73,17 +74,20 @@ type flow struct {
 	// isn't if it may have begun before our monitor did, or after a disagreement;
 	// it is again once it was quiet, nothing was left over of it for as long, or realign says so.
 	aligned bool
-	over    time.Time   // when something was left over: it was given up without its copy
-	waiting []*keptFact // of ours, that did not take effect yet
-	credits []keptFact  // that took effect, and that ours did not bring yet
-	last    time.Time
+	// provisional: a single match aligned it, so it may be off by a cycle of repeating events.
+	provisional bool
+	over        time.Time   // when something was left over: it was given up without its copy
+	waiting     []*keptFact // of ours, that did not take effect yet
+	credits     []keptFact  // that took effect, and that ours did not bring yet
+	last        time.Time
 }
 
 // keptFact is a fact and when it came.
 type keptFact struct {
-	fact *fsmpb.Fact
-	at   time.Time
-	seq  uint64
+	fact     *fsmpb.Fact
+	at       time.Time
+	seq      uint64
+	proposed time.Time // of a credit: at, less the node's lag
 }
 
 // New makes a mirror for a connection of a link, which keeps at most limit events.
@@ -135,7 +139,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 		if own = m.candidate(m.flows[via], waits, m.theirNames); own == "" {
 			s := m.flow(m.unpaired, via, name, nil, now)
 			s.last = now
-			s.credit(f, now)
+			s.credit(f, now, proposed)
 			return
 		}
 		m.pair(name, own)
@@ -152,9 +156,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 		if m.took(s, 1); ours.fact.TextSum != f.TextSum {
 			m.differ = now.Add(Quiet)
 		}
-		if len(s.credits) > 0 { // they are older, so their copies would have come first
-			s.dropCredits()
-		}
+		s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return m.predates(via, c.proposed) })
 		m.learn(f, ours.fact)
 		m.realign(via, s, ours.at, proposed)
 	case i > 0: // the other one passed over those before
@@ -164,7 +166,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 		m.realign(via, s, arrived, proposed)
 	case len(s.waiting) > 0 && s.aligned:
 		m.disagree(via, own)
-		s.credit(f, now)
+		s.credit(f, now, proposed)
 	default:
 		if s.aligned && isCall(f) && f.Link != m.link {
 			if renamed := m.candidate(m.flows[via], waits, m.theirNames); renamed != "" {
@@ -173,7 +175,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 				return
 			}
 		}
-		s.credit(f, now)
+		s.credit(f, now, proposed)
 	}
 }
 
@@ -216,7 +218,7 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 			s.over = now
 		}
 		m.learn(took.fact, f)
-		m.realign(via, s, now, took.at)
+		m.realign(via, s, now, took.proposed)
 		return true
 	} else if len(s.credits) > 0 {
 		if s.aligned {
@@ -225,7 +227,7 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 		s.dropCredits() // it is later than all of them
 	}
 	if keep {
-		s.waiting = append(s.waiting, &keptFact{f, now, seq})
+		s.waiting = append(s.waiting, &keptFact{fact: f, at: now, seq: seq})
 		m.waiting++
 	}
 	return false
@@ -239,17 +241,19 @@ func (m *Mirror) pass(arrived, applied time.Time) {
 	m.overtake(applied)
 }
 
-// overtake notes that ours has brought the copy of a fact that was applied at that moment.
+// overtake notes that our connection has received the copy of a fact that was applied at that time.
 func (m *Mirror) overtake(applied time.Time) {
 	if at := applied.Add(-settle); m.overtaken.Before(at) {
 		m.overtaken = at
 	}
 }
 
-// expire drops the credits of an aligned flow once ours has brought what took effect a second later.
-// Left there, they would cancel later events of a flow that repeats itself, such as an agent's states.
+// expire drops the overtaken credits of a provisional flow. They would cancel later events of a flow
+// that repeats itself, such as an agent's states. On other flows they mean only that a monitor lags.
 func (m *Mirror) expire(via, name string, s *flow, now time.Time) {
-	stale := func() bool { return s.aligned && len(s.credits) > 0 && s.credits[0].at.Before(m.overtaken) }
+	stale := func() bool {
+		return s.aligned && s.provisional && len(s.credits) > 0 && s.credits[0].at.Before(m.overtaken)
+	}
 	if !stale() || m.ownMonitors[via].fact == nil {
 		return
 	}
@@ -368,7 +372,7 @@ func (m *Mirror) Keep(f *fsmpb.Fact) {
 		m.Forget()
 	default:
 		m.seq++
-		m.single = append(m.single, &keptFact{f, now, m.seq})
+		m.single = append(m.single, &keptFact{fact: f, at: now, seq: m.seq})
 	}
 }
 

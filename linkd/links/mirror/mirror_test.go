@@ -174,12 +174,18 @@ func TestMirror(t *testing.T) {
 			left:  "1000 AGENT_NOT_READY",
 		},
 		"credits that ours has overtaken do not cancel the next round of an agent's states": {
-			steps: "~6000;#1000 AGENT_BUSY;#1000 AGENT_READY;~1500;+1001 HELD 78 1001;-1001 HELD 78 1001;!;" +
+			steps: "@1000 AGENT_READY;#1000 AGENT_READY;#1000 AGENT_BUSY;#1000 AGENT_READY;~1500;+1001 HELD 78 1001;-1001 HELD 78 1001;!;" +
 				"@1000 AGENT_BUSY;#1000 AGENT_BUSY;@1000 AGENT_READY",
 			left: "1000 AGENT_READY", mismatches: 1,
 		},
+		"a monitor may lag behind the others": {
+			steps: "~6000;#1000 AGENT_BUSY;~1500;+1001 HELD 78 1001;-1001 HELD 78 1001;!;@1000 AGENT_BUSY",
+		},
+		"two links order a flow differently": {
+			steps: "~6000;@1000 AGENT_READY;#1000 AGENT_BUSY;#1000 AGENT_READY;@1000 AGENT_BUSY", mismatches: 1,
+		},
 		"credits last while our whole connection lags": {
-			steps: "~6000;#1000 AGENT_BUSY;~1500;-1001 HELD 78 1001;~1500;!;@1000 AGENT_BUSY;+1001 HELD 78 1001;+1001 RETRIEVED 78 1001;" +
+			steps: "@1000 AGENT_READY;#1000 AGENT_READY;#1000 AGENT_BUSY;~1500;-1001 HELD 78 1001;~1500;!;@1000 AGENT_BUSY;+1001 HELD 78 1001;+1001 RETRIEVED 78 1001;" +
 				"-1001 RETRIEVED 78 1001;!;@1000 AGENT_READY",
 			left: "1000 AGENT_READY",
 		},
