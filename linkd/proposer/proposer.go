@@ -43,6 +43,10 @@ const (
 	retry          = 10 * time.Millisecond // before trying again without a leader
 	forwardTimeout = 5 * time.Second       // of one hand-over to the leader
 
+	// clientsPerEntry bounds the clients' commands that a node adds to an entry. They are small but
+	// slow to apply, and a failover brings tens of thousands, which events would wait behind.
+	clientsPerEntry = 1024
+
 	// maxSecrets bounds what is kept for requests whose turn has not come; the
 	// oldest goes first.
 	maxSecrets = 8192
@@ -231,13 +235,23 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 		size += it.size()
 	}
 	p.single = kept
+	clients, passedOver := 0, -1 // the first turn that clientsPerEntry cut short
 	for range p.streams {
 		s := p.streams[p.turn%len(p.streams)]
 		full := false
 		for it := s.peek(); it != nil; it = s.peek() {
+			if it.client && clients == clientsPerEntry {
+				if passedOver < 0 {
+					passedOver = p.turn
+				}
+				break
+			}
 			if !fits(it) {
 				full = true
 				break
+			}
+			if it.client {
+				clients++
 			}
 			s.next++
 			batch = append(batch, it)
@@ -245,8 +259,12 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 		}
 		p.turn++ // also of a stream that has more: the others come first now
 		if full {
+			passedOver = -1 // the streams after this one have had no turn at all
 			break
 		}
+	}
+	if passedOver >= 0 {
+		p.turn = passedOver
 	}
 	switch {
 	case len(batch) > 0:

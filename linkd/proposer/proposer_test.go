@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -346,6 +347,44 @@ func TestStream_TakesTurns(t *testing.T) {
 		}
 		if n := greedy.Applied(); n > 100 {
 			t.Errorf("%d commands of another stream came first", n)
+		}
+	})
+}
+
+// After a failover, many clients restart their monitors at once.
+func TestStream_FactsDoNotWaitBehindClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &fakeRaft{state: raft.Leader, applied: map[uint64]uint64{}}
+		p := New(Options{Raft: r, NowMS: func() int64 { return 1 }, Logger: hclog.NewNullLogger()})
+		var streams []Stream
+		fill := func(n int, command func(uint64) *fsmpb.Command) {
+			s := p.Stream("s", n)
+			for range n {
+				if err := s.Send(t.Context(), command, nil); err != nil {
+					t.Fatal(err)
+				}
+			}
+			streams = append(streams, s)
+		}
+		for range 5 {
+			fill(700, func(ordinal uint64) *fsmpb.Command {
+				return &fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{Ordinal: ordinal}}}
+			})
+		}
+		fill(10, fact(1))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go p.Run(ctx)
+		time.Sleep(time.Second)
+		for i, s := range streams {
+			if s.Applied() != s.Last() {
+				t.Errorf("stream %d: %d of %d commands applied", i, s.Applied(), s.Last())
+			}
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if want := []int{clientsPerEntry + 10, clientsPerEntry, clientsPerEntry, 3500 - 3*clientsPerEntry}; !slices.Equal(r.entries, want) {
+			t.Errorf("commands per entry: %v, want %v: the facts in the first", r.entries, want)
 		}
 	})
 }
