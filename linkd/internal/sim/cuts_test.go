@@ -97,6 +97,21 @@ func TestDeadTunnelAfterShortCuts(t *testing.T) {
 	}})
 }
 
+// A standby's flows are out of step shortly before the leader loses the switch: it is young, or all
+// links were silent.
+func TestCutSoonAfterAMismatch(t *testing.T) {
+	for seed, episodes := range map[uint64][]Episode{
+		117: {{{Cut, 0, 250, 4118, 49}}, {{Cut, 0, 909, 4169, 29}}},
+		81:  {{{Cut, 0, 246, 2123, 50}}, {{Cut, 0, 382, 19949, 34}}, {{Transfer, 0, 0, 100, 0}}, {{Cut, 0, 279, 13826, 58}}, {{Cut, 0, 776, 2821, 9}}},
+	} {
+		o := Options{Seed: seed, Strict: true, Relay: true, Episodes: episodes}
+		if seed == 81 {
+			o.Delay = 15 * time.Millisecond
+		}
+		mustHold(t, o)
+	}
+}
+
 // The kind's bound on the gap applies, and no event may be lost.
 func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Relay: true, Episodes: []Episode{{{LinkMute, 0, 0, 10000, 0}}}})
