@@ -50,31 +50,32 @@ type Conn struct {
 	out     *outbox
 
 	// The loop's.
-	Peer     Peer
-	Idle     time.Duration // without a message of the client the connection ends; 0: never
-	Unasking bool          // the protocol has nothing to ask a client: its machine's TCP is asked in its place
-	client   Client        // who that is
-	since    uint64        // the entry that last changed the clients, when that was looked up
-	stranger bool          // it is one that isn't served
-	admitted bool          // it got an association
-	Out      []byte        // what the client gets with the next flush: append to it
-	Leaving  bool          // the client may close the connection unread: nothing counts as delivered
-	Switch   SwitchStatus
-	Session  Session
-	kept     int    // octets of Out that the trace has
-	told     []byte // events behind those, for the trace
-	base     uint64 // octets flushed
-	marks    []mark
-	sent     int          // events since the last flush
-	answers  int          // the same of answers that would come again on the next connection
-	at       fsm.Position // records up to here were judged
-	seq      uint64       // how many there were
-	gap      *gap         // told again before anything new
-	due      []func(*fsm.State)
-	held     []heldAnswer
-	parking  *parking // nil: it reads the feed itself
-	missed   int      // heartbeats since the client was last heard
-	ended    error    // why the loop has to end
+	Peer      Peer
+	Idle      time.Duration // without a message of the client the connection ends; 0: never
+	Unasking  bool          // the protocol has nothing to ask a client: its machine's TCP is asked in its place
+	client    Client        // who that is
+	since     uint64        // the entry that last changed the clients, when that was looked up
+	stranger  bool          // it is one that isn't served
+	admitted  bool          // it got an association
+	Out       []byte        // what the client gets with the next flush: append to it
+	Leaving   bool          // the client may close the connection unread: nothing counts as delivered
+	Switch    SwitchStatus
+	Session   Session
+	kept      int    // octets of Out that the trace has
+	told      []byte // events behind those, for the trace
+	base      uint64 // octets flushed
+	marks     []mark
+	sent      int          // events since the last flush
+	answers   int          // the same of answers that would come again on the next connection
+	at        fsm.Position // records up to here were judged
+	seq       uint64       // how many there were
+	recountAt uint64       // the feed's total up to which the client is within QueueRecords
+	gap       *gap         // told again before anything new
+	due       []func(*fsm.State)
+	held      []heldAnswer
+	parking   *parking // nil: it reads the feed itself
+	missed    int      // heartbeats since the client was last heard
+	ended     error    // why the loop has to end
 
 	Resets       bool          // the connection is reset if this process dies
 	ReplayMargin time.Duration // acknowledged events are replayed for this long: a reset may discard them

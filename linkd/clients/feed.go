@@ -33,9 +33,8 @@ func (c *Conn) pump() {
 		c.skip()
 		v, skipped := c.View(), false
 		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
-			// A T-Server that returns puts thousands of replies into the feed, just when others attach.
 			var r *fsm.Record
-			if i.Of(c.l.place.Switch) && (i.ReplyTo() == 0 || i.ReplyTo() == c.Session.ID) {
+			if c.mayConcern(i) {
 				r = i.Record()
 			}
 			if r != nil && c.awaitsSecret(r) {
@@ -73,10 +72,33 @@ func (c *Conn) pump() {
 	}
 }
 
+// mayConcern excludes other switches' records and other sessions' replies. A T-Server that returns
+// puts thousands of those into the feed, just when other clients attach.
+func (c *Conn) mayConcern(i fsm.FeedItem) bool {
+	return i.Of(c.l.place.Switch) && (i.ReplyTo() == 0 || i.ReplyTo() == c.Session.ID)
+}
+
+// lag counts the unread records that may concern the client, or returns 0 if they cannot have
+// reached its limit since the last count.
+func (c *Conn) lag(feed *fsm.Feed) (n uint64) {
+	limit := uint64(c.l.o.QueueRecords)
+	if feed.Total() <= max(c.seq+limit, c.recountAt) {
+		return 0
+	}
+	_ = feed.Scan(c.at, func(i fsm.FeedItem) bool { // checkLag finds a position that is too old
+		if c.mayConcern(i) {
+			n++
+		}
+		return true
+	})
+	c.recountAt = feed.Total() + limit - min(n, limit)
+	return n
+}
+
 // checkLag cuts a client off that lags too far behind.
 func (c *Conn) checkLag() {
 	feed := c.View().Feed()
-	switch lag := feed.Total() - c.seq; {
+	switch lag := c.lag(feed); {
 	case lag > uint64(c.l.o.QueueRecords):
 		c.End(c.tooSlow(fmt.Sprintf("%d records of the feed wait for it, the limit is %d", lag, c.l.o.QueueRecords)))
 	case c.at.Before(feed.Floor()):

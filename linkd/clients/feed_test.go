@@ -3,26 +3,50 @@ package clients
 import (
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
+
+// reply puts n replies to a new session into the feed, after the position that it returns.
+func (f *features) reply(n uint64) (session uint64, from fsm.Position) {
+	session = f.apply(&fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: &fsmpb.OpenSession{Switch: "pbx", Identity: "tserver"}}})
+	attachment := f.apply(&fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: session, Node: "n1", Nonce: "x"}}})
+	from = f.feed().Last()
+	flood := new(fsmpb.Entry)
+	for i := range n {
+		flood.Commands = append(flood.Commands, &fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{
+			Session: session, Attachment: attachment, Ordinal: i + 1, Body: &fsmpb.ClientCommand_StopMonitor{StopMonitor: &fsmpb.StopMonitor{Xref: 1}},
+		}}})
+	}
+	f.index++
+	if _, err := f.machine.ApplyEntry(f.index, 1, flood); err != nil {
+		f.t.Fatal(err)
+	}
+	return session, from
+}
+
+func TestLagCountsOnlyWhatMayConcernTheClient(t *testing.T) {
+	f := newFeatures(t, 0)
+	_, from := f.reply(500)
+	conn := func(sw string) *Conn {
+		return &Conn{l: &Listener{place: Place{Switch: sw}, o: Options{QueueRecords: 100}}, at: from, seq: f.feed().Total() - 500}
+	}
+	own, other := conn("pbx"), conn("other")
+	if lag := own.lag(f.feed()); lag != 0 {
+		t.Errorf("a lag of %d behind another session's replies, want 0", lag)
+	}
+	f.happen(100)
+	if lag, foreign := own.lag(f.feed()), other.lag(f.feed()); lag <= 100 || foreign != 0 {
+		t.Errorf("after 200 events the lag is %d, and %d on another switch; want over 100 and 0", lag, foreign)
+	}
+}
 
 // After a failover, hundreds of clients attach while a T-Server restarts thousands of monitors.
 // Decoding a record allocates, so the count of allocations shows whether they read its replies.
 func TestRepliesToOtherSessionsAreNotDecoded(t *testing.T) {
 	const replies = 20_000 // most of them are kept only in encoded form
 	f := newFeatures(t, 0)
-	session := f.apply(&fsmpb.Command{Kind: &fsmpb.Command_OpenSession{OpenSession: &fsmpb.OpenSession{Switch: "pbx", Identity: "tserver"}}})
-	attachment := f.apply(&fsmpb.Command{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: session, Node: "n1", Nonce: "x"}}})
-	from := f.feed().Last()
-	flood := new(fsmpb.Entry)
-	for i := range uint64(replies) {
-		flood.Commands = append(flood.Commands, &fsmpb.Command{Kind: &fsmpb.Command_Client{Client: &fsmpb.ClientCommand{
-			Session: session, Attachment: attachment, Ordinal: i + 1, Body: &fsmpb.ClientCommand_StopMonitor{StopMonitor: &fsmpb.StopMonitor{Xref: 1}},
-		}}})
-	}
-	if _, err := f.machine.ApplyEntry(f.index+1, 1, flood); err != nil {
-		t.Fatal(err)
-	}
+	session, from := f.reply(replies)
 	feed := f.feed()
 	l := &Listener{place: Place{Switch: "pbx"}, d: Deps{Replica: stillReplica{m: f.machine}}, dispatcher: newDispatcher()}
 	for name, read := range map[string]func(){
