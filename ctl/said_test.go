@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -186,5 +187,21 @@ func unpack(t *testing.T, file string) map[string]string {
 		}
 		_, name, _ := strings.Cut(h.Name, "/")
 		files[name] = string(content)
+	}
+}
+
+// breaking is a node whose traces all break after their first message.
+type breaking struct{ *fake }
+
+func (breaking) Trace(_ context.Context, _ *connect.Request[apipb.TraceRequest], s *connect.ServerStream[apipb.TraceResponse]) error {
+	return errors.Join(s.Send(new(apipb.TraceResponse)), connect.NewError(connect.CodeUnavailable, errors.New("the node is shutting down")))
+}
+
+func TestTraceWithoutFollowEnds(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	r := runWith(t, ctx, "", []string{serve(t, breaking{newFake()})}, "trace", "dn", "2001")
+	if r.code == 0 || ctx.Err() != nil || !strings.Contains(r.err, "shutting down") {
+		t.Errorf("exit status %d, stderr %q; want it to give up with the stream's error", r.code, r.err)
 	}
 }

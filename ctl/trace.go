@@ -70,15 +70,18 @@ type tracer struct {
 	live  bool
 }
 
+// traceAttempts bounds the streams of a trace without --follow, which must end even if each one breaks.
+const traceAttempts = 3
+
 func (t *tracer) run(ctx context.Context) error {
-	for pause := rewatchFirst; ; {
+	for pause, attempt := rewatchFirst, 1; ; attempt++ {
 		last := t.lines
 		err := t.api.Trace(ctx, t.q, t.take)
 		var broken *api.Broken
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err == nil && !t.q.Follow, err != nil && !errors.As(err, &broken) && !(t.live && errors.Is(err, api.ErrUnreachable)):
+		case !t.q.Follow && (err == nil || attempt == traceAttempts), err != nil && !errors.As(err, &broken) && !(t.live && errors.Is(err, api.ErrUnreachable)):
 			return err
 		}
 		if t.lines > last {
