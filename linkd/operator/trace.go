@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -280,10 +282,31 @@ func (t *tracer) tell(f found) *apipb.TraceMessage {
 	}
 	if t.q.Fields {
 		for _, field := range m.Fields {
-			out.Fields = append(out.Fields, &apipb.TraceField{Name: field.Name, Value: mask.Show(field)})
+			out.Fields = append(out.Fields, &apipb.TraceField{Name: validUTF8(field.Name), Value: validUTF8(mask.Show(field))})
 		}
 	}
+	for _, text := range []*string{&out.Client, &out.Name, &out.Answers, &out.Device, &out.Text, &out.SwitchCall} {
+		*text = validUTF8(*text)
+	}
 	return out
+}
+
+// validUTF8 escapes the bytes that protobuf rejects in a string. A peer can send any.
+func validUTF8(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
+	var out []byte
+	for text != "" {
+		r, size := utf8.DecodeRuneInString(text)
+		if r == utf8.RuneError && size == 1 {
+			out = fmt.Appendf(out, `\x%02x`, text[0])
+		} else {
+			out = append(out, text[:size]...)
+		}
+		text = text[size:]
+	}
+	return string(out)
 }
 
 // wants tells whether a message is about what is asked for.

@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/csta"
+	"google.golang.org/protobuf/proto"
 )
 
 const outside = "+49301234589"
@@ -190,6 +191,28 @@ func TestTrace(t *testing.T) {
 	}
 	if n := len(traced(t, c, &apipb.TraceRequest{Link: "a", Standby: true})); n != 13 {
 		t.Errorf("%d messages with the standby's copies, want 13", n)
+	}
+}
+
+// A protobuf string that is not UTF-8 cannot be sent, and would break the whole stream.
+func TestTraceEscapesInvalidUTF8(t *testing.T) {
+	ring := trace.New(1 << 20)
+	client := ring.Client(&trace.Protocol{Read: func(m []byte) trace.Message {
+		out := trace.Message{Name: string(m)}
+		for _, kind := range []trace.Kind{trace.Call, trace.Device, trace.Text} {
+			out.Fields = append(out.Fields, trace.Field{Name: string(m), Label: "of", Kind: kind, Value: string(m)})
+		}
+		return out
+	}}, "pbx", "192.0.2.1:4711")
+	client.Name("B\xfcro")
+	client.Heard(time.Now(), []byte("é\x80"))
+	s := &Service{o: Options{Trace: ring, Replica: fixed{story(t, []*fsmpb.Node{{Id: "n1"}})}}, traceTurn: make(chan struct{}, 1)}
+	got, err := newTracer(s, &apipb.TraceRequest{Numbers: true, Fields: true}).past(t.Context())
+	if err != nil || len(got) != 1 {
+		t.Fatal(got, err)
+	}
+	if _, err := proto.Marshal(got[0]); err != nil || got[0].Client != `B\xfcro` || got[0].Text != `of é\x80` {
+		t.Errorf("%v: %v", got[0], err)
 	}
 }
 

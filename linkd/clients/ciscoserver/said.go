@@ -2,8 +2,10 @@ package ciscoserver
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/ged188"
@@ -67,7 +69,9 @@ func fieldSaid(f ged188.Field) trace.Field {
 	case t == ged188.TagClientID:
 		out.Kind, out.Label = trace.Plain, "of"
 	case t == ged188.TagUserToUser, t == ged188.TagCallWrapup, t >= ged188.TagCallVariable1 && t <= ged188.TagCallVariable10, t == ged188.TagNamedVariable, t == ged188.TagNamedArray:
-		out.Kind = trace.Data
+		out.Kind, out.Value = trace.Data, hex.EncodeToString([]byte(out.Value))
+	case strings.ContainsFunc(out.Value, unicode.IsControl), out.Value == "" && len(f.Data) > 1: // a number
+		out.Value = hex.EncodeToString(f.Data)
 	}
 	return out
 }

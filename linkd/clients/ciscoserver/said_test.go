@@ -11,6 +11,21 @@ import (
 	"github.com/holdline/holdline/transport/ged188"
 )
 
+func TestTraceShowsFieldValues(t *testing.T) {
+	const unknownTag = 250
+	mask := trace.Mask{Numbers: true, Own: func(string) string { return "" }}
+	for want, f := range map[string]ged188.Field{
+		"00000080": {Tag: unknownTag, Data: []byte{0, 0, 0, 128}},
+		"00000100": {Tag: unknownTag, Data: []byte{0, 0, 1, 0}},
+		"text":     ged188.Text(unknownTag, "text"),
+		"4142":     ged188.Text(ged188.TagCallVariable1, "4142"),
+	} {
+		if got := mask.Show(fieldSaid(f)); got != want {
+			t.Errorf("%q is shown as %q, want %q", f.Data, got, want)
+		}
+	}
+}
+
 // People can read what was said on a connection, both ways and in its order, and no password.
 func TestTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
