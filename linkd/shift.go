@@ -61,7 +61,7 @@ func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *
 	logger, g := d.log.Named("clients"), s.group
 	progress := clients.NewProgress(g.Log(), logger)
 	running.Go(func() { progress.Run(ctx) })
-	pressure := clients.NewPressure(g.Log().Oldest, g.Role().LeaderKnown)
+	pressure := clients.NewPressure(g.Lag, g.Role().LeaderKnown)
 	running.Go(func() { pressure.Run(ctx) })
 	deps := clients.Deps{
 		Node: d.c.Node.ID, Site: d.c.Node.Site, Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Crossings: &d.crossings, Known: d.c.Clients,

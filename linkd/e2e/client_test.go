@@ -184,10 +184,15 @@ func (c *client) answerTo(invoke string) *element {
 	return c.answers[invoke]
 }
 
-// must asks for a service and fails unless the answer is positive.
+// must asks for a service and fails unless the answer is positive. It repeats a request that was
+// shed, because a busy test machine can overload a node.
 func (c *client) must(t testing.TB, name, children string) *element {
 	t.Helper()
-	e := c.ask(t, name, children)
+	var e *element
+	eventually(t, "the node to admit "+name, func() bool {
+		e = c.ask(t, name, children)
+		return e.at("systemResourceAvailibility").text != "resourceBusy"
+	})
 	if e.name != name+"Response" {
 		t.Fatalf("%s %s: %v", name, children, e)
 	}

@@ -30,9 +30,10 @@ type Role interface {
 type roleState struct {
 	leader   string
 	address  string
-	leading  bool // gained has done its first steps
-	isolated bool // without a leader for long
-	current  bool // it has applied what was committed before it started
+	since    time.Time // when leader last changed
+	leading  bool      // gained has done its first steps
+	isolated bool      // without a leader for long
+	current  bool      // it has applied what was committed before it started
 }
 
 type role struct {
@@ -87,6 +88,20 @@ func (r *role) wait(ctx context.Context, ok func(roleState) bool) error {
 	}
 }
 
+// Lag is how long the oldest pending command has waited while the current leader was in contact.
+// The wait for a silent leader, or for an earlier one, is a failover and not an overload.
+func (g *Group) Lag() time.Duration {
+	s := g.role.get()
+	if s.leader == "" {
+		return 0
+	}
+	waited := min(g.proposer.Oldest(), time.Since(s.since))
+	if s.leader != g.o.ID {
+		waited -= time.Since(g.LastContact())
+	}
+	return max(0, waited)
+}
+
 // watchLeader keeps role in step with what Raft observes. The observer never
 // blocks Raft: it looks again, so a dropped observation loses nothing.
 func (g *Group) watchLeader(ctx context.Context) {
@@ -112,6 +127,9 @@ func (g *Group) watchLeader(ctx context.Context) {
 			g.log.Info("a leader is heard of again", "leader", id)
 		}
 		g.role.set(func(s *roleState) {
+			if s.leader != string(id) {
+				s.since = time.Now()
+			}
 			s.leader, s.address = string(id), string(address)
 			if id != "" {
 				s.isolated = false
