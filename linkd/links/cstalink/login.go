@@ -151,8 +151,11 @@ func (s *Settings) CheckFiles() (field any, err error) {
 	if err != nil {
 		return &s.LoginFile, err
 	}
+	if _, err = (&Settings{CAFile: s.CAFile}).tlsConfig(); err != nil {
+		return &s.CAFile, err
+	}
 	_, err = s.tlsConfig()
-	return &s.TLS, err
+	return &s.CertFile, err
 }
 
 // RefusedError is the switch's refusal of an application session.

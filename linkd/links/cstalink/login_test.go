@@ -58,6 +58,16 @@ func TestBadLoginFileIsNotQuoted(t *testing.T) {
 	}
 }
 
+func TestBadTLSFileNamesItsSetting(t *testing.T) {
+	bad := fileWith(t, "not PEM")
+	ca, cert := &Settings{TLS: true, CAFile: bad}, &Settings{TLS: true, CertFile: bad, KeyFile: bad}
+	for s, want := range map[*Settings]*string{ca: &ca.CAFile, cert: &cert.CertFile} {
+		if field, err := s.CheckFiles(); err == nil || field != want {
+			t.Errorf("%+v: wrong setting for %v", s, err)
+		}
+	}
+}
+
 func TestTLSVerifiesTheSwitch(t *testing.T) {
 	server := httptest.NewTLSServer(nil) // for its certificate, which is that of example.com
 	server.Close()
