@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/links/cstalink"
-	"github.com/holdline/holdline/linkd/setting"
 )
 
 // CSTA returns a switch's CSTA settings; nil if it speaks another protocol.
@@ -21,21 +20,6 @@ func (s *Switch) CSTA() *cstalink.Settings {
 		}
 	}
 	return nil
-}
-
-// Files returns the paths that this node's file gives for a CSTA switch, by setting.
-func (c *Config) Files(sw string) map[string]string {
-	files := make(map[string]string)
-	for i := range c.Switches {
-		if own := c.Switches[i].CSTA(); own != nil && c.Switches[i].Name == sw {
-			for _, f := range setting.Fields(reflect.ValueOf(own).Elem()) {
-				if f.Tag.Get("own") != "" {
-					files[f.Name] = f.Value.String()
-				}
-			}
-		}
-	}
-	return files
 }
 
 // Recommendations are settings that a valid file would be better with.

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/proposer"
@@ -80,6 +81,8 @@ type Options struct {
 	Logbook *logbook.Book
 	// Files are what else somebody needs who wasn't there, by name: the node's settings, say.
 	Files func() map[string][]byte
+	// NotApplied warns of the per-node settings in a file. It may be nil.
+	NotApplied func(*config.Shared) []string
 	// Dial gives a client for another node's operators' API.
 	Dial func(*fsm.Node) apipbconnect.OperatorClient
 	// Pin is what new tokens have of the key that the nodes show; nil: they show a

@@ -73,6 +73,11 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 		w.Text = "warning: " + w.Text
 		r.Warnings = append(r.Warnings, w.Error())
 	}
+	if s.o.NotApplied != nil {
+		for _, text := range s.o.NotApplied(to) {
+			r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
+		}
+	}
 	now := provision.Of(v)
 	to = to.Over(now)
 	changes, err := now.ChangesContext(ctx, to)
