@@ -64,7 +64,7 @@ func (m *Mirror) ownMonitor(f *fsmpb.Fact, now time.Time) {
 	}
 	if u.Up {
 		m.ownTally.Add(u.Device, u.Data)
-		m.ownMonitors[u.Device], m.newest = keptFact{fact: f, at: now}, now
+		m.ownMonitors[u.Device], m.newest = keptFact{fact: f, at: now, proposed: now}, now
 	}
 }
 

@@ -33,7 +33,7 @@ func isCall(f *fsmpb.Fact) bool { return f.GetCall() != nil }
 // beginning if both connections' monitors on the device are up and it begins with
 // our own event that begins a call, or they were up for so long that the log has what
 // came before. Later it becomes so when it was quiet, or when nothing is left of it at a
-// moment, and nothing was given up lately.
+// moment, and nothing was given up lately. None of this holds while copies are overdue.
 func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fsmpb.Fact, now time.Time) *flow {
 	calls := in[via]
 	if calls == nil {
@@ -44,15 +44,21 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 	switch {
 	case s == nil:
 		both, long := m.monitored(via, now)
-		s = &flow{aligned: long || both && ours != nil && begins(ours)}
+		s = &flow{aligned: !m.overdue[via] && (long || both && ours != nil && begins(ours))}
 		calls[name] = s
 	case len(s.waiting) > 0:
 	case now.Sub(s.last) > Quiet:
-		s.credits, s.aligned, s.provisional = nil, s.aligned || !m.predates(via, now.Add(-m.late)), false
+		m.writeOff(via, s.credits)
+		s.credits, s.aligned, s.provisional = nil, !m.overdue[via] && (s.aligned || !m.predates(via, now.Add(-m.late))), false
 	case !s.aligned && now.Sub(s.over) > Quiet:
 		if _, long := m.monitored(via, now); long {
-			s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return now.Sub(c.at) > creditLife })
-			s.aligned = len(s.credits) == 0
+			expired := 0
+			for expired < len(s.credits) && now.Sub(s.credits[expired].at) > creditLife {
+				expired++
+			}
+			m.writeOff(via, s.credits[:expired])
+			s.credits = s.credits[expired:]
+			s.aligned = len(s.credits) == 0 && !m.overdue[via]
 		}
 	}
 	return s

@@ -61,6 +61,8 @@ type Mirror struct {
 	overtaken    time.Time            // our connection has received the copies of facts applied well after this
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
+	overdue map[string]bool // devices whose copies may still arrive without a credit
+
 	forgot  time.Time // when all that waited was last dropped
 	dropped bool      // Left has left out events that the Raft log may lack
 
@@ -87,7 +89,7 @@ type keptFact struct {
 	fact     *fsmpb.Fact
 	at       time.Time
 	seq      uint64
-	proposed time.Time // of a credit: at, less the node's lag
+	proposed time.Time // of a credit: at, less the node's lag; of a monitor: at, which Forget does not move
 }
 
 // New makes a mirror for a connection of a link, which keeps at most limit events.
@@ -95,7 +97,7 @@ func New(link string, limit int) *Mirror {
 	return &Mirror{
 		link: link, limit: limit, flows: make(map[string]map[string]*flow), unpaired: make(map[string]map[string]*flow),
 		ownNames: make(map[string]string), theirNames: make(map[string]string), ownMonitors: make(map[string]keptFact), compared: make(map[string]time.Time), theirMonitors: make(map[string]time.Time),
-		unread: make(map[string][]unread),
+		unread: make(map[string][]unread), overdue: make(map[string]bool),
 	}
 }
 
@@ -158,6 +160,7 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 		}
 		s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return m.predates(via, c.proposed) })
 		m.learn(f, ours.fact)
+		m.matched(f, ours.at, proposed)
 		m.realign(via, s, ours.at, proposed)
 	case i > 0: // the other one passed over those before
 		arrived := s.waiting[i].at
@@ -218,6 +221,7 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 			s.over = now
 		}
 		m.learn(took.fact, f)
+		m.matched(f, now, took.proposed)
 		m.realign(via, s, now, took.proposed)
 		return true
 	} else if len(s.credits) > 0 {
@@ -380,8 +384,14 @@ func (m *Mirror) Keep(f *fsmpb.Fact) {
 func (m *Mirror) Forget() {
 	m.mismatches++
 	m.forgot = time.Now()
-	clear(m.flows)
-	clear(m.unpaired)
+	for _, flows := range []map[string]map[string]*flow{m.flows, m.unpaired} {
+		for device, calls := range flows {
+			for _, s := range calls {
+				m.writeOff(device, s.credits)
+			}
+		}
+		clear(flows)
+	}
 	clear(m.unread)
 	m.waiting, m.single = 0, nil
 	m.newest = time.Now()
@@ -493,6 +503,7 @@ func (m *Mirror) Sweep() {
 				fallthrough
 			case len(s.waiting) == 0 && len(s.credits) == 0:
 				m.waiting -= len(s.waiting)
+				m.writeOff(via, s.credits)
 				delete(calls, name)
 			}
 		}
@@ -500,8 +511,13 @@ func (m *Mirror) Sweep() {
 			delete(m.flows, via)
 		}
 	}
-	maps.DeleteFunc(m.unpaired, func(_ string, calls map[string]*flow) bool {
-		maps.DeleteFunc(calls, func(_ string, s *flow) bool { return over(s) })
+	maps.DeleteFunc(m.unpaired, func(via string, calls map[string]*flow) bool {
+		for name, s := range calls {
+			if over(s) {
+				m.writeOff(via, s.credits)
+				delete(calls, name)
+			}
+		}
 		return len(calls) == 0
 	})
 	if len(m.ownNames) > maxNames {
