@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/linkd/links"
@@ -108,7 +109,7 @@ func (d *Daemon) linkInfos() []*apipb.LinkInfo {
 	for _, l := range d.shift.Load().links.Status() {
 		out = append(out, &apipb.LinkInfo{
 			Name: l.Name, Switch: l.Switch, Node: d.c.Node.ID, Address: l.Address, Priority: l.Priority, State: string(l.State), Epoch: l.Epoch,
-			SinceMs: l.Since.UnixMilli(), LastError: l.LastError, SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,
+			SinceMs: l.Since.UnixMilli(), LastError: strings.ToValidUTF8(l.LastError, "?"), SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,
 			Requests: l.Requests, RoundTripUs: l.RoundTrip.Microseconds(), Monitors: uint32(l.Monitors), Mismatches: l.Mismatches,
 			FailedMs: millis(l.Failed), Via: l.Via, Losses: l.Losses, SilentMs: l.Silent.Milliseconds(),
 		})

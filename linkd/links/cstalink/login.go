@@ -154,6 +154,9 @@ func (s *Settings) CheckFiles() (field any, err error) {
 	if _, err = (&Settings{CAFile: s.CAFile}).tlsConfig(); err != nil {
 		return &s.CAFile, err
 	}
+	if _, err = os.Stat(s.KeyFile); s.KeyFile != "" && err != nil {
+		return &s.KeyFile, err
+	}
 	_, err = s.tlsConfig()
 	return &s.CertFile, err
 }

@@ -61,7 +61,8 @@ func TestBadLoginFileIsNotQuoted(t *testing.T) {
 func TestBadTLSFileNamesItsSetting(t *testing.T) {
 	bad := fileWith(t, "not PEM")
 	ca, cert := &Settings{TLS: true, CAFile: bad}, &Settings{TLS: true, CertFile: bad, KeyFile: bad}
-	for s, want := range map[*Settings]*string{ca: &ca.CAFile, cert: &cert.CertFile} {
+	key := &Settings{TLS: true, CertFile: bad, KeyFile: bad + ".missing"}
+	for s, want := range map[*Settings]*string{ca: &ca.CAFile, cert: &cert.CertFile, key: &key.KeyFile} {
 		if field, err := s.CheckFiles(); err == nil || field != want {
 			t.Errorf("%+v: wrong setting for %v", s, err)
 		}
