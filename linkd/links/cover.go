@@ -17,6 +17,7 @@ type cover struct {
 	overlapped time.Time // when the active link was last known to have overlapped with this one
 	needed     bool      // the claim follows a link that was not read to its end
 	all        bool      // the claim also commits the events that are not aligned
+	reported   bool      // the claim has reported a gap
 }
 
 // drivenSwitches returns how long ago each active link of a term received anything.

@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -10,8 +11,57 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/switchsim"
 )
+
+func deliveredAt(device string, epoch uint64) *fsmpb.Fact {
+	return &fsmpb.Fact{Link: "l1", Epoch: epoch, Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
+		Type: fsmpb.EventType_DELIVERED, Via: device, Subject: &fsmpb.SwitchConn{Call: "7", Device: device},
+	}}}
+}
+
+// makeOverdue commits an event of a device, and discards its credit before a copy has arrived.
+func makeOverdue(m *mirror.Mirror, device string, epoch uint64) {
+	m.Commit(deliveredAt(device, epoch))
+	m.Forget()
+}
+
+// deviceStream records the monitored device of each call event that is sent.
+type deviceStream struct {
+	proposer.Stream
+	devices []string
+}
+
+func (s *deviceStream) Err() error { return nil }
+
+func (s *deviceStream) Send(_ context.Context, build func(uint64) *fsmpb.Command, _ []byte) error {
+	s.devices = append(s.devices, build(1).GetFact().GetCall().GetVia())
+	return nil
+}
+
+func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a")
+		defer r.close()
+		r.nodes["a"].start()
+		s, sent := newFactSink(r.nodes["a"].links, "l1", Settings{}), new(deviceStream)
+		defer s.cancel()
+		s.mirror = mirror.New("l1", 100)
+		s.mirror.Keep(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
+		time.Sleep(mirror.Quiet)
+		makeOverdue(s.mirror, "1905", 1)
+		s.stream, s.cover.reported = sent, true
+		close(s.opened)
+		s.Fact(deliveredAt("1905", 0))
+		s.Fact(deliveredAt("1906", 0))
+		s.stopMirror()
+		s.Fact(deliveredAt("1905", 0))
+		if want := []string{"1906", "1905"}; !slices.Equal(sent.devices, want) {
+			t.Errorf("sent events of %v, want %v", sent.devices, want)
+		}
+	})
+}
 
 // A claim is followed by a Lost fact exactly if events may be missing.
 func TestGapsAreReported(t *testing.T) {
@@ -34,6 +84,15 @@ func TestGapsAreReported(t *testing.T) {
 			synctest.Wait()
 			crash(r)
 		}, 1},
+		"crash long after a copy went missing": {Hot, func(r *rig) {
+			l := r.nodes["b"].links.link("l1")
+			l.mu.Lock()
+			h := l.standby
+			l.mu.Unlock()
+			h.sink.beforeClaim(func(m *mirror.Mirror) { makeOverdue(m, "1905", r.epoch()) })
+			time.Sleep(3 * mirror.Quiet)
+			crash(r)
+		}, 0},
 		"crash with warm standby":      {Warm, crash, 1},
 		"switchover with warm standby": {Warm, switchover, 0},
 		"switchover whose monitors do not come up in time": {Warm, func(r *rig) {

@@ -115,11 +115,23 @@ func (h *hotStandby) run(ctx context.Context) {
 		case <-h.wake:
 		case <-sweep.C:
 			h.watchDriven(replica.View())
-			h.sink.beforeClaim(func(m *mirror.Mirror) { m.Sweep() })
+			h.sweepMirror()
 			h.countMismatches()
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// sweepMirror expires the mirror's old flows, and probes the link if copies are overdue.
+func (h *hotStandby) sweepMirror() {
+	probe := false
+	h.sink.beforeClaim(func(m *mirror.Mirror) {
+		m.Sweep()
+		probe = m.NeedsProbe()
+	})
+	if probe {
+		h.l.probe()
 	}
 }
 

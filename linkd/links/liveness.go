@@ -88,10 +88,14 @@ func (l *link) probe() {
 		took := time.Since(began)
 		l.m.wg.Go(func() { // a driver's callback must not wait for the link's lock
 			l.mu.Lock()
-			defer l.mu.Unlock()
-			if v.probing = false; took < timeout && conn.Err() == nil {
+			sink, answered := v.sink, took < timeout && conn.Err() == nil
+			if v.probing = false; answered {
 				v.answered, v.asked = time.Now(), time.Time{}
 				v.rtts = append(v.rtts[max(0, len(v.rtts)+1-rttSamples):], max(took, 1))
+			}
+			l.mu.Unlock()
+			if answered && sink != nil {
+				sink.beforeClaim(func(m *mirror.Mirror) { m.Probed(began) })
 			}
 		})
 	})

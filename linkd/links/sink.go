@@ -62,7 +62,9 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		return
 	}
 	s.mu.Lock()
-	twin := s.mirror != nil && s.mirror.Arrive(f, false)
+	device, _ := mirror.FlowOf(f)
+	// Until the fence, an overdue device's event may be a late copy. The resync covers it.
+	twin := s.mirror != nil && (s.mirror.Arrive(f, false) || s.cover.reported && s.mirror.Overdue(device))
 	s.mu.Unlock()
 	if !twin {
 		s.send(f)
@@ -200,6 +202,7 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 		inherited, left = s.inherit(all)
 	}
 	gap := s.gap()
+	s.cover.reported = gap != ""
 	s.mu.Unlock()
 	if gap != "" {
 		s.m.log.Warn("events may have been lost before the link was claimed: clients receive messagesLost", "link", s.link, "reason", gap)

@@ -64,7 +64,7 @@ func (m *Mirror) ownMonitor(f *fsmpb.Fact, now time.Time) {
 	}
 	if u.Up {
 		m.ownTally.Add(u.Device, u.Data)
-		m.ownMonitors[u.Device], m.newest = keptFact{fact: f, at: now, proposed: now}, now
+		m.ownMonitors[u.Device], m.newest = keptFact{fact: f, at: now, started: now}, now
 	}
 }
 
@@ -162,6 +162,11 @@ func (m *Mirror) backlog(all bool) (events []*fsmpb.Fact, incomplete map[string]
 				incomplete[device] = true
 				m.dropped = m.dropped || len(s.waiting) > 0
 			}
+		}
+	}
+	if !all {
+		for device := range m.overdue {
+			incomplete[device], m.dropped = true, true
 		}
 	}
 	slices.SortFunc(kept, func(a, b *keptFact) int { return cmp.Compare(a.seq, b.seq) })

@@ -44,12 +44,12 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 	switch {
 	case s == nil:
 		both, long := m.monitored(via, now)
-		s = &flow{aligned: !m.overdue[via] && (long || both && ours != nil && begins(ours))}
+		s = &flow{aligned: !m.Overdue(via) && (long || both && ours != nil && begins(ours))}
 		calls[name] = s
 	case len(s.waiting) > 0:
 	case now.Sub(s.last) > Quiet:
 		m.writeOff(via, s.credits)
-		s.credits, s.aligned, s.provisional = nil, !m.overdue[via] && (s.aligned || !m.predates(via, now.Add(-m.late))), false
+		s.credits, s.aligned, s.provisional = nil, !m.Overdue(via) && (s.aligned || !m.predates(via, now.Add(-m.late))), false
 	case !s.aligned && now.Sub(s.over) > Quiet:
 		if _, long := m.monitored(via, now); long {
 			expired := 0
@@ -58,7 +58,7 @@ func (m *Mirror) flow(in map[string]map[string]*flow, via, name string, ours *fs
 			}
 			m.writeOff(via, s.credits[:expired])
 			s.credits = s.credits[expired:]
-			s.aligned = len(s.credits) == 0 && !m.overdue[via]
+			s.aligned = len(s.credits) == 0 && !m.Overdue(via)
 		}
 	}
 	return s

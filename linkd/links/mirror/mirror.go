@@ -61,7 +61,7 @@ type Mirror struct {
 	overtaken    time.Time            // our connection has received the copies of facts applied well after this
 	compared     map[string]time.Time // the switch told which calls a device has, and that took effect
 
-	overdue map[string]bool // devices whose copies may still arrive without a credit
+	overdue map[string]time.Time // since when a device's copies may arrive without a credit
 
 	forgot  time.Time // when all that waited was last dropped
 	dropped bool      // Left has left out events that the Raft log may lack
@@ -89,7 +89,8 @@ type keptFact struct {
 	fact     *fsmpb.Fact
 	at       time.Time
 	seq      uint64
-	proposed time.Time // of a credit: at, less the node's lag; of a monitor: at, which Forget does not move
+	proposed time.Time // of a credit: at, less the node's lag
+	started  time.Time // of a monitor: at, which Forget does not move
 }
 
 // New makes a mirror for a connection of a link, which keeps at most limit events.
@@ -97,7 +98,7 @@ func New(link string, limit int) *Mirror {
 	return &Mirror{
 		link: link, limit: limit, flows: make(map[string]map[string]*flow), unpaired: make(map[string]map[string]*flow),
 		ownNames: make(map[string]string), theirNames: make(map[string]string), ownMonitors: make(map[string]keptFact), compared: make(map[string]time.Time), theirMonitors: make(map[string]time.Time),
-		unread: make(map[string][]unread), overdue: make(map[string]bool),
+		unread: make(map[string][]unread), overdue: make(map[string]time.Time),
 	}
 }
 
@@ -160,7 +161,6 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 		}
 		s.credits = slices.DeleteFunc(s.credits, func(c keptFact) bool { return m.predates(via, c.proposed) })
 		m.learn(f, ours.fact)
-		m.matched(f, ours.at, proposed)
 		m.realign(via, s, ours.at, proposed)
 	case i > 0: // the other one passed over those before
 		arrived := s.waiting[i].at
@@ -221,7 +221,6 @@ func (m *Mirror) arrive(f *fsmpb.Fact, now time.Time, seq uint64, keep bool) (tw
 			s.over = now
 		}
 		m.learn(took.fact, f)
-		m.matched(f, now, took.proposed)
 		m.realign(via, s, now, took.proposed)
 		return true
 	} else if len(s.credits) > 0 {
@@ -437,7 +436,7 @@ func (m *Mirror) WouldDrop() bool {
 			}
 		}
 	}
-	return false
+	return m.NeedsProbe()
 }
 
 // WaitsSince tells whether a copy that came before at still waits.

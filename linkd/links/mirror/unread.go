@@ -56,7 +56,6 @@ func (m *Mirror) recognise(f *fsmpb.Fact, via, name string, now time.Time) (done
 	}
 	m.lastOwn, s.last = u.At, now
 	m.pass(u.At, now)
-	m.matched(f, u.At, m.lastProposed)
 	return true
 }
 
