@@ -45,6 +45,17 @@ func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch) {
 	}
 }
 
+// inheritLate returns the fact for a call ID that the mirror has learnt from a copy after the
+// claim; nil if there is none. The caller holds mu.
+func (s *factSink) inheritLate(device, own string) *fsmpb.Fact {
+	v := s.m.o.Replica.View()
+	c, ok := v.CallByName(s.mirror.Theirs(own))
+	if !ok || len(c.Names) == 0 || v.Level() < fsm.LevelInheritance || s.mirror.Name(device, c.Names[0]) != own {
+		return nil
+	}
+	return inheritanceFact(&fsmpb.Inheritance{Calls: []*fsmpb.KnownCall{{Call: c.Id, Name: own}}})
+}
+
 func inheritanceFact(h *fsmpb.Inheritance) *fsmpb.Fact {
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: h}}
 }

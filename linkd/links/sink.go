@@ -61,14 +61,27 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		s.unsent()
 		return
 	}
-	s.mu.Lock()
-	device, _ := mirror.FlowOf(f)
-	// Until the fence, an overdue device's event may be a late copy. The resync covers it.
-	twin := s.mirror != nil && (s.mirror.Arrive(f, false) || s.cover.reported && s.mirror.Overdue(device))
-	s.mu.Unlock()
-	if !twin {
+	if f = s.unlessCopy(f); f != nil {
 		s.send(f)
 	}
+}
+
+// unlessCopy returns what to commit for a fact that arrives after the claim; nil: nothing.
+func (s *factSink) unlessCopy(f *fsmpb.Fact) *fsmpb.Fact {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.mirror == nil {
+		return f
+	}
+	device, call := mirror.FlowOf(f)
+	_, paired := s.mirror.Theirs(call)
+	switch twin := s.mirror.Arrive(f, false); {
+	case twin && paired == "":
+		return s.inheritLate(device, call)
+	case twin, s.cover.reported && s.mirror.Overdue(device): // it may be a late copy, and the resync covers it
+		return nil
+	}
+	return f
 }
 
 // keep keeps a fact if it is not yet time to send it and there is room. A hot

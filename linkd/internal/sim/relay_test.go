@@ -23,18 +23,23 @@ func varied(t *testing.T, rnd *rand.Rand) func(*switchsim.Options) {
 	}
 }
 
+// relaySeed draws a switch and ten changes of the leader or its link.
+func relaySeed(t *testing.T, o Options, seed uint64) Options {
+	from := []Kind{Crash, Crash, Crash, Restart, Transfer, Partition, Isolation, LinkDrop}
+	rnd := rand.New(rand.NewPCG(seed, 2))
+	o.Seed, o.Relay, o.Strict, o.Switch, o.Episodes = seed, true, true, varied(t, rnd), nil
+	for range 10 {
+		o.Episodes = append(o.Episodes, Episode{{Kind: from[rnd.IntN(len(from))], At: rnd.IntN(2000), For: 100 + rnd.IntN(4000), Variant: rnd.IntN(100)}})
+	}
+	return o
+}
+
 // relayFailovers runs seeds from SIM_SEED on until the leader or its link has changed
 // SIM_FAILOVERS times.
 func relayFailovers(t *testing.T, o Options) {
-	from := []Kind{Crash, Crash, Crash, Restart, Transfer, Partition, Isolation, LinkDrop}
 	var total Result
 	for seed := uint64(setting(t, "SIM_SEED", 1)); total.Failovers < setting(t, "SIM_FAILOVERS", 5); seed++ {
-		rnd := rand.New(rand.NewPCG(seed, 2))
-		o.Seed, o.Relay, o.Strict, o.Switch, o.Episodes = seed, true, true, varied(t, rnd), nil
-		for range 10 {
-			o.Episodes = append(o.Episodes, Episode{{Kind: from[rnd.IntN(len(from))], At: rnd.IntN(2000), For: 100 + rnd.IntN(4000), Variant: rnd.IntN(100)}})
-		}
-		r := mustHold(t, o)
+		r := mustHold(t, relaySeed(t, o, seed))
 		total.Failovers, total.Events = total.Failovers+max(r.Failovers, 1), total.Events+r.Events
 	}
 	if t.Logf("%d failovers, %d events compared", total.Failovers, total.Events); total.Events == 0 && !o.Gaps {
@@ -46,4 +51,15 @@ func TestRelayWithHotStandby(t *testing.T) { relayFailovers(t, Options{}) }
 
 func TestRelayWithWarmStandby(t *testing.T) {
 	relayFailovers(t, Options{Settings: `standby = "warm"`, Gaps: true})
+}
+
+// A call begins just before a crash, and its first copy reaches the other link after the claim.
+// Without linkage IDs or a calling party, no snapshot could identify it. Scheduling varies, so
+// the seed runs several times.
+func TestCallIDLearntAfterTheClaim(t *testing.T) {
+	for range 4 {
+		o := relaySeed(t, Options{}, 101)
+		o.Episodes = o.Episodes[:5]
+		mustHold(t, o)
+	}
 }

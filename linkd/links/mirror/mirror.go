@@ -332,6 +332,10 @@ func (m *Mirror) Name(device string, theirs *fsmpb.CallName) string {
 	}
 }
 
+// Theirs returns the other connection's link and its ID of one of our calls; the ID is empty
+// unless the two have been paired.
+func (m *Mirror) Theirs(own string) (link, call string) { return m.stamps.link, m.theirNames[own] }
+
 // Watched says that the other connection's monitor on a device has been up in an epoch
 // for nobody knows how long.
 func (m *Mirror) Watched(device string, epoch uint64) {
