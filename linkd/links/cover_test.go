@@ -45,6 +45,7 @@ func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
 		r := stillRig(t, nil, "a")
 		defer r.close()
 		r.nodes["a"].start()
+		synctest.Wait() // a sink needs a running manager
 		s, sent := newFactSink(r.nodes["a"].links, "l1", Settings{}), new(deviceStream)
 		defer s.cancel()
 		s.mirror = mirror.New("l1", 100)
