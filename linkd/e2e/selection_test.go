@@ -102,8 +102,9 @@ func (r *rig) link(t testing.TB) string {
 	return ""
 }
 
-// stands is the state of a link on the leader.
+// stands is the state of a link on the current leader: a link failure can move leadership.
 func (r *rig) stands(t testing.TB, link string) string {
+	r.findLeader(t)
 	for _, l := range r.links(t) {
 		if l.Name == link && l.Node == r.leader.ID {
 			return l.State
