@@ -64,17 +64,6 @@ func serveUntil(t *testing.T, svc api.Service) (addr string, stop func()) {
 	})
 }
 
-// closedPort is an address at which nothing listens.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
-}
-
 // ran is what a command line came to.
 type ran struct {
 	code     int

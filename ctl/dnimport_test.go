@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // write makes a file for one test.
@@ -182,7 +184,7 @@ func TestImportBreaksOff(t *testing.T) {
 }
 
 func TestOnlyTheFirstErrorsArePrinted(t *testing.T) {
-	r := run(t, []string{closedPort(t)}, "dn", "import", write(t, "id,service_from\n"+strings.Repeat(",x\n", 30)))
+	r := run(t, []string{loopback.Address(t)}, "dn", "import", write(t, "id,service_from\n"+strings.Repeat(",x\n", 30)))
 	r.want(t, exitFailed, "and 40 more\nlinkctl: 60 errors in")
 	if n := strings.Count(r.err, "\n"); n != shownErrors+2 {
 		t.Errorf("%d lines", n)
@@ -217,7 +219,7 @@ func TestDryRunNeverReportsAnImport(t *testing.T) {
 	if !strings.Contains(r.out, `dns.csv:3  2   unknown  refused  switch "unknown" is not configured`) {
 		t.Error(r.out)
 	}
-	run(t, []string{closedPort(t)}, "dn", "import", "--dry-run", write(t, twoSwitches)).want(t, exitUnreachable, "linkctl: nothing was changed: ")
+	run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, twoSwitches)).want(t, exitUnreachable, "linkctl: nothing was changed: ")
 }
 
 func TestBadFilesAreNotBlamedOnTheNetwork(t *testing.T) {

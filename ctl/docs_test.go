@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 const docs = "../docs/"
@@ -78,7 +80,7 @@ func session(t *testing.T, line string) string {
 		return out
 	}
 	if strings.Contains(line, "--endpoints 10.0.0.3") { // shows what happens without a cluster
-		line = strings.Replace(line, "10.0.0.3", closedPort(t), 1)
+		line = strings.Replace(line, "10.0.0.3", loopback.Address(t), 1)
 	}
 	if strings.Contains(line, "--ami 10.0.0.5:5038") {
 		line = strings.Replace(line, "10.0.0.5:5038", simulatedAsterisk(t), 1)

@@ -9,12 +9,13 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 func TestNobodyAnswers(t *testing.T) {
 	for _, line := range []string{"status", "members", "leader show", "leader transfer", "links", "calls", "dn list", "dn show 1", "dn delete --switch p 1",
 		"dn export", "sessions", "monitors", "intents", "resync", "watch"} {
-		r := run(t, []string{closedPort(t), closedPort(t)}, strings.Fields(line)...)
+		r := run(t, []string{loopback.Address(t), loopback.Address(t)}, strings.Fields(line)...)
 		r.want(t, exitUnreachable, "no node could answer: 127.0.0.1:7500: connection refused; 127.0.0.1:7501: connection refused. Check that linkd runs there")
 		if r.out != "" {
 			t.Errorf("linkctl %s: standard output should be empty: %q", line, r.out)

@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // A flag wins wherever it stands; the innermost wins over the outer, and any
 // flag over a variable.
 func TestWhereFlagsMayStand(t *testing.T) {
-	addr, other := serve(t, newFake()), closedPort(t)
+	addr, other := serve(t, newFake()), loopback.Address(t)
 	t.Setenv("LINKCTL_TIMEOUT", "2s")
 	for _, tc := range []struct {
 		env  string

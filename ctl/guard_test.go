@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // Each of these would do something else than it says, if it were let through.
@@ -116,7 +118,7 @@ func TestEveryCommandIsExplained(t *testing.T) {
 		if c.Usage == "" || !strings.Contains(c.Description, "Examples:\n") || !strings.Contains(c.Description, "linkctl "+name) {
 			t.Errorf("%s: its help needs a usage line and an example of itself", name)
 		}
-		help := run(t, []string{closedPort(t)}, append(strings.Fields(name), "--help")...)
+		help := run(t, []string{loopback.Address(t)}, append(strings.Fields(name), "--help")...)
 		help.want(t, exitOK, "")
 		for _, want := range []string{"Examples:", "--endpoints", "--json", "For every command:"} {
 			if !strings.Contains(help.out, want) {
@@ -124,7 +126,7 @@ func TestEveryCommandIsExplained(t *testing.T) {
 			}
 		}
 	}
-	help := run(t, []string{closedPort(t)}, "--help")
+	help := run(t, []string{loopback.Address(t)}, "--help")
 	help.want(t, exitOK, "")
 	for line := range strings.SplitSeq(exitTable, "\n") {
 		if !strings.Contains(help.out, strings.TrimSpace(line)) {
@@ -134,7 +136,7 @@ func TestEveryCommandIsExplained(t *testing.T) {
 }
 
 func TestVersionFlag(t *testing.T) {
-	r := run(t, []string{closedPort(t)}, "--version")
+	r := run(t, []string{loopback.Address(t)}, "--version")
 	r.want(t, exitOK, "")
 	if !strings.HasPrefix(r.out, "linkctl version ") {
 		t.Errorf("%q", r.out)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // linkctl is this test program as linkctl.
@@ -91,7 +92,7 @@ func TestCompletion(t *testing.T) {
 	if err != nil {
 		t.Skip("bash isn't installed")
 	}
-	script := run(t, []string{closedPort(t)}, "completion", "bash")
+	script := run(t, []string{loopback.Address(t)}, "completion", "bash")
 	script.want(t, exitOK, "")
 	for line, want := range completions {
 		words := strings.Split(line, " ")
@@ -111,7 +112,7 @@ func TestCompletion(t *testing.T) {
 		os.Remove("x")
 	}
 
-	zsh := run(t, []string{closedPort(t)}, "completion", "zsh")
+	zsh := run(t, []string{loopback.Address(t)}, "completion", "zsh")
 	zsh.want(t, exitOK, "")
 	if !strings.HasPrefix(zsh.out, "#compdef linkctl\n") || !strings.HasSuffix(zsh.out, script.out) {
 		t.Error("the zsh script isn't the bash one behind bashcompinit")
@@ -123,7 +124,7 @@ func TestCompletionInFish(t *testing.T) {
 	if err != nil {
 		t.Skip("fish isn't installed")
 	}
-	script := run(t, []string{closedPort(t)}, "completion", "fish")
+	script := run(t, []string{loopback.Address(t)}, "completion", "fish")
 	script.want(t, exitOK, "")
 	for line, want := range completions {
 		cmd := exec.Command(fish, "--no-config", "-c", script.out+"\ncomplete -C '"+line+"'")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // down makes the last member one that can't be asked, as the node that answers finds it.
@@ -43,7 +44,7 @@ func TestStatusWithAMemberDown(t *testing.T) {
 	down(f)
 	addr := serve(t, f)
 	for form, args := range map[string][]string{"txt": {"status"}, "json": {"status", "--json"}} {
-		r := run(t, []string{closedPort(t), addr}, args...)
+		r := run(t, []string{loopback.Address(t), addr}, args...)
 		r.want(t, exitUnhealthy, "degraded: 1 problem")
 		golden(t, "status-member-down."+form, strings.ReplaceAll(r.out, addr, "127.0.0.1:7500"))
 	}
@@ -97,7 +98,7 @@ func TestStatusIsWatchedThroughFailures(t *testing.T) {
 	ctx, cancel = context.WithCancel(t.Context())
 	defer cancel()
 	complaints := &atLeast{what: "no node could answer", n: 2, done: cancel}
-	t.Setenv("LINKCTL_ENDPOINTS", closedPort(t))
+	t.Setenv("LINKCTL_ENDPOINTS", loopback.Address(t))
 	if code := Run(ctx, Std{strings.NewReader(""), &stderr, complaints}, []string{"linkctl", "status", "--watch", "1ms"}); code != exitInterrupted {
 		t.Errorf("exit status %d, want 130: it should go on while nobody answers", code)
 	}

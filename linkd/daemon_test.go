@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -19,6 +17,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 )
 
@@ -65,29 +64,11 @@ func (l *lines) wait(t *testing.T, text string) {
 	}
 }
 
-// freeAddresses are some at which nobody listens. They lie below the ephemeral ports, which other
-// tests and outgoing connections could take before a node opens them.
-func freeAddresses(t *testing.T, n int) (free []string) {
-	t.Helper()
-	const lowest, highest = 10240, 32767
-	for tries := 0; len(free) < n; tries++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(highest-lowest+1)))
-		if err != nil && tries > 1000 {
-			t.Fatal(err)
-		} else if err != nil {
-			continue
-		}
-		defer l.Close() // at the end: each gets another port
-		free = append(free, l.Addr().String())
-	}
-	return free
-}
-
 // startNode starts n1 of a cluster with further peers that aren't there.
 func startNode(t *testing.T, others ...string) *daemon {
 	t.Helper()
-	free, dir := freeAddresses(t, 3), t.TempDir()
-	raft, operators, health := free[0], free[1], free[2]
+	dir := t.TempDir()
+	raft, operators, health := loopback.Address(t), loopback.Address(t), loopback.Address(t)
 	file := fmt.Sprintf(`
 node {
   id          = "n1"
@@ -245,7 +226,7 @@ func TestANodeAlone(t *testing.T) {
 
 // A cluster that isn't formed answers, and names the peers that are missing.
 func TestANodeThatWaitsForOthers(t *testing.T) {
-	missing := freeAddresses(t, 2)
+	missing := []string{loopback.Address(t), loopback.Address(t)}
 	d := startNode(t, missing...)
 	r, err := d.api.Status(t.Context(), &apipb.StatusRequest{})
 	for err != nil && t.Context().Err() == nil { // not listening yet

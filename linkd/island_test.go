@@ -28,6 +28,7 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -132,9 +133,9 @@ func newSite(t *testing.T, limit time.Duration) *site {
 
 	ids := []string{"n1", "n2", "n3"}
 	peers, listeners := "", map[string]string{}
-	rafts, free := map[string]string{}, freeAddresses(t, 2*len(ids))
-	for i, id := range ids {
-		rafts[id], listeners[id] = free[2*i], free[2*i+1]
+	rafts := map[string]string{}
+	for _, id := range ids {
+		rafts[id], listeners[id] = loopback.Address(t), loopback.Address(t)
 		s.cuts[id] = filepath.Join(t.TempDir(), "cut")
 		peers += fmt.Sprintf("  peer %q {\n    address = %q\n  }\n", id, rafts[id])
 	}

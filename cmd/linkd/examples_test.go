@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/ctl"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // Each file in docs/example forms a cluster that connects to a simulated switch of its protocol,
@@ -34,7 +35,7 @@ func TestExampleFiles(t *testing.T) {
 			dir := t.TempDir()
 			addresses := simulate(t, c)
 			for _, p := range c.Cluster.Peers {
-				addresses[p.ID] = freeAddress(t)
+				addresses[p.ID] = loopback.Address(t)
 			}
 			for _, p := range c.Cluster.Peers {
 				startNode(t, localise(t, name, dir, p.ID, addresses))

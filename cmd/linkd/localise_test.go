@@ -12,6 +12,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/raftnet/secret"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -84,7 +85,7 @@ func localise(t *testing.T, example, dir, id string, addresses map[string]string
 				set("address", addresses[label])
 			default:
 				if body.GetAttribute("address") != nil {
-					set("address", freeAddress(t))
+					set("address", loopback.Address(t))
 				}
 			}
 			for name, content := range map[string]string{"secret_file": clusterSecret, "password_file": simPassword} {

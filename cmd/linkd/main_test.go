@@ -3,13 +3,14 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // TestMain makes the test program linkd itself where a test starts it as one.
@@ -21,19 +22,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // SIGHUP is what a service manager's reload sends; its default is to kill.
 func TestSIGHUPIsNoEnd(t *testing.T) {
-	dir, raft := t.TempDir(), freeAddress(t)
+	dir, raft := t.TempDir(), loopback.Address(t)
 	file := filepath.Join(dir, "linkd.hcl")
 	text := func(level string) []byte {
 		return fmt.Appendf(nil, `node {

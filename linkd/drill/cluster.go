@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -21,6 +20,7 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/raftnet/secret"
 )
 
@@ -28,6 +28,7 @@ import (
 type Cluster struct {
 	Nodes []*Process
 	http  *http.Client
+	ports loopback.Ports
 }
 
 // Process is one linkd process, or the place of one.
@@ -151,15 +152,16 @@ type clusterLink struct {
 // configuration files.
 func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	c := &Cluster{http: api.Plain(nil)}
-	ports := 5 + len(o.Listeners)
-	free, err := freeAddresses((3 + o.Spares) * ports)
-	if err != nil {
-		return nil, err
-	}
 	for i := range 3 + o.Spares {
 		n := &Process{ID: fmt.Sprintf("n%d", i+1), CSTA: map[string]string{}, ended: make(chan struct{})}
 		close(n.ended)
-		addresses := free[i*ports : (i+1)*ports]
+		addresses := make([]string, 5+len(o.Listeners))
+		for j := range addresses {
+			var err error
+			if addresses[j], err = c.ports.Reserve(); err != nil {
+				return nil, err
+			}
+		}
 		n.Raft, n.API, n.HTTP, n.IVR, n.Cisco = addresses[0], addresses[1], addresses[2], addresses[3], addresses[4]
 		for j, name := range o.Listeners {
 			n.CSTA[name] = addresses[5+j]
@@ -221,24 +223,6 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	return c, nil
 }
 
-// freeAddresses finds loopback ports that nobody has. They are free when it
-// returns, and lie below those that systems give to outgoing connections, so
-// that they stay free until the nodes open them.
-func freeAddresses(n int) ([]string, error) {
-	const lowest, highest = 10240, 32767
-	var out []string
-	for tries := 0; len(out) < n; tries++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+rand.IntN(highest-lowest+1)))
-		if err == nil {
-			defer l.Close()
-			out = append(out, l.Addr().String())
-		} else if tries > 1000 {
-			return nil, fmt.Errorf("find a free port: %w", err)
-		}
-	}
-	return out, nil
-}
-
 // Start starts every node and waits until all are ready.
 func (c *Cluster) Start(ctx context.Context) error {
 	for _, n := range c.Nodes {
@@ -271,6 +255,7 @@ func (c *Cluster) Stop() {
 		}
 	}
 	c.http.CloseIdleConnections()
+	c.ports.Release()
 }
 
 // Leader is the node that leads and has taken over, as the nodes themselves say.

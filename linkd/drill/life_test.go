@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // run is a command of an operator; a failure is the test's.
@@ -43,20 +45,17 @@ func (s *stage) lose(n *Process) {
 // move gives a node that is down another Raft address, in every file.
 func (s *stage) move(n *Process) {
 	s.t.Helper()
-	free, err := freeAddresses(1)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	address := loopback.Address(s.t)
 	for _, other := range s.Cluster.Nodes {
 		file, err := os.ReadFile(other.Config)
 		if err == nil {
-			err = os.WriteFile(other.Config, bytes.ReplaceAll(file, []byte(n.Raft), []byte(free[0])), 0o600)
+			err = os.WriteFile(other.Config, bytes.ReplaceAll(file, []byte(n.Raft), []byte(address)), 0o600)
 		}
 		if err != nil {
 			s.t.Fatal(err)
 		}
 	}
-	n.Raft = free[0]
+	n.Raft = address
 }
 
 // A cluster's whole life, as operators lead it: calls go on all the time, and after each step

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/linkd/internal/oracle"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -69,6 +70,7 @@ type Scene struct {
 	Applications []*ciscoapp.Application
 
 	oracle  *oracle.Oracle // nil without SceneOptions.Relay
+	ports   loopback.Ports // of the links, which the switch closes and opens again
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	clients context.CancelFunc
@@ -79,7 +81,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 	s := &Scene{o: o}
 	var links []net.Listener
 	for range 2 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := s.ports.Listen()
 		if err != nil {
 			return nil, err
 		}
@@ -248,6 +250,7 @@ func (s *Scene) Close() {
 	}
 	s.Switch.Close()
 	s.running.Wait()
+	s.ports.Release()
 }
 
 // Sides are the three truths of the scene.

@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/loopback"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -91,7 +92,7 @@ func talk(t *testing.T) (*api.Client, *trace.Source) {
 	t.Helper()
 	var ls []net.Listener
 	var known []*fsmpb.Node
-	for i := range 3 {
+	for i := range 2 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -99,7 +100,7 @@ func talk(t *testing.T) (*api.Client, *trace.Source) {
 		ls = append(ls, l)
 		known = append(known, &fsmpb.Node{Id: fmt.Sprint("n", i+1), ApiAddress: l.Addr().String()})
 	}
-	_ = ls[2].Close()
+	known = append(known, &fsmpb.Node{Id: "n3", ApiAddress: loopback.Address(t)})
 	m := story(t, known)
 	var driven *trace.Source
 	for i := range 2 {

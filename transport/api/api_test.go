@@ -93,17 +93,6 @@ func client(t *testing.T, cfg api.ClientConfig) *api.Client {
 	return c
 }
 
-// closedPort is an address at which nothing listens.
-func closedPort(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
-}
-
 func says(version string) func(context.Context) (*apipb.StatusResponse, error) {
 	return func(context.Context) (*apipb.StatusResponse, error) {
 		return &apipb.StatusResponse{Version: version}, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 // crashing drops the request, as a node does that exits while it reads a file.
@@ -26,7 +27,7 @@ func TestAFileReachesOneNodeOnly(t *testing.T) {
 	var first, second crashing
 	a, _ := serve(t, &first, api.ServerConfig{})
 	b, _ := serve(t, &second, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{closedPort(t), a, b}})
+	c := client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), a, b}})
 	_, err := c.Apply(t.Context(), &apipb.ApplyRequest{DryRun: true})
 	if !errors.Is(err, api.ErrFailed) || first.times() != 1 || second.times() != 0 {
 		t.Errorf("%v after %d and %d requests", err, first.times(), second.times())

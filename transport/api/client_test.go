@@ -13,11 +13,12 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 func TestNextEndpointAnswers(t *testing.T) {
 	up := &node{status: says("v1")}
-	dead := closedPort(t)
+	dead := loopback.Address(t)
 	addr, _ := serve(t, up, api.ServerConfig{})
 	c := client(t, api.ClientConfig{Endpoints: []string{dead, addr}})
 	for range 2 {
@@ -32,7 +33,7 @@ func TestNextEndpointAnswers(t *testing.T) {
 }
 
 func TestNobodyAnswers(t *testing.T) {
-	a, b := closedPort(t), closedPort(t)
+	a, b := loopback.Address(t), loopback.Address(t)
 	c := client(t, api.ClientConfig{Endpoints: []string{a, b}})
 	_, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if !errors.Is(err, api.ErrUnreachable) {
@@ -117,7 +118,7 @@ func TestNoLeaderAndThenSilence(t *testing.T) {
 func TestNoLeaderInTime(t *testing.T) {
 	n := &node{status: failsWith(api.NotLeader("", ""))}
 	addr, _ := serve(t, n, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{closedPort(t), addr}, Timeout: 700 * time.Millisecond})
+	c := client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), addr}, Timeout: 700 * time.Millisecond})
 	_, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if !errors.Is(err, api.ErrNoLeader) {
 		t.Fatalf("err = %v, want ErrNoLeader", err)
@@ -135,14 +136,14 @@ func TestStatusOfANodeThatIsCutOff(t *testing.T) {
 	}}
 	cutOffAddr, _ := serve(t, cutOff, api.ServerConfig{})
 	addr, _ := serve(t, healthy, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{cutOffAddr, closedPort(t), addr}})
+	c := client(t, api.ClientConfig{Endpoints: []string{cutOffAddr, loopback.Address(t), addr}})
 	r, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if err != nil || r.Version != "healthy" || c.Endpoints()[0] != addr {
 		t.Errorf("%v, %v; asked first from now on: %s", r, err, c.Endpoints()[0])
 	}
 
 	// If nobody knows better, its answer is what there is.
-	c = client(t, api.ClientConfig{Endpoints: []string{cutOffAddr, closedPort(t)}})
+	c = client(t, api.ClientConfig{Endpoints: []string{cutOffAddr, loopback.Address(t)}})
 	if r, err := c.Status(t.Context(), &apipb.StatusRequest{}); err != nil || r.Version != "cut off" {
 		t.Errorf("%v, %v", r, err)
 	}
@@ -207,7 +208,7 @@ func TestChangeIsNotAskedTwice(t *testing.T) {
 	}
 
 	// One that surely got nothing is passed over.
-	c = client(t, api.ClientConfig{Endpoints: []string{closedPort(t), addr}})
+	c = client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), addr}})
 	if _, err := c.TransferLeader(t.Context(), &apipb.TransferLeaderRequest{}); err != nil || up.times() != 1 {
 		t.Errorf("err = %v, asked %d times; want nil, 1", err, up.times())
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 func sends(positions ...string) func(context.Context, *apipb.WatchRequest, func(*apipb.WatchEvent) error) error {
@@ -26,7 +27,7 @@ func sends(positions ...string) func(context.Context, *apipb.WatchRequest, func(
 func TestStreamIsReadToItsEnd(t *testing.T) {
 	n := &node{watch: sends("1.1", "1.2", "2.1")}
 	addr, _ := serve(t, n, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{closedPort(t), addr}})
+	c := client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), addr}})
 	var got []string
 	err := c.Watch(t.Context(), &apipb.WatchRequest{}, func(e *apipb.WatchEvent) error {
 		got = append(got, e.Position)
