@@ -11,7 +11,8 @@ import (
 
 func TestCutIsSilentUntilItHeals(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cut")
-	c := newCut(t.Context(), file)
+	// Not newCut: its poller could overwrite the result of a look below with an older one.
+	c := &cut{file: file, conns: make(map[*cutConn]struct{})}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/drill"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/signon"
@@ -94,6 +95,7 @@ func newSite(t *testing.T, limit time.Duration) *site {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	s := &site{T: t, ctx: ctx, cuts: map[string]string{}, nodes: map[string]*Daemon{}, configs: map[string]*config.Config{}, logs: map[string]hclog.Logger{}, stops: map[string]func(){}, ask: map[string]apipbconnect.OperatorClient{}}
+	root := t.TempDir() // before the cleanup below, so that it is removed after the nodes have stopped
 	t.Cleanup(func() {
 		for _, id := range []string{"n1", "n2", "n3"} {
 			s.cut(id, false) // so that leadership can be handed over
@@ -136,14 +138,15 @@ func newSite(t *testing.T, limit time.Duration) *site {
 	rafts := map[string]string{}
 	for _, id := range ids {
 		rafts[id], listeners[id] = loopback.Address(t), loopback.Address(t)
-		s.cuts[id] = filepath.Join(t.TempDir(), "cut")
+		s.cuts[id] = filepath.Join(root, id+".cut")
 		peers += fmt.Sprintf("  peer %q {\n    address = %q\n  }\n", id, rafts[id])
 	}
 	s.ports = listeners
 	plain := api.Plain(nil)
 	t.Cleanup(plain.CloseIdleConnections)
 	for _, id := range ids {
-		dir := t.TempDir()
+		dir := filepath.Join(root, id)
+		s.must(os.Mkdir(dir, 0o700))
 		c, err := config.Parse("linkd.hcl", fmt.Appendf(nil, `
 node {
   id          = %[1]q
@@ -259,16 +262,32 @@ func (s *site) names(id string) map[string]uint64 {
 // leader is who leads those that aren't cut off.
 func (s *site) leader() string {
 	s.Helper()
-	for s.ctx.Err() == nil {
+	var leader string
+	s.awaitRole("n1", "with a leader", func(group.Role) bool {
 		for _, id := range []string{"n1", "n2"} {
-			if role := s.nodes[id].node.Role(); !s.isCut(id) && role.LeaderKnown() && !s.isCut(role.Leader()) {
-				return role.Leader()
+			if leader = s.nodes[id].node.Role().Leader(); leader != "" && !s.isCut(id) && !s.isCut(leader) {
+				return true
 			}
 		}
-		<-s.nodes["n1"].node.Role().Changed()
+		return false
+	})
+	return leader
+}
+
+// awaitRole waits for a condition, which it checks at each change of a node's role.
+func (s *site) awaitRole(id, what string, ok func(group.Role) bool) {
+	s.Helper()
+	for role := s.nodes[id].node.Role(); ; {
+		changed := role.Changed() // before the check, or a change in between is missed
+		if ok(role) {
+			return
+		}
+		select {
+		case <-changed:
+		case <-s.ctx.Done():
+			s.Fatalf("%s: never %s", id, what)
+		}
 	}
-	s.Fatal("nobody leads")
-	return ""
 }
 
 // phones has phones register at a node, one after the other, until the function is called that says which did.
@@ -310,9 +329,7 @@ func (s *site) oneSide() {
 func (s *site) disabled(id string) {
 	s.Helper()
 	d := s.nodes[id]
-	for !d.node.Role().Isolated() {
-		<-d.node.Role().Changed()
-	}
+	s.awaitRole(id, "isolated", group.Role.Isolated)
 	c, err := net.Dial("tcp", s.ports[id])
 	s.must(err)
 	defer c.Close()
@@ -356,9 +373,7 @@ func TestAnIslandIsServedAndComesBack(t *testing.T) {
 
 	registered := s.phones("n3")
 	s.cut("n3", false)
-	for !s.nodes["n3"].node.Role().LeaderKnown() {
-		<-s.nodes["n3"].node.Role().Changed()
-	}
+	s.awaitRole("n3", "with a leader", group.Role.LeaderKnown)
 	first := s.leader()
 	s.cut(first, true)
 	s.await("n3", "of the cluster again", func(v *fsm.State) bool { return v.Island() == nil })

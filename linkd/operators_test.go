@@ -1,6 +1,7 @@
 package linkd
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -74,6 +75,18 @@ func TestOperatorsFromElsewhere(t *testing.T) {
 	}
 	if _, err := client(admin).Calls(t.Context(), new(apipb.CallsRequest)); !errors.Is(err, api.ErrDenied) {
 		t.Errorf("a revoked token: %v", err)
+	}
+	// A refusal is committed in the background, after its response.
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	committed := errors.New("committed")
+	if err := d.api.Actions(ctx, &apipb.ActionsRequest{Follow: true}, func(a *apipb.ActionInfo) error {
+		if a.Who == "reader" && a.What == "PutDevices" {
+			return committed
+		}
+		return nil
+	}); !errors.Is(err, committed) {
+		t.Errorf("wait for the reader's refusal in the audit log: %v", err)
 	}
 	var kept []string
 	if err := d.api.Actions(t.Context(), new(apipb.ActionsRequest), func(a *apipb.ActionInfo) error {
