@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
 var update = flag.Bool("update", false, "write the golden files and the outputs in the docs anew")
@@ -49,7 +50,7 @@ func serve(t *testing.T, svc api.Service) (addr string) {
 
 func serveUntil(t *testing.T, svc api.Service) (addr string, stop func()) {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := net.Listen("tcp", loopback.Address(t)) // it stays closed after stop
 	if err != nil {
 		t.Fatal(err)
 	}

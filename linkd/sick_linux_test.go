@@ -11,15 +11,19 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/transport/loopback"
 )
 
-// The environment of a child that is a sick node: the switch that it is connected to.
-const envSwitch = "HOLDLINE_SICK_SWITCH"
+// The environment of a child that is a sick node: the switch that it is connected to, and its own port.
+const (
+	envSwitch = "HOLDLINE_SICK_SWITCH"
+	envListen = "HOLDLINE_SICK_LISTEN"
+)
 
 // sickNode is a process with a listener, whose address it writes to its standard output,
 // and a link to a switch. When the switch says something it turns out to be sick.
 func sickNode(address string) error {
-	port, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := net.Listen("tcp", os.Getenv(envListen))
 	if err != nil {
 		return err
 	}
@@ -61,7 +65,7 @@ func TestSickNodeEndsAtOnce(t *testing.T) {
 			}
 		}
 		node := exec.Command(os.Args[0], "-test.run=^TestSickNodeEndsAtOnce$")
-		node.Env = append(os.Environ(), envSwitch+"="+sw.Addr().String())
+		node.Env = append(os.Environ(), envSwitch+"="+sw.Addr().String(), envListen+"="+loopback.Address(t))
 		node.Stderr = log
 		out, err := node.StdoutPipe()
 		if err != nil {

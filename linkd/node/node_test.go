@@ -18,6 +18,7 @@ import (
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
 	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/transport/loopback"
 	"go.uber.org/goleak"
 )
 
@@ -49,7 +50,7 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, duties: make(chan string, 100), out: t.Output(), level: hclog.Info}
 	for i := range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := net.Listen("tcp", loopback.Address(t)) // tests close it, and open it again
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/sipnet"
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -23,7 +24,7 @@ func FuzzMessages(f *testing.F) {
 	} {
 		f.Add([]byte(strings.ReplaceAll(text, "\n", "\r\n")))
 	}
-	sockets, err := sipnet.Listen(nodeHost+":0", "")
+	sockets, err := sipnet.Listen(loopback.Address(f), "")
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdline/holdline/linkd/group/instant"
 	"github.com/holdline/holdline/linkd/signon"
 	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/sipnet"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
@@ -80,7 +81,8 @@ func (r *rig) run(f func(context.Context)) {
 func (r *rig) node(site, registrar string, tls *TLS) (l *Listener, address string) {
 	r.t.Helper()
 	o := Options{Name: "phones", Switch: "pbx", PBXs: []string{pbxHost}, Registrar: registrar, TLS: tls}
-	sockets, err := sipnet.Listen(nodeHost+":0", o.Secure())
+	// A port that the system assigns for TCP may be in use for UDP.
+	sockets, err := sipnet.Listen(loopback.Address(r.t), o.Secure())
 	if err != nil {
 		r.t.Fatal(err)
 	}

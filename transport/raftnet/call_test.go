@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/raftnet/pipenet"
 )
 
@@ -240,7 +242,11 @@ func TestLargestPayload(t *testing.T) {
 }
 
 func TestProbeLearnsABoot(t *testing.T) {
-	a, b := tcpPort(t, "n1"), tcpPort(t, "n2", func(c *Config) { c.BootID = "first" })
+	l, err := net.Listen("tcp", loopback.Address(t)) // it must stay closed afterwards
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, b := tcpPort(t, "n1"), openPort(t, Config{NodeID: "n2", BootID: "first", Listener: l})
 	at := b.address()
 	id, boot, err := a.Probe(t.Context(), at)
 	if err != nil || id != "n2" || boot != "first" {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/transport/loopback"
 	"go.uber.org/goleak"
 )
 
@@ -102,8 +103,7 @@ func TestDatagrams(t *testing.T) {
 
 // What a server didn't read to the end counts as not sent.
 func TestNotSent(t *testing.T) {
-	gone, strange, silent := local(t), local(t), local(t)
-	gone.Close()
+	gone, strange, silent := loopback.Address(t), local(t), local(t)
 	reset := local(t)
 	closed := listen(t, reset, func(c net.Conn) string {
 		_ = c.(*net.TCPConn).SetLinger(0)
@@ -117,7 +117,7 @@ func TestNotSent(t *testing.T) {
 		return toTheEnd(c)
 	})
 	for url, ctx := range map[string]context.Context{
-		"tcp://" + gone.Addr().String(): t.Context(), "tcp://" + reset.Addr().String(): t.Context(), "tls://" + strange.Addr().String(): soon,
+		"tcp://" + gone: t.Context(), "tcp://" + reset.Addr().String(): t.Context(), "tls://" + strange.Addr().String(): soon,
 	} {
 		if sent, err := (Server{URL: url}).Send(ctx, hello...); sent != 0 || err == nil || !strings.Contains(err.Error(), url) {
 			t.Errorf("%d sent to %s, %v", sent, url, err)
