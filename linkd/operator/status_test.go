@@ -112,8 +112,8 @@ func TestASilentMemberIsNamed(t *testing.T) {
 		NodeID: "n1", Raft: with(&fakeRaft{self: "n1", leader: "n1"}), Replica: fixed{machine(t, known)},
 		Members: func() []raft.Server { return []raft.Server{{ID: "n1"}, {ID: "n2"}} },
 	})
-	// Shorter than a node waits for another one by itself.
-	r := statusAt(t, ask, silent.Addr().String(), l.Addr().String())
+	// Each endpoint gets half, which ends before a node's own wait for another one would.
+	r := statusAt(t, 2*ask, silent.Addr().String(), l.Addr().String())
 	if m := member(r, "n2"); m.State != "unreachable" || m.Error != "no answer in time" {
 		t.Errorf("n2 is %s: %q", m.State, m.Error)
 	}

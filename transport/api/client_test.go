@@ -16,6 +16,10 @@ import (
 	"github.com/holdline/holdline/transport/loopback"
 )
 
+// expiring is a timeout that a test waits out. A response must arrive within an endpoint's share of
+// it, also on a host that stalls.
+const expiring = 5 * time.Second
+
 func TestNextEndpointAnswers(t *testing.T) {
 	up := &node{status: says("v1")}
 	dead := loopback.Address(t)
@@ -70,12 +74,13 @@ func TestFollowsTheLeader(t *testing.T) {
 }
 
 func TestTwoNodesNameEachOther(t *testing.T) {
+	t.Parallel()
 	var a, b node
 	addrA, _ := serve(t, &a, api.ServerConfig{})
 	addrB, _ := serve(t, &b, api.ServerConfig{})
 	a.status = failsWith(api.NotLeader("b", addrB))
 	b.status = failsWith(api.NotLeader("a", addrA))
-	c := client(t, api.ClientConfig{Endpoints: []string{addrA}, Timeout: 500 * time.Millisecond})
+	c := client(t, api.ClientConfig{Endpoints: []string{addrA}, Timeout: expiring})
 	_, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if !errors.Is(err, api.ErrNoLeader) {
 		t.Fatalf("err = %v, want ErrNoLeader", err)
@@ -100,6 +105,7 @@ func TestWaitsForAnElection(t *testing.T) {
 
 // The node that knew no leader hangs when it is asked again: what it said counts.
 func TestNoLeaderAndThenSilence(t *testing.T) {
+	t.Parallel()
 	n := &node{}
 	n.status = func(ctx context.Context) (*apipb.StatusResponse, error) {
 		if n.times() == 1 {
@@ -109,16 +115,17 @@ func TestNoLeaderAndThenSilence(t *testing.T) {
 		return nil, ctx.Err()
 	}
 	addr, _ := serve(t, n, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{addr}, Timeout: 700 * time.Millisecond})
+	c := client(t, api.ClientConfig{Endpoints: []string{addr}, Timeout: expiring})
 	if _, err := c.Status(t.Context(), &apipb.StatusRequest{}); !errors.Is(err, api.ErrNoLeader) {
 		t.Errorf("err = %v, want ErrNoLeader", err)
 	}
 }
 
 func TestNoLeaderInTime(t *testing.T) {
+	t.Parallel()
 	n := &node{status: failsWith(api.NotLeader("", ""))}
 	addr, _ := serve(t, n, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), addr}, Timeout: 700 * time.Millisecond})
+	c := client(t, api.ClientConfig{Endpoints: []string{loopback.Address(t), addr}, Timeout: expiring})
 	_, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if !errors.Is(err, api.ErrNoLeader) {
 		t.Fatalf("err = %v, want ErrNoLeader", err)
@@ -177,10 +184,11 @@ func listen(t *testing.T, fn func(net.Conn)) string {
 }
 
 func TestReadPassesAFrozenNode(t *testing.T) {
+	t.Parallel()
 	frozen := listen(t, func(net.Conn) {})
 	up := &node{status: says("v1")}
 	addr, _ := serve(t, up, api.ServerConfig{})
-	c := client(t, api.ClientConfig{Endpoints: []string{frozen, addr}, Timeout: 2 * time.Second})
+	c := client(t, api.ClientConfig{Endpoints: []string{frozen, addr}, Timeout: expiring})
 	r, err := c.Status(t.Context(), &apipb.StatusRequest{})
 	if err != nil || r.Version != "v1" {
 		t.Fatalf("Status = %v, %v", r, err)

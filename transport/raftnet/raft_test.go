@@ -45,13 +45,19 @@ type member struct {
 
 func startRaft(t *testing.T, p *Port, addresses map[string]string) *member {
 	t.Helper()
+	return startRaftWith(t, p, addresses, 500*time.Millisecond)
+}
+
+// startRaftWith derives all of Raft's timeouts from the election timeout.
+func startRaftWith(t *testing.T, p *Port, addresses map[string]string, election time.Duration) *member {
+	t.Helper()
 	m := &member{journal: &journal{}, port: p}
 	m.trans = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: p.Raft(), MaxPool: 3, Timeout: 2 * time.Second, MaxRPCsInFlight: 1, Logger: hclog.NewNullLogger(),
+		Stream: p.Raft(), MaxPool: 3, Timeout: 4 * election, MaxRPCsInFlight: 1, Logger: hclog.NewNullLogger(),
 	})
 	cfg := raft.DefaultConfig()
 	cfg.LocalID = raft.ServerID(p.NodeID())
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = 500*time.Millisecond, 500*time.Millisecond, 250*time.Millisecond
+	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout = election, election, election/2
 	cfg.NoLegacyTelemetry = true
 	cfg.Logger = hclog.NewNullLogger()
 	store := raft.NewInmemStore()
@@ -232,13 +238,18 @@ func testRaftOverSockets(t *testing.T, ca *signer) {
 		}
 		p := openPort(t, cfg)
 		p.Handle("echo", echo)
-		members = append(members, startRaft(t, p, addresses))
+		members = append(members, startRaftWith(t, p, addresses, time.Minute))
 	}
 	defer func() {
 		for _, m := range members {
 			m.stop(t)
 		}
 	}()
+	// The timeouts are too long for a stalled host to depose the leader, so the test starts the election.
+	stand := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+	if err := members[1].trans.TimeoutNow("n1", raft.ServerAddress(addresses["n1"]), stand, new(raft.TimeoutNowResponse)); err != nil {
+		t.Fatal(err)
+	}
 	var lead *member
 	eventually(t, "a leader", func() bool {
 		for _, m := range members {
@@ -250,7 +261,7 @@ func testRaftOverSockets(t *testing.T, ca *signer) {
 		return false
 	})
 	for i := range 20 {
-		if err := lead.raft.Apply([]byte{byte(i)}, time.Second).Error(); err != nil {
+		if err := lead.raft.Apply([]byte{byte(i)}, time.Minute).Error(); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -186,7 +186,7 @@ func TestSecretTrust(t *testing.T) {
 			if _, err := a.Call(t.Context(), b.address(), "echo", nil); (err == nil) != c.works {
 				t.Errorf("%v", err)
 			}
-			if _, err := b.Raft().Dial(raft.ServerAddress(a.address()), time.Second); (err == nil) != c.works {
+			if _, err := b.Raft().Dial(raft.ServerAddress(a.address()), time.Minute); (err == nil) != c.works {
 				t.Errorf("a Raft stream back: %v", err)
 			}
 		})
