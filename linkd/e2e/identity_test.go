@@ -135,7 +135,6 @@ func (r *rig) renamed(t *testing.T, rename host.Rename, linkage, late bool) {
 	if late {
 		change()
 	}
-	r.findLeader(t)
 	eventually(t, "the other link to be active", func() bool { return r.tryActiveLink(t) == 3-active })
 	for _, s := range r.TServers {
 		if err := s.WaitReady(t.Context()); err != nil {
@@ -223,7 +222,7 @@ func (r *rig) activeLink(t *testing.T) int {
 }
 
 func (r *rig) tryActiveLink(t *testing.T) int {
-	links, err := r.Cluster.Operators()[r.leader.ID].Links(t.Context(), connect.NewRequest(&apipb.LinksRequest{Local: true}))
+	links, err := r.Cluster.Operators()[r.findLeader(t).ID].Links(t.Context(), connect.NewRequest(&apipb.LinksRequest{Local: true}))
 	if err != nil {
 		return 0
 	}

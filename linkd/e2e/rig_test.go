@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -66,16 +69,41 @@ func (r *rig) keepLogs(t *testing.T, dir string) {
 	}
 }
 
+// findLeader waits for a leader that has claimed a link. The winner of an election may
+// transfer leadership before its claim, and a thawed node briefly reports that it still leads.
 func (r *rig) findLeader(t testing.TB) *drill.Process {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	n, err := r.Cluster.Leader(ctx)
-	if err != nil {
-		t.Fatal(err)
+	eventually(t, "a leader with an active link", func() bool {
+		n, err := r.Cluster.Leader(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.leader = n
+		return r.established(ctx, n)
+	})
+	return r.leader
+}
+
+// established reports whether all running nodes follow n, and n has the active link.
+func (r *rig) established(ctx context.Context, n *drill.Process) bool {
+	for id, o := range r.Cluster.Operators() {
+		status, err := o.Status(ctx, connect.NewRequest(&apipb.StatusRequest{Local: true}))
+		if err != nil || status.Msg.Leader != n.ID {
+			return false
+		}
+		if id != n.ID {
+			continue
+		}
+		links, err := o.Links(ctx, connect.NewRequest(&apipb.LinksRequest{Local: true}))
+		if err != nil || len(status.Msg.Switches) == 0 || !slices.ContainsFunc(links.Msg.Links, func(l *apipb.LinkInfo) bool {
+			return l.State == "active" && l.Epoch == status.Msg.Switches[0].Epoch
+		}) {
+			return false
+		}
 	}
-	r.leader = n
-	return n
+	return n.Running()
 }
 
 // follower gives the nodes that don't lead.
