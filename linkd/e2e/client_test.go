@@ -165,10 +165,16 @@ func (c *client) send(name, children string) string {
 	return invoke
 }
 
-// ask sends a request and gives the answer.
+// ask sends a request and gives the answer. It repeats a request that was shed, because a busy
+// test machine can overload a node.
 func (c *client) ask(t testing.TB, name, children string) *element {
 	t.Helper()
-	return c.answer(t, name, c.send(name, children))
+	var e *element
+	eventually(t, "the node to admit "+name, func() bool {
+		e = c.answer(t, name, c.send(name, children))
+		return e.at("systemResourceAvailibility").text != "resourceBusy"
+	})
+	return e
 }
 
 func (c *client) answer(t testing.TB, name, invoke string) *element {
@@ -184,15 +190,10 @@ func (c *client) answerTo(invoke string) *element {
 	return c.answers[invoke]
 }
 
-// must asks for a service and fails unless the answer is positive. It repeats a request that was
-// shed, because a busy test machine can overload a node.
+// must asks for a service and fails unless the answer is positive.
 func (c *client) must(t testing.TB, name, children string) *element {
 	t.Helper()
-	var e *element
-	eventually(t, "the node to admit "+name, func() bool {
-		e = c.ask(t, name, children)
-		return e.at("systemResourceAvailibility").text != "resourceBusy"
-	})
+	e := c.ask(t, name, children)
 	if e.name != name+"Response" {
 		t.Fatalf("%s %s: %v", name, children, e)
 	}

@@ -9,6 +9,9 @@ import (
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
+// heartbeat is how long a client of TestServices is silent before it receives one.
+const heartbeat = 2 * time.Second
+
 // services is one cluster with a client of each edition, on all nodes.
 type services struct {
 	*rig
@@ -22,7 +25,7 @@ func (s *services) all() []*client { return []*client{s.ed3, s.ed4, s.ed5, s.ed6
 // TestServices drives each service and event through client, cluster and switch.
 func TestServices(t *testing.T) {
 	r := start(t, drill.SceneOptions{
-		TServers: 2, Listener: "heartbeat = \"2s\"\n  heartbeat_misses = 4",
+		TServers: 2, Listener: "heartbeat = \"" + heartbeat.String() + "\"\n  heartbeat_misses = 4",
 		Settings: "association = \"explicit\"\n  session = \"3s\"\n  monitor_release = \"1s\"",
 		Tune:     func(o *switchsim.Options) { o.CSTA.ReplyTimeout, o.CSTA.SegmentItems = 9*time.Second, 2 },
 	})

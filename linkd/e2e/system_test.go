@@ -3,6 +3,7 @@ package e2e
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -14,7 +15,7 @@ func (s *services) system(t *testing.T) {
 	for _, c := range s.all() {
 		golden(t, c.must(t, "SystemStatus", ""), "<SystemStatusResponse/>") // the field's heartbeat has no status in it
 		golden(t, c.must(t, "SystemStatus", "<systemStatus>normal</systemStatus>"), "<SystemStatusResponse/>")
-		golden(t, c.must(t, "RequestSystemStatus", ""), "<RequestSystemStatusResponse><systemStatus>normal</systemStatus></RequestSystemStatusResponse>")
+		c.normal(t)
 		if e := c.ask(t, "SwitchOffTheLights", ""); e.at("operation").text != "serviceNotSupported" {
 			t.Errorf("an unknown request: %v", e)
 		}
@@ -45,24 +46,11 @@ func (s *services) system(t *testing.T) {
 // meanwhile, too, and requests go on; c hears of it only what its filter lets
 // through.
 func (s *services) overload(t *testing.T, c *client) {
-	says := func(status string) {
-		t.Helper()
-		if err := s.Switch.Break(switchsim.Fault{Kind: "status", Status: status}); err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range s.all() {
-			c.wait(t, "status "+status, func() bool { return c.status[len(c.status)-1] == status })
-		}
-	}
-	told := func(c *client) int {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		return len(c.status)
-	}
-	says("overloadImminent")
-	c.wait(t, "status overloadImminent", func() bool { return c.status[len(c.status)-1] == "overloadImminent" })
-	before := told(c)
-	says("overloadReached")
+	s.reports(t, "overloadImminent", append(s.all(), c)...)
+	spoke := time.Now()
+	c.must(t, "SystemStatus", "") // restarts the heartbeat interval
+	before := c.statuses()
+	s.reports(t, "overloadReached", s.all()...)
 	for _, n := range s.Cluster.Nodes {
 		late := dial(t, n.CSTA["tserver1"], "127.0.0.25", 4)
 		late.wait(t, "the overload", func() bool { return len(late.status) > 1 })
@@ -83,32 +71,59 @@ func (s *services) overload(t *testing.T, c *client) {
 		}
 		c.mu.Unlock()
 	}
-	if told(c) != before {
-		t.Errorf("through the status filter came %v", c.status)
+	// Heartbeats look the same and ignore the filter. None is due unless the machine is slow.
+	c.mu.Lock()
+	if got, due := c.status[before:], int(time.Since(spoke)/heartbeat); len(got) > due {
+		t.Errorf("through the status filter came %v, want at most %d heartbeats", got, due)
 	}
-	says("overloadRelieved")
-	c.wait(t, "status overloadRelieved", func() bool { return c.status[len(c.status)-1] == "overloadRelieved" })
+	c.mu.Unlock()
+	s.reports(t, "overloadRelieved", append(s.all(), c)...)
 	for _, c := range s.all() {
-		golden(t, c.must(t, "RequestSystemStatus", ""), "<RequestSystemStatusResponse><systemStatus>normal</systemStatus></RequestSystemStatusResponse>")
+		c.normal(t)
 	}
-	says("normal")
+	s.reports(t, "normal", s.all()...)
+}
+
+// reports has the switch report a status, and waits until each client has received it. The status
+// need not stay the last one: the heartbeat after overloadRelieved carries normal.
+func (s *services) reports(t *testing.T, status string, clients ...*client) {
+	t.Helper()
+	before := map[*client]int{}
+	for _, c := range clients {
+		before[c] = c.statuses()
+	}
+	s.breaks(t, switchsim.Fault{Kind: "status", Status: status})
+	for _, c := range clients {
+		c.wait(t, "status "+status, func() bool { return slices.Contains(c.status[before[c]:], status) })
+	}
+}
+
+// statuses counts the SystemStatus requests that the client has received.
+func (c *client) statuses() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.status)
+}
+
+// normal fails unless RequestSystemStatus returns normal. It waits out the overload that a node
+// reports for at least a second after one slow commit.
+func (c *client) normal(t testing.TB) {
+	t.Helper()
+	var e *element
+	eventually(t, "the end of the overload", func() bool {
+		e = c.must(t, "RequestSystemStatus", "")
+		status := e.at("systemStatus").text
+		return status != "overloadImminent" && status != "overloadReached"
+	})
+	golden(t, e, "<RequestSystemStatusResponse><systemStatus>normal</systemStatus></RequestSystemStatusResponse>")
 }
 
 // overloadOutlivesTheLeader kills the leader of an overloaded switch. Until the
 // switch says otherwise its clients hear nothing else, and their requests go on.
 func (s *services) overloadOutlivesTheLeader(t *testing.T) {
-	says := func(status string) {
-		t.Helper()
-		if err := s.Switch.Break(switchsim.Fault{Kind: "status", Status: status}); err != nil {
-			t.Fatal(err)
-		}
-		s.ed3.wait(t, "status "+status, func() bool { return s.ed3.status[len(s.ed3.status)-1] == status })
-	}
 	call := s.call(t, s.ed3, "1900", "1901")
-	says("overloadReached")
-	s.ed3.mu.Lock()
-	before := len(s.ed3.status)
-	s.ed3.mu.Unlock()
+	s.reports(t, "overloadReached", s.ed3)
+	before := s.ed3.statuses()
 
 	s.leader.Kill()
 	s.findLeader(t)
@@ -128,7 +143,7 @@ func (s *services) overloadOutlivesTheLeader(t *testing.T) {
 		}
 		c.mu.Unlock()
 	}
-	says("overloadRelieved")
+	s.reports(t, "overloadRelieved", s.ed3)
 	late.clean(t)
 	s.ed3.clean(t)
 	s.noViolations(t)
