@@ -28,8 +28,8 @@ func TestALostLinkIsTold(t *testing.T) {
 	want := []string{"<27>1 link_lost b minor", "<27>1 no_spare_link pbx minor", "<29>1 link_lost b cleared", "<29>1 no_spare_link pbx cleared"}
 	form := regexp.MustCompile(`^(<\d+>1) \S+ \S+ holdline n[123] (\S+) \[alarm resource="(\S+)" probableCause="\w+" perceivedSeverity="(\w+)"\] .`)
 	var told []string
-	_ = server.SetReadDeadline(time.Now().Add(2 * patience))
 	for range want {
+		_ = server.SetReadDeadline(time.Now().Add(3 * patience)) // an alarm clears 30 s after the link is back
 		buf := make([]byte, 2048)
 		n, _, err := server.ReadFrom(buf)
 		if err != nil {

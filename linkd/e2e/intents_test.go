@@ -290,6 +290,7 @@ func (s *intents) answerCall(t *testing.T, c *client) {
 func (s *intents) otherServices(t *testing.T) {
 	c, _ := s.client(t, "1900", "1901", "1902")
 	id := c.must(t, "MakeCall", makeCall).at("callingDevice", "callID").text
+	c.event(t, "DeliveredEvent", "1901") // the response precedes the connection at 1901
 	c.must(t, "AnswerCall", conn("callToBeAnswered", id, "1901"))
 	c.event(t, "EstablishedEvent", "1900")
 	if err := s.Switch.Break(switchsim.Fault{Kind: "mute", Services: []string{"HoldCall", "SetDoNotDisturb", "GenerateDigits"}, Execute: true}); err != nil {
@@ -354,14 +355,14 @@ func (s *intents) killedWhileRouting(t *testing.T) {
 
 	s.do(t, switchsim.Move{Action: "inbound", Device: "+19005555", To: "6000"})
 	ref = c.request(t, "RouteRequest").at("crossRefIdentifier").text
+	asked, registrations := s.asked("RouteSelect"), s.executed("RouteRegister")
 	s.leader.Kill()
 	if e := c.request(t, "RouteEnd"); e.at("crossRefIdentifier").text != ref || e.at("errorValue", "systemResourceAvailibility").text != "networkOutOfService" {
 		t.Errorf("the leader is gone, and with it the link that asked: %v", e)
 	}
 	selects(ref, "1902") // too late
 	s.findLeader(t)
-	asked := s.asked("RouteSelect")
-	eventually(t, "the new leader to route", func() bool { return s.executed("RouteRegister") >= 2 })
+	eventually(t, "the new leader to route", func() bool { return s.executed("RouteRegister") > registrations })
 	s.do(t, switchsim.Move{Action: "inbound", Device: "+19005556", To: "6000"})
 	selects(c.request(t, "RouteRequest").at("crossRefIdentifier").text, "1902")
 	c.event(t, "DeliveredEvent", "1902")

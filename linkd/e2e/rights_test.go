@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -101,6 +103,10 @@ client "some" {
 `})
 	r.do(t, switchsim.Move{Action: "dial", Device: "1910", To: "1911"})
 	r.do(t, switchsim.Move{Action: "answer", Device: "1911"})
+	eventually(t, "the end of the first resync", func() bool { // its requests would count as the clients'
+		status, err := r.Cluster.Operators()[r.leader.ID].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{Local: true}))
+		return err == nil && status.Msg.Switches[0].Unverified == 0
+	})
 	call := ""
 	for _, n := range []*drill.Process{r.leader, r.followers()[0]} {
 		all := open(t, n.CSTA["tserver1"], "127.0.0.1", 6)

@@ -11,10 +11,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -63,6 +66,14 @@ func TestWhatIsHidden(t *testing.T) {
 			}
 
 			ended := r.say(t)
+			id, err := strconv.ParseUint(ended, 10, 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			eventually(t, "the end of the call on linkctl's node", func() bool {
+				_, err := r.Cluster.Operators()[r.followers()[0].ID].CallHistory(t.Context(), connect.NewRequest(&apipb.CallHistoryRequest{Id: id}))
+				return err == nil
+			})
 			for _, numbers := range []bool{false, true} {
 				more := []string{"--last", "0"}
 				if numbers {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/host"
 )
 
 // explicitly starts an ECMA-354 association; session asks for one that the
@@ -176,11 +177,22 @@ func (s *services) monitors(t *testing.T) {
 
 // monitorsOfTheSwitch ends all monitors at the switch: clients don't notice.
 func (s *services) monitorsOfTheSwitch(t *testing.T) {
-	before := s.executed("MonitorStart")
+	s.clear(t, s.ed4, s.call(t, s.ed4, "1900", "1901"), "1900", "1901")
+	s.settle(t)
+	before, active := 0, 0 // active is the association that made that call
+	for i, q := range s.Switch.Requests() {
+		if before = i + 1; q.Service == "MakeCall" {
+			active = q.Association
+		}
+	}
 	if err := s.Switch.Break(switchsim.Fault{Kind: "stopmonitor", Device: "1900"}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a new monitor at the switch", func() bool { return s.executed("MonitorStart") > before })
+	eventually(t, "a new monitor on the active link", func() bool { // the standbys restart theirs too
+		return slices.ContainsFunc(s.Switch.Requests()[before:], func(q host.Request) bool {
+			return q.Service == "MonitorStart" && q.Executed && q.Association == active
+		})
+	})
 	call := s.call(t, s.ed4, "1900", "1901")
 	s.clear(t, s.ed4, call, "1900", "1901")
 }
