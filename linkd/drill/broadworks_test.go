@@ -71,11 +71,7 @@ func TestBroadWorksChannelFaults(t *testing.T) {
 
 // epoch counts the claims of the switch, as the leader knows them.
 func (s *stage) epoch() (epoch uint64) {
-	st, err := s.leader().status(s.ctx)
-	if err != nil {
-		return 0
-	}
-	for _, sw := range st.Switches {
+	for _, sw := range s.status(s.leader()).Switches {
 		epoch += sw.Epoch
 	}
 	return epoch

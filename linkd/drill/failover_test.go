@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -400,6 +401,35 @@ func (s *stage) otherLeader(ctx context.Context, not *Process) error {
 			return err
 		}
 	}
+}
+
+// transfer moves leadership to a node. It repeats a request that meets an election, or that the
+// leader aborts because the node did not catch up within an election timeout.
+func (s *stage) transfer(to *Process) {
+	s.t.Helper()
+	s.until(to.ID+" has taken leadership", func(ctx context.Context) bool {
+		r, err := s.leader().operator.TransferLeader(ctx, connect.NewRequest(&apipb.TransferLeaderRequest{To: to.ID}))
+		if err == nil {
+			return r.Msg.To == to.ID
+		}
+		if !slices.Contains([]connect.Code{connect.CodeAborted, connect.CodeUnavailable, connect.CodeDeadlineExceeded}, connect.CodeOf(err)) {
+			s.t.Fatalf("transfer leadership to %s: %v", to.ID, err)
+		}
+		s.t.Logf("transfer leadership to %s: %v", to.ID, err)
+		_ = sleep(ctx, 200*time.Millisecond)
+		return false
+	})
+}
+
+// status is a node's status. A single request expires after 500 ms, which a busy machine can exceed.
+func (s *stage) status(p *Process) (st *apipb.StatusResponse) {
+	s.t.Helper()
+	s.until(p.ID+" reports its status", func(ctx context.Context) bool {
+		var err error
+		st, err = p.status(ctx)
+		return err == nil
+	})
+	return st
 }
 
 // votes waits until the cluster has so many voters.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/transport/loopback"
 )
@@ -16,22 +17,49 @@ import (
 // run is a command of an operator; a failure is the test's.
 func (s *stage) run(program string, args ...string) string {
 	s.t.Helper()
-	out, err := exec.CommandContext(s.ctx, program, args...).CombinedOutput()
-	s.t.Logf("$ %s %s\n%s", program[strings.LastIndexByte(program, '/')+1:], strings.Join(args, " "), out)
+	out, err := s.try(program, args...)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return string(out)
+	return out
+}
+
+// try runs a command that may fail.
+func (s *stage) try(program string, args ...string) (string, error) {
+	s.t.Helper()
+	out, err := exec.CommandContext(s.ctx, program, args...).CombinedOutput()
+	s.t.Logf("$ %s %s\n%s", program[strings.LastIndexByte(program, '/')+1:], strings.Join(args, " "), out)
+	return string(out), err
 }
 
 // ctl is linkctl, which asks all nodes that there may be.
 func (s *stage) ctl(args ...string) string {
 	s.t.Helper()
+	return s.run(linkctl, s.withEndpoints(args)...)
+}
+
+// ctlRetrying repeats a linkctl command for as long as it fails with a text in its output.
+func (s *stage) ctlRetrying(transient string, args ...string) {
+	s.t.Helper()
+	s.until("linkctl "+strings.Join(args, " ")+" succeeds", func(ctx context.Context) bool {
+		out, err := s.try(linkctl, s.withEndpoints(args)...)
+		if err == nil {
+			return true
+		}
+		if !strings.Contains(out, transient) {
+			s.t.Fatal(err)
+		}
+		_ = sleep(ctx, time.Second)
+		return false
+	})
+}
+
+func (s *stage) withEndpoints(args []string) []string {
 	var nodes []string
 	for _, n := range s.Cluster.Nodes {
 		nodes = append(nodes, n.Socket)
 	}
-	return s.run(linkctl, append([]string{"--endpoints", strings.Join(nodes, ",")}, args...)...)
+	return append([]string{"--endpoints", strings.Join(nodes, ",")}, args...)
 }
 
 func (s *stage) lose(n *Process) {
@@ -107,7 +135,7 @@ func TestWholeLife(t *testing.T) {
 	s.votes(3)
 	s.judge(p.ID + " has another address")
 
-	s.ctl("leader", "transfer")
+	s.ctlRetrying("try again", "leader", "transfer")
 	s.recovered()
 	s.judge("another one leads")
 
@@ -145,7 +173,7 @@ func TestWholeLife(t *testing.T) {
 	s.recovered()
 	s.judge("all are back")
 	s.ctl("members")
-	s.ctl("status")
+	s.ctlRetrying("degraded", "status") // the spare and the standby links may still be catching up
 }
 
 // Real nodes come and go in any order, under calls, at length: see TestNodesComeAndGo in

@@ -6,9 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"connectrpc.com/connect"
-	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // replaced waits until another node than p leads.
@@ -84,25 +81,18 @@ func TestSickDisks(t *testing.T) {
 // A node whose state is wrong is made the leader. It finds out, hands over, and joins anew.
 func TestSickState(t *testing.T) {
 	s := newStage(t, SceneOptions{Rate: 50, Seed: 17})
-	leader, err := s.Cluster.Leader(s.ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	odd := s.Cluster.Nodes[(slices.Index(s.Cluster.Nodes, leader)+1)%3]
-	odd.command = append(odd.command, "--spoil-state")
-	if err := odd.Terminate(s.ctx); err != nil {
-		t.Fatal(err)
-	}
-	s.restart(odd)
-	if _, err := leader.operator.TransferLeader(s.ctx, connect.NewRequest(&apipb.TransferLeaderRequest{To: odd.ID})); err != nil {
-		t.Fatal(err)
-	}
-	s.recovered()
+	var odd *Process
 	s.breakLeader("a wrong state", func(p *Process) {
-		if p != odd {
-			t.Errorf("%s leads, not %s: nothing is tested", p.ID, odd.ID)
+		// The node first compares state hashes 5 s after its start, so it may lead only briefly.
+		odd = s.Cluster.Nodes[(slices.Index(s.Cluster.Nodes, p)+1)%3]
+		odd.command = append(odd.command, "--spoil-state")
+		if err := odd.Terminate(s.ctx); err != nil {
+			t.Fatal(err)
 		}
-		s.replaced(p)
+		s.restart(odd)
+		s.transfer(odd)
+		s.recovered()
+		s.replaced(odd)
 		s.until("its data are set aside", func(context.Context) bool {
 			kept, _ := filepath.Glob(filepath.Join(odd.Data, "aside-*", "wal"))
 			return len(kept) == 1
@@ -119,11 +109,7 @@ func TestSickState(t *testing.T) {
 // doubt is what a node says against its own state.
 func (s *stage) doubt(p *Process) string {
 	s.t.Helper()
-	st, err := p.status(s.ctx)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	for _, m := range st.Members {
+	for _, m := range s.status(p).Members {
 		if m.Id == p.ID {
 			for _, f := range m.Findings {
 				if strings.Contains(f.Text, "in doubt") {

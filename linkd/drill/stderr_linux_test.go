@@ -6,9 +6,6 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-
-	"connectrpc.com/connect"
-	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // A node whose standard error is a full pipe that nobody reads starts, is elected, serves,
@@ -44,11 +41,7 @@ func TestBlockedStderr(t *testing.T) {
 	limit, cancel := context.WithTimeout(s.ctx, 2*startLimit)
 	defer cancel()
 	since := s.mark()
-	s.breakLeader("a transfer to the blocked node", func(p *Process) {
-		if _, err := p.operator.TransferLeader(limit, connect.NewRequest(&apipb.TransferLeaderRequest{To: blocked.ID})); err != nil {
-			t.Fatal(err)
-		}
-	}, 20)
+	s.breakLeader("a transfer to the blocked node", func(*Process) { s.transfer(blocked) }, 20)
 	s.breakLeader("SIGTERM to the blocked node", func(p *Process) {
 		if err := p.Terminate(limit); err != nil || p != blocked {
 			t.Errorf("stopping the leader %s, which should be %s: %v", p.ID, blocked.ID, err)
