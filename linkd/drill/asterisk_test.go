@@ -25,6 +25,9 @@ import (
 func TestAsterisk(t *testing.T) {
 	s := newStage(t, SceneOptions{Protocol: Asterisk, Rate: 30, Seed: 41})
 	for i := range times(20, 1) {
+		if err := sleep(s.ctx, alignTime); err != nil { // a younger standby cannot fill the gap
+			t.Fatal(err)
+		}
 		var dead *Process
 		s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
 		s.restart(dead)

@@ -130,7 +130,8 @@ func TestLossOfPower(t *testing.T) {
 			unsynced += s.back(ds, when, nodes...)
 		}, 20)
 	}
-	for i := range times(3, 1) {
+	// A sync can finish between the check in cut and the power loss: cut until one was interrupted.
+	for i := 0; i < times(3, 1) || unsynced == 0 && i < 8; i++ {
 		when := fmt.Sprintf("loss of the leader's power %d", i+1)
 		var dark *Process
 		s.breakLeader(when, func(p *Process) {
