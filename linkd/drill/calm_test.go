@@ -25,18 +25,22 @@ func TestNoNeedlessElection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(s.ctx, length)
 	defer cancel()
 	stalls := watchStalls(ctx, t, s.o.Dir)
-	term, looks, elections := uint64(0), 0, 0
+	type election struct {
+		leader       string
+		from, to     uint64    // terms
+		since, until time.Time // the last request that returned the old term, and the first response with the new one
+	}
+	var elections []election
+	var confirmed time.Time
+	term, looks := uint64(0), 0
 	for ctx.Err() == nil {
 		if leader, err := s.Cluster.Leader(ctx); err == nil {
-			st, err := leader.status(ctx)
-			if err == nil && st.Applied.Term != term {
-				if longest := stalls.longest(time.Now().Add(-3 * time.Second)); term != 0 && longest < lease {
-					t.Errorf("%s leads in term %d after %d, and the machine stood still for no longer than %v", leader.ID, st.Applied.Term, term, longest)
+			asked := time.Now()
+			if st, err := leader.status(ctx); err == nil {
+				if term != 0 && st.Applied.Term != term {
+					elections = append(elections, election{leader.ID, term, st.Applied.Term, confirmed, time.Now()})
 				}
-				if term != 0 {
-					elections++
-				}
-				term = st.Applied.Term
+				term, confirmed = st.Applied.Term, asked
 			}
 			looks++
 		}
@@ -44,7 +48,13 @@ func TestNoNeedlessElection(t *testing.T) {
 			break
 		}
 	}
-	t.Logf("%v at %v calls/s, %d looks: term %d, %d elections, longest stall of the machine %v", length, rate, looks, term, elections, stalls.longest(time.Time{}))
+	stalls.watching.Wait() // a stall is recorded only when it ends
+	for _, e := range elections {
+		if longest := stalls.longest(e.since.Add(-3*time.Second), e.until); longest < lease {
+			t.Errorf("%s leads in term %d after %d, and the machine stood still for no longer than %v", e.leader, e.to, e.from, longest)
+		}
+	}
+	t.Logf("%v at %v calls/s, %d looks: term %d, %d elections, longest stall of the machine %v", length, rate, looks, term, len(elections), stalls.longest(time.Time{}, time.Now()))
 	if looks < int(length/time.Second) {
 		t.Errorf("the leader's term was seen %d times only", looks)
 	}
@@ -55,6 +65,8 @@ func TestNoNeedlessElection(t *testing.T) {
 
 // stalls are times at which the machine stood still.
 type stalls struct {
+	watching sync.WaitGroup
+
 	mu  sync.Mutex
 	all []stall
 }
@@ -73,7 +85,6 @@ func watchStalls(ctx context.Context, t *testing.T, dir string) *stalls {
 		t.Fatal(err)
 	}
 	s := new(stalls)
-	var watching sync.WaitGroup
 	for _, step := range []func() error{
 		func() error { return nil },
 		func() error {
@@ -83,7 +94,7 @@ func watchStalls(ctx context.Context, t *testing.T, dir string) *stalls {
 			return f.Sync()
 		},
 	} {
-		watching.Go(func() {
+		s.watching.Go(func() {
 			const pause = 20 * time.Millisecond
 			for begun := time.Now(); sleep(ctx, pause) == nil; begun = time.Now() {
 				if err := step(); err != nil {
@@ -99,18 +110,18 @@ func watchStalls(ctx context.Context, t *testing.T, dir string) *stalls {
 		})
 	}
 	t.Cleanup(func() {
-		watching.Wait()
+		s.watching.Wait()
 		f.Close()
 	})
 	return s
 }
 
-// longest is the longest stall that ended after a moment.
-func (s *stalls) longest(since time.Time) (took time.Duration) {
+// longest is the longest stall that overlaps a period.
+func (s *stalls) longest(since, until time.Time) (took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, x := range s.all {
-		if x.end.After(since) {
+		if x.end.After(since) && x.end.Add(-x.took).Before(until) {
 			took = max(took, x.took)
 		}
 	}
