@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -50,23 +52,30 @@ func TestThousandApplicationsOpenAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Cluster.Nodes), func(p *Process) bool { return p == leader })
+	clients, stop := context.WithCancel(s.ctx)
+	var running sync.WaitGroup
+	t.Cleanup(func() { stop(); running.Wait() })
+	var mayFailOver atomic.Bool
 	for i := range all {
 		o := ciscoapp.Options{Name: fmt.Sprintf("application %d", i), Version: 24, Sides: [2]string{leader.Cisco, others[i%2].Cisco}, Devices: s.Devices}
 		if i < 900 {
 			o.Desktop = fmt.Sprint(1000 + i)
 			o.Name, o.Devices = "desktop "+o.Desktop, []string{o.Desktop}
 		}
-		s.Applications = append(s.Applications, ciscoapp.New(o))
+		pin := &sidePin{Logger: hclog.NewNullLogger(), released: &mayFailOver}
+		o.Logger = pin
+		a := ciscoapp.New(o)
+		s.Applications = append(s.Applications, a)
+		running.Go(func() { pin.run(clients, a) })
 	}
-	clients, stop := context.WithCancel(s.ctx)
-	var running sync.WaitGroup
-	t.Cleanup(func() { stop(); running.Wait() })
-	for _, a := range s.Applications {
-		running.Go(func() { a.Run(clients) })
+	sessions := make([]int, all)
+	s.allOpenAfter(sessions)
+	for i, a := range s.Applications {
+		sessions[i] = a.Report().Openings
 	}
-	s.allOpen(1)
+	mayFailOver.Store(true)
 	leader.Kill()
-	s.allOpen(2)
+	s.allOpenAfter(sessions)
 	var away []time.Duration
 	for _, a := range s.Applications {
 		r := a.Report()
@@ -78,13 +87,39 @@ func TestThousandApplicationsOpenAgain(t *testing.T) {
 	t.Logf("without a session: half of them at most %v, all %v", away[all/2], away[all-1])
 }
 
-// allOpen waits until each application is in its nth session.
-func (s *stage) allOpen(n int) {
+// sidePin keeps an application on its first side until it is released. Otherwise a rejected or
+// expired OPEN_REQ moves the application to a node that the test does not kill.
+type sidePin struct {
+	hclog.Logger
+	released *atomic.Bool
+	restart  context.CancelFunc
+}
+
+// Info receives the message that Application.Run logs before it changes sides.
+func (p *sidePin) Info(message string, _ ...any) {
+	if message == "no session" && !p.released.Load() {
+		p.restart()
+	}
+}
+
+func (p *sidePin) run(ctx context.Context, a *ciscoapp.Application) {
+	for ctx.Err() == nil {
+		attempt, cancel := context.WithCancel(ctx)
+		p.restart = cancel
+		a.Run(attempt)
+		cancel()
+		_ = sleep(ctx, 500*time.Millisecond)
+	}
+}
+
+// allOpenAfter waits until each application is in a later session than the given one. The limit
+// allows for several OPEN_REQs that expire, after 30 s each.
+func (s *stage) allOpenAfter(sessions []int) {
 	s.t.Helper()
-	limit, cancel := context.WithTimeout(s.ctx, time.Minute)
+	limit, cancel := context.WithTimeout(s.ctx, 3*time.Minute)
 	defer cancel()
-	for _, a := range s.Applications {
-		if err := a.WaitOpen(limit, n); err != nil {
+	for i, a := range s.Applications {
+		if err := a.WaitOpen(limit, sessions[i]+1); err != nil {
 			s.t.Fatal(err)
 		}
 	}
