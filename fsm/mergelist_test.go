@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -35,5 +36,26 @@ func TestMergerListsEveryMovedConnection(t *testing.T) {
 				t.Errorf("%s lists %q, want %q", c.event, got, c.want)
 			}
 		})
+	}
+}
+
+func TestRepairedTransferListsBothCallsOfAParty(t *testing.T) {
+	r := newRelayRig(t, "100", "200", "300").copies(relayedTalking+`
+		200: Held x/200 local=hold
+		200: Originated z/200 calling=200 called=300 local=connected
+		100: Delivered z/100 calling=200 called=300 local=alerting
+		200: Transferred x/200 second=z/200 other=300 local=null list=z/100<x/100,z/300<z/300`).failover("100", "200", "300")
+	r.seen()
+	r.snapshot("100", r.ordinal, "y:connected calling=100 called=300 parties=100:connected,300:connected")
+	var left []uint64
+	for _, record := range r.seen() {
+		for _, n := range record.GetRelayed().GetRebuilt().GetConnections() {
+			if n.OldDevice == "100" {
+				left = append(left, n.OldCall)
+			}
+		}
+	}
+	if want := []uint64{1, 2}; !slices.Equal(left, want) {
+		t.Errorf("the transfer takes 100 out of calls %v, want %v", left, want)
 	}
 }

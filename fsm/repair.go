@@ -199,6 +199,9 @@ func (x repairing) merge(m *fsmpb.CallChange, to fsmpb.ConnectionState) {
 	mine := &fsmpb.NewConnection{Call: m.ResultCall, Device: own, Endpoint: deviceParty(own)}
 	for _, id := range []uint64{m.Call, m.SecondaryCall} {
 		if p := partIn(x.at(id), own); present(p) {
+			if mine.OldCall != 0 && own != m.Device { // a party of both calls needs an item for each
+				ch.Connections = append(ch.Connections, proto.CloneOf(mine))
+			}
 			mine.Device = cmp.Or(p.Written, own)
 			mine.OldCall, mine.OldDevice = id, mine.Device
 			x.set(x.at(id), func(p *relayedPart) { p.State, p.Others = fsmpb.ConnectionState_NULL, nil })
