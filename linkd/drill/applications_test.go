@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -55,25 +54,25 @@ func TestThousandApplicationsOpenAgain(t *testing.T) {
 	clients, stop := context.WithCancel(s.ctx)
 	var running sync.WaitGroup
 	t.Cleanup(func() { stop(); running.Wait() })
-	var mayFailOver atomic.Bool
+	var pinned atomic.Bool // or a rejected OPEN_REQ moves an application to a node that survives
+	pinned.Store(true)
 	for i := range all {
 		o := ciscoapp.Options{Name: fmt.Sprintf("application %d", i), Version: 24, Sides: [2]string{leader.Cisco, others[i%2].Cisco}, Devices: s.Devices}
 		if i < 900 {
 			o.Desktop = fmt.Sprint(1000 + i)
 			o.Name, o.Devices = "desktop "+o.Desktop, []string{o.Desktop}
 		}
-		pin := &sidePin{Logger: hclog.NewNullLogger(), released: &mayFailOver}
-		o.Logger = pin
+		o.Pinned = pinned.Load
 		a := ciscoapp.New(o)
 		s.Applications = append(s.Applications, a)
-		running.Go(func() { pin.run(clients, a) })
+		running.Go(func() { a.Run(clients) })
 	}
 	sessions := make([]int, all)
 	s.allOpenAfter(sessions)
 	for i, a := range s.Applications {
 		sessions[i] = a.Report().Openings
 	}
-	mayFailOver.Store(true)
+	pinned.Store(false)
 	leader.Kill()
 	s.allOpenAfter(sessions)
 	var away []time.Duration
@@ -85,31 +84,6 @@ func TestThousandApplicationsOpenAgain(t *testing.T) {
 	}
 	slices.Sort(away)
 	t.Logf("without a session: half of them at most %v, all %v", away[all/2], away[all-1])
-}
-
-// sidePin keeps an application on its first side until it is released. Otherwise a rejected or
-// expired OPEN_REQ moves the application to a node that the test does not kill.
-type sidePin struct {
-	hclog.Logger
-	released *atomic.Bool
-	restart  context.CancelFunc
-}
-
-// Info receives the message that Application.Run logs before it changes sides.
-func (p *sidePin) Info(message string, _ ...any) {
-	if message == "no session" && !p.released.Load() {
-		p.restart()
-	}
-}
-
-func (p *sidePin) run(ctx context.Context, a *ciscoapp.Application) {
-	for ctx.Err() == nil {
-		attempt, cancel := context.WithCancel(ctx)
-		p.restart = cancel
-		a.Run(attempt)
-		cancel()
-		_ = sleep(ctx, 500*time.Millisecond)
-	}
 }
 
 // allOpenAfter waits until each application is in a later session than the given one. The limit

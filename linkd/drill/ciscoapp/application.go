@@ -16,10 +16,11 @@ import (
 // Options of a model application.
 type Options struct {
 	Name    string
-	Sides   [2]string // the addresses of side A and side B
-	Version uint32    // of the protocol
-	Devices []string  // whose parts in calls the switch tells
-	Desktop string    // it is an agent's, at this device, and hears of nothing else; empty: it hears of all
+	Sides   [2]string   // the addresses of side A and side B
+	Pinned  func() bool // optional: while it reports true, the application does not change sides
+	Version uint32      // of the protocol
+	Devices []string    // whose parts in calls the switch tells
+	Desktop string      // it is an agent's, at this device, and hears of nothing else; empty: it hears of all
 	// PerDevice says that the switch keeps the order of one device's events only: what
 	// a caller did may be told after what the called one made of it.
 	PerDevice bool
@@ -88,12 +89,15 @@ func New(o Options) *Application {
 
 // Run keeps a session until ctx ends, now at one side and now at the other.
 func (a *Application) Run(ctx context.Context) {
-	for side := 0; ctx.Err() == nil; side = 1 - side {
+	for side := 0; ctx.Err() == nil; {
 		err := a.session(ctx, a.o.Sides[side])
 		if ctx.Err() != nil {
 			return
 		}
 		a.o.Logger.Info("no session", "side", a.o.Sides[side], "error", err)
+		if a.o.Pinned == nil || !a.o.Pinned() {
+			side = 1 - side
+		}
 		if errors.Is(err, errNotOpen) {
 			select {
 			case <-time.After(retry):
