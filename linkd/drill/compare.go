@@ -137,6 +137,9 @@ func (c *comparison) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(c.suspects) > 0 {
+		c.awaitBacklog(ctx)
+	}
 	if err := sleep(ctx, lag); err != nil {
 		return err
 	}

@@ -305,6 +305,9 @@ func TestXsi_LostAndDoubledEvents(t *testing.T) {
 		sameTexts(t, "doubled", toggle(), "next 0", "repeat 0")
 		r.cause(switchsim.Fault{Kind: "loseacks", Next: 1})
 		sameTexts(t, "its response is lost", toggle(), "next 0")
+		if truth := r.s.Xsi(); truth.Oldest != truth.Counters.Events {
+			t.Errorf("the oldest unanswered event is %d, want the last one, %d", truth.Oldest, truth.Counters.Events)
+		}
 		time.Sleep(10 * time.Second)
 		r.do(switchsim.Move{Action: "dnd", Device: "1900", On: false})
 		sameTexts(t, "it comes again", types(l.take()), "DoNotDisturbEvent", "DoNotDisturbEvent")

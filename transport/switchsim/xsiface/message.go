@@ -13,6 +13,7 @@ import (
 type message struct {
 	id      string
 	seq     int
+	number  uint64 // among all events of the switch
 	sub     *subscription
 	target  string // device
 	data    string // the eventData element
@@ -47,7 +48,7 @@ func (x *messages) post(s *subscription, u *user, data string) {
 		x.f.s.Model.Counts.Lost++
 		return // and its number with it
 	}
-	m := &message{id: x.f.uuid(), seq: s.seq, sub: s, target: u.device.ID, data: data, born: x.f.s.Model.Now}
+	m := &message{id: x.f.uuid(), seq: s.seq, number: x.f.counts.Events, sub: s, target: u.device.ID, data: data, born: x.f.s.Model.Now}
 	x.waiting[m.id] = m
 	if x.f.opt.OneByOne {
 		if s.first != nil {

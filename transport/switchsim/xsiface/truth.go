@@ -11,6 +11,7 @@ type Truth struct {
 	Sets          []SetTruth          `json:"sets"`
 	Subscriptions []SubscriptionTruth `json:"subscriptions"`
 	Waiting       int                 `json:"waiting"` // events that are not answered yet
+	Oldest        uint64              `json:"oldest"`  // the first of them, as Counters.Events counted it; 0 if there is none
 	Counters      Counters            `json:"counters"`
 }
 
@@ -114,6 +115,11 @@ func (f *Face) truth() Truth {
 	t := Truth{
 		Seq: f.s.Model.Seq, Users: []UserTruth{}, Sessions: f.book.sessions.began.All(), Sets: []SetTruth{}, Subscriptions: []SubscriptionTruth{},
 		Waiting: len(f.messages.waiting), Counters: f.counts,
+	}
+	for _, m := range f.messages.waiting {
+		if t.Oldest == 0 || m.number < t.Oldest {
+			t.Oldest = m.number
+		}
 	}
 	for _, u := range f.book.all {
 		if x := f.userTruth(u); len(x.Calls) > 0 || len(x.Entries) > 0 || u.agent != "" || u.unnoticed != nil {
