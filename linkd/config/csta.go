@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"reflect"
 
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
@@ -20,16 +19,6 @@ func (s *Switch) CSTA() *cstalink.Settings {
 		}
 	}
 	return nil
-}
-
-// Recommendations are settings that a valid file would be better with.
-func (c *Config) Recommendations() (lines []string) {
-	for i := range c.Switches {
-		if own := c.Switches[i].CSTA(); own != nil && !own.Relay {
-			lines = append(lines, fmt.Sprintf("switch %q: set relay = true, so that CSTA clients receive the switch's messages unchanged (docs/guides/relay.md)", c.Switches[i].Name))
-		}
-	}
-	return lines
 }
 
 // checkListeners reports what one of the checks of the CSTA listeners finds.
