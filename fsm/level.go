@@ -58,7 +58,7 @@ const (
 	// levelOvertaken: a Delivered that overtook its transfer on another monitor is reported once.
 	levelOvertaken = 11
 
-	// levelMoves: a transfer or conference lists every connection that leaves a retired call.
+	// levelMoves: a transfer or conference lists the connections that move into its result.
 	levelMoves = 11
 
 	// LevelHolders: a connection that has just taken up a session is probed like any other holder.

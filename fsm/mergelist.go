@@ -224,9 +224,10 @@ func (j *joining) unlisted() {
 	j.primary, j.secondary = j.calls.at(j.primary.GetId()), j.calls.at(j.secondary.GetId())
 }
 
-// completeList adds the connections that the switch's list omits, if one of them leaves a retired
-// call: its client would keep that call for ever. The event names the controller's old connections
-// outside the list, so one item is enough for the controller.
+// completeList adds the connections that the switch's list omits, if one of them moves from a
+// retired call into the result: its client would keep the retired call for ever. The event names the
+// controller's old connections outside the list, so one item is enough for the controller. A
+// withheld caller is not added, because every party receives the list.
 func (j *joining) completeList() {
 	if j.level < levelMoves {
 		return
@@ -237,14 +238,13 @@ func (j *joining) completeList() {
 			listed := func(n *fsmpb.NewConnection) bool {
 				return n.OldCall == c.Id && n.OldDevice == x.Device || n.Device == x.Device && x.Device == j.controller
 			}
-			if !j.stays[x.Device] || slices.ContainsFunc(list, listed) {
+			if !j.stays[x.Device] || hidden(c, x.Device) || slices.ContainsFunc(list, listed) {
 				continue
 			}
-			n := &fsmpb.NewConnection{Call: j.d.c.Id, Device: x.Device, OldCall: c.Id, OldDevice: x.Device, State: connOf(j.d.c, x.Device).GetState()}
-			if !hidden(c, x.Device) {
-				n.Endpoint = deviceParty(x.Device)
-			}
-			list, moves = append(list, n), moves || c.Id != j.d.c.Id
+			list = append(list, &fsmpb.NewConnection{
+				Call: j.d.c.Id, Device: x.Device, OldCall: c.Id, OldDevice: x.Device, Endpoint: deviceParty(x.Device), State: connOf(j.d.c, x.Device).GetState(),
+			})
+			moves = moves || c.Id != j.d.c.Id
 		}
 	}
 	if moves {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
 // A client learns a party's new call ID from the connection list alone, so the list must name each
@@ -57,5 +59,18 @@ func TestRepairedTransferListsBothCallsOfAParty(t *testing.T) {
 	}
 	if want := []uint64{1, 2}; !slices.Equal(left, want) {
 		t.Errorf("the transfer takes 100 out of calls %v, want %v", left, want)
+	}
+}
+
+func TestCompletedListOmitsAWithheldCaller(t *testing.T) {
+	r := consulting(t, true)
+	r.m.s.level = levelMoves
+	e := r.parse("A: CallInformation x/A")
+	e.Calling = &fsmpb.Party{Kind: fsmpb.Party_RESTRICTED}
+	r.fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+	r.seen()
+	r.say("A: Transferred x/A second=y/A other=C list=y/C<y/C")
+	if list := r.seen()[0].GetCall().GetConnections(); len(list) != 1 || list[0].Device != "C" {
+		t.Errorf("the transfer lists %v, want only C", list)
 	}
 }

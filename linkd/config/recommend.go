@@ -14,7 +14,7 @@ func (c *Config) Recommendations() (lines []string) {
 		}
 	}
 	if dns := c.Shared().CountDNs(); c.Limits.FeedRecords < feedPerDN*dns {
-		lines = append(lines, fmt.Sprintf("limits: set feed_records = %d for %d DNs, or clients that reattach after a failover can lose events (docs/reference/guarantees.md)", feedPerDN*dns, dns))
+		lines = append(lines, fmt.Sprintf("limits: set feed_records = %d for %d DNs, and run linkctl apply if the cluster exists, or clients that reattach after a failover can lose events (docs/reference/guarantees.md)", feedPerDN*dns, dns))
 	}
 	return lines
 }
