@@ -348,7 +348,8 @@ func (t *txn) applyEvent(d *draft, e *fsmpb.CallEvent, dev string) {
 		d.fillIn(e)
 		d.put()
 		return
-	case prompts(e.Type) && (x == nil && t.lately(gone) || x != nil && x.State != fsmpb.ConnectionState_INITIATED && len(d.c.Connections) > 1):
+	case prompts(e.Type) && (x == nil && t.lately(gone) || x != nil && x.State != fsmpb.ConnectionState_INITIATED && len(d.c.Connections) > 1),
+		d.overtaken(e, x):
 		// Its device is further already.
 		t.counters.LateFacts++
 		d.settleUnchanged()

@@ -48,7 +48,7 @@ func (t *txn) fact(f *fsmpb.Fact) Result {
 	}
 	l.LastOrdinal = f.Ordinal
 	t.counters.Facts++
-	t.src = source{txn: t, link: l, sw: l.Switch, epoch: l.Epoch, inherited: s.NameEpoch, ordinal: f.Ordinal, once: f.Event != ""}
+	t.src = source{txn: t, link: l, sw: l.Switch, epoch: l.Epoch, inherited: s.NameEpoch, ordinal: f.Ordinal, once: f.Event != "", sequenced: f.Subscription != ""}
 	switch {
 	case t.src.heardBefore(f) || t.src.comesLate(f):
 	case t.level >= levelRelay:
@@ -115,6 +115,7 @@ type source struct {
 	ordinal uint64
 	once    bool // its event came under an ID of its own, and was applied for all its devices
 
+	sequenced bool   // its event is ordered only within one device's subscription
 	inherited uint64 // Switch.NameEpoch
 
 	verbatim *fsmpb.Verbatim   // the message that the fact was made of

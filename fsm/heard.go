@@ -116,3 +116,13 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	return baseLevel
 }
+
+// overtaken reports whether a device's own event would take its connection x back to the start of a
+// call. Events are ordered only within a subscription, so other users' events may have joined the
+// device's consultation to a call that it has yet to report. Delivered on hold is a recall.
+func (src *source) overtaken(e *fsmpb.CallEvent, x *Connection) bool {
+	if src.level < levelLagging || !src.sequenced || x == nil || x.Device != e.Via {
+		return false
+	}
+	return e.Type == fsmpb.EventType_DELIVERED && x.State == fsmpb.ConnectionState_CONNECTED || prompts(e.Type) && x.State == fsmpb.ConnectionState_HOLD
+}

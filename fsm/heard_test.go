@@ -165,3 +165,21 @@ func TestLostEventsOfADevice(t *testing.T) {
 	r.snapshot("A", r.ordinal)
 	r.wantVerified("A", true)
 }
+
+// A consulted C and transferred a call to it, and C's events came before any of A's.
+func TestLaggingSubscriptionDoesNotRestartAConnection(t *testing.T) {
+	r := newRig(t, "A", "C")
+	r.m.s.level = levelLagging
+	r.say(`C: Delivered x/C calling=A called=C
+		C: ConnectionCleared x/C`)
+	r.seen()
+	own := func(event string) {
+		r.fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: uint32(r.ordinal), Body: &fsmpb.Fact_Call{Call: r.parse(event)}})
+	}
+	own("A: Delivered x/A called=A")
+	own("A: Held x/A")
+	own("A: Originated x/A calling=A called=C")
+	r.want(`1 held A | A=hold`)
+	own("A: Delivered x/A called=A") // a hold recall
+	r.want(`1 delivered A | A=alerting`)
+}

@@ -58,6 +58,9 @@ const (
 	// levelOvertaken: a Delivered that overtook its transfer on another monitor is reported once.
 	levelOvertaken = 11
 
+	// levelLagging: a lagging subscription's events do not take its connection back to a call's start.
+	levelLagging = 11
+
 	// levelMoves: a transfer or conference lists the connections that move into its result.
 	levelMoves = 11
 
