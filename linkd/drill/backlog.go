@@ -10,8 +10,12 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
 )
 
-// backlogLimit bounds one wait for a backlog. What is still missing then counts as a difference.
-const backlogLimit = 10 * time.Second
+// Limits of one wait for a backlog, and of all waits of a comparison. On a saturated machine a
+// backlog never drains, and counts as a difference.
+const (
+	backlogLimit  = 10 * time.Second
+	backlogBudget = time.Minute
+)
 
 // awaitBacklog waits until what the switch has sent so far is applied on every node, so that a
 // comparison does not take a slow machine for a lost event. Errors end the wait: the comparison's

@@ -77,6 +77,7 @@ const (
 // looked at again, and counts only if it stays.
 func Compare(ctx context.Context, s Sides) (Verdict, error) {
 	c := comparison{Sides: s, compared: map[string]int{}, told: map[string]bool{}, agents: map[string]bool{}, suspects: map[string]int{}}
+	c.patientUntil = time.Now().Add(backlogBudget)
 	for range rounds {
 		if err := c.round(ctx); err != nil {
 			return Verdict{}, err
@@ -112,6 +113,8 @@ type comparison struct {
 	suspects map[string]int // difference → rounds in a row
 	first    map[string]bool
 	seen     int
+
+	patientUntil time.Time // the end of waits for backlogs
 }
 
 func (c *comparison) done() bool {
@@ -137,7 +140,7 @@ func (c *comparison) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(c.suspects) > 0 {
+	if len(c.suspects) > 0 && time.Now().Before(c.patientUntil) {
 		c.awaitBacklog(ctx)
 	}
 	if err := sleep(ctx, lag); err != nil {
