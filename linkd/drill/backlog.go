@@ -46,8 +46,8 @@ func (s Sides) awaitBacklog(ctx context.Context) {
 	}
 }
 
-// awaitAcknowledgements waits for the events that a BroadWorks holds now. It sends a subscription's
-// events one at a time, so a busy queue's backlog drains only as fast as single commits.
+// awaitAcknowledgements waits for the events that the simulated BroadWorks holds now. It sends a
+// subscription's events one at a time, so a queue's backlog drains at one event per commit.
 func (s Sides) awaitAcknowledgements(ctx context.Context) {
 	var last uint64
 	poll(ctx, func() bool {
