@@ -23,7 +23,7 @@ RACE := ./fsm ./linkd/... ./transport/api/... ./transport/raftnet/... ./transpor
 PGO := cmd/linkd/linkd.pgo
 
 # The last release: nodes of it must work together with today's.
-RELEASE := 95e1fd8
+RELEASE := b0c1f72
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
 FUZZTIME ?= 20s

@@ -8,7 +8,7 @@ import (
 )
 
 // MaxLevel is the highest feature level that this build understands.
-const MaxLevel = LevelClock
+const MaxLevel = 12
 
 // What Apply does since a feature level, and not while the cluster is below it: so
 // nodes of two releases agree, and old logs lead where they led.
