@@ -80,6 +80,10 @@ const (
 	// levelControl: durable routing dialogues, attached data, treatments and recording on switches
 	// that do not speak CSTA; agents' reason codes; the audit of recording and listening.
 	levelControl = 11
+
+	// LevelConfirmed: a returning client resumes from the position that it confirmed. It receives
+	// messagesLost without one, and after its monitors have expired.
+	LevelConfirmed = 12
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A

@@ -1972,11 +1972,12 @@ type OpenSession struct {
 	LifeMs         int64                  `protobuf:"varint,7,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"`                         // it ends so long after its last sign of life
 	SnapshotResume bool                   `protobuf:"varint,8,opt,name=snapshot_resume,json=snapshotResume,proto3" json:"snapshot_resume,omitempty"` // listener's resume = snapshot: no replay
 	// Since feature level 4.
-	Attach        *AttachSession `protobuf:"bytes,9,opt,name=attach,proto3" json:"attach,omitempty"`      // the connection that it is attached to at once; the session is left out
-	Own           uint64         `protobuf:"varint,10,opt,name=own,proto3" json:"own,omitempty"`          // an explicit session that was made for this connection: it takes up what it finds
-	Since         uint64         `protobuf:"varint,11,opt,name=since,proto3" json:"since,omitempty"`      // log index of the entry that asked the holders for a sign of life; 0 = ask them
-	Site          string         `protobuf:"bytes,13,opt,name=site,proto3" json:"site,omitempty"`         // since feature level 7: of whose route points alone it is asked
-	Gone          []uint64       `protobuf:"varint,12,rep,packed,name=gone,proto3" json:"gone,omitempty"` // attachments without one: their time is over, or their node's process has ended
+	Attach        *AttachSession `protobuf:"bytes,9,opt,name=attach,proto3" json:"attach,omitempty"`                              // the connection that it is attached to at once; the session is left out
+	Own           uint64         `protobuf:"varint,10,opt,name=own,proto3" json:"own,omitempty"`                                  // an explicit session that was made for this connection: it takes up what it finds
+	Since         uint64         `protobuf:"varint,11,opt,name=since,proto3" json:"since,omitempty"`                              // log index of the entry that asked the holders for a sign of life; 0 = ask them
+	Site          string         `protobuf:"bytes,13,opt,name=site,proto3" json:"site,omitempty"`                                 // since feature level 7: of whose route points alone it is asked
+	Gone          []uint64       `protobuf:"varint,12,rep,packed,name=gone,proto3" json:"gone,omitempty"`                         // attachments without one: their time is over, or their node's process has ended
+	NodeLost      []uint64       `protobuf:"varint,14,rep,packed,name=node_lost,json=nodeLost,proto3" json:"node_lost,omitempty"` // level 12: attachments whose node is dead or excluded from the cluster
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2098,6 +2099,13 @@ func (x *OpenSession) GetSite() string {
 func (x *OpenSession) GetGone() []uint64 {
 	if x != nil {
 		return x.Gone
+	}
+	return nil
+}
+
+func (x *OpenSession) GetNodeLost() []uint64 {
+	if x != nil {
+		return x.NodeLost
 	}
 	return nil
 }
@@ -2244,6 +2252,7 @@ type EndSession struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	ByClient      bool                   `protobuf:"varint,3,opt,name=by_client,json=byClient,proto3" json:"by_client,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2290,6 +2299,13 @@ func (x *EndSession) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *EndSession) GetByClient() bool {
+	if x != nil {
+		return x.ByClient
+	}
+	return false
 }
 
 // SessionProgress is how far clients have been told, for many sessions at once; a sign of life too.
@@ -4018,7 +4034,9 @@ type SessionProgress_Item struct {
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Attachment    uint64                 `protobuf:"varint,2,opt,name=attachment,proto3" json:"attachment,omitempty"`
 	Position      *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	Answered      bool                   `protobuf:"varint,4,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answered      bool                   `protobuf:"varint,4,opt,name=answered,proto3" json:"answered,omitempty"`  // the client, when its session was wanted
+	Confirmed     *Position              `protobuf:"bytes,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // level 12: see Session
+	Unprobed      bool                   `protobuf:"varint,6,opt,name=unprobed,proto3" json:"unprobed,omitempty"`  // level 12: see Session
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4077,6 +4095,20 @@ func (x *SessionProgress_Item) GetPosition() *Position {
 func (x *SessionProgress_Item) GetAnswered() bool {
 	if x != nil {
 		return x.Answered
+	}
+	return false
+}
+
+func (x *SessionProgress_Item) GetConfirmed() *Position {
+	if x != nil {
+		return x.Confirmed
+	}
+	return nil
+}
+
+func (x *SessionProgress_Item) GetUnprobed() bool {
+	if x != nil {
+		return x.Unprobed
 	}
 	return false
 }
@@ -4328,7 +4360,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x14\n" +
-	"\x05audit\x18\x04 \x01(\bR\x05audit\"\xed\x02\n" +
+	"\x05audit\x18\x04 \x01(\bR\x05audit\"\x8a\x03\n" +
 	"\vOpenSession\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +
@@ -4343,7 +4375,8 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\x04R\x03own\x12\x14\n" +
 	"\x05since\x18\v \x01(\x04R\x05since\x12\x12\n" +
 	"\x04site\x18\r \x01(\tR\x04site\x12\x12\n" +
-	"\x04gone\x18\f \x03(\x04R\x04gone\"\x81\x01\n" +
+	"\x04gone\x18\f \x03(\x04R\x04gone\x12\x1b\n" +
+	"\tnode_lost\x18\x0e \x03(\x04R\bnodeLost\"\x81\x01\n" +
 	"\rAttachSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -4355,20 +4388,23 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"attachment\x18\x02 \x01(\x04R\n" +
 	"attachment\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\">\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"[\n" +
 	"\n" +
 	"EndSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xe4\x01\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
+	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xb9\x02\n" +
 	"\x0fSessionProgress\x12;\n" +
-	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\x93\x01\n" +
+	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\xe8\x01\n" +
 	"\x04Item\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1e\n" +
 	"\n" +
 	"attachment\x18\x02 \x01(\x04R\n" +
 	"attachment\x125\n" +
 	"\bposition\x18\x03 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x1a\n" +
-	"\banswered\x18\x04 \x01(\bR\banswered\"d\n" +
+	"\banswered\x18\x04 \x01(\bR\banswered\x127\n" +
+	"\tconfirmed\x18\x05 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
+	"\bunprobed\x18\x06 \x01(\bR\bunprobed\"d\n" +
 	"\x06Expire\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +
@@ -4659,12 +4695,13 @@ var file_command_proto_depIdxs = []int32{
 	75, // 77: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
 	76, // 78: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	77, // 79: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	76, // 80: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	81, // [81:81] is the sub-list for method output_type
-	81, // [81:81] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	77, // 80: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	76, // 81: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	82, // [82:82] is the sub-list for method output_type
+	82, // [82:82] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

@@ -2002,21 +2002,14 @@ func (m *OpenSession) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.Site) > 0 {
-		i -= len(m.Site)
-		copy(dAtA[i:], m.Site)
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Site)))
-		i--
-		dAtA[i] = 0x6a
-	}
-	if len(m.Gone) > 0 {
+	if len(m.NodeLost) > 0 {
 		var pksize2 int
-		for _, num := range m.Gone {
+		for _, num := range m.NodeLost {
 			pksize2 += protohelpers.SizeOfVarint(uint64(num))
 		}
 		i -= pksize2
 		j1 := i
-		for _, num := range m.Gone {
+		for _, num := range m.NodeLost {
 			for num >= 1<<7 {
 				dAtA[j1] = uint8(uint64(num)&0x7f | 0x80)
 				num >>= 7
@@ -2026,6 +2019,33 @@ func (m *OpenSession) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			j1++
 		}
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize2))
+		i--
+		dAtA[i] = 0x72
+	}
+	if len(m.Site) > 0 {
+		i -= len(m.Site)
+		copy(dAtA[i:], m.Site)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Site)))
+		i--
+		dAtA[i] = 0x6a
+	}
+	if len(m.Gone) > 0 {
+		var pksize4 int
+		for _, num := range m.Gone {
+			pksize4 += protohelpers.SizeOfVarint(uint64(num))
+		}
+		i -= pksize4
+		j3 := i
+		for _, num := range m.Gone {
+			for num >= 1<<7 {
+				dAtA[j3] = uint8(uint64(num)&0x7f | 0x80)
+				num >>= 7
+				j3++
+			}
+			dAtA[j3] = uint8(num)
+			j3++
+		}
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(pksize4))
 		i--
 		dAtA[i] = 0x62
 	}
@@ -2252,6 +2272,16 @@ func (m *EndSession) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ByClient {
+		i--
+		if m.ByClient {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x18
+	}
 	if len(m.Reason) > 0 {
 		i -= len(m.Reason)
 		copy(dAtA[i:], m.Reason)
@@ -2296,6 +2326,26 @@ func (m *SessionProgress_Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Unprobed {
+		i--
+		if m.Unprobed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.Confirmed != nil {
+		size, err := m.Confirmed.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x2a
 	}
 	if m.Answered {
 		i--
@@ -5027,6 +5077,13 @@ func (m *OpenSession) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if len(m.NodeLost) > 0 {
+		l = 0
+		for _, e := range m.NodeLost {
+			l += protohelpers.SizeOfVarint(uint64(e))
+		}
+		n += 1 + protohelpers.SizeOfVarint(uint64(l)) + l
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5092,6 +5149,9 @@ func (m *EndSession) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.ByClient {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -5113,6 +5173,13 @@ func (m *SessionProgress_Item) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Answered {
+		n += 2
+	}
+	if m.Confirmed != nil {
+		l = m.Confirmed.SizeVT()
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Unprobed {
 		n += 2
 	}
 	n += len(m.unknownFields)

@@ -541,7 +541,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54, 0}
+	return file_state_proto_rawDescGZIP(), []int{55, 0}
 }
 
 // Position is a place in the feed.
@@ -1088,22 +1088,23 @@ type Switch struct {
 	Island       string    `protobuf:"bytes,6,opt,name=island,proto3" json:"island,omitempty"`                                  // level 7: the node that serves it alone while it is cut off; empty: none does
 	PeripheralId uint32    `protobuf:"varint,7,opt,name=peripheral_id,json=peripheralId,proto3" json:"peripheral_id,omitempty"` // level 8: what Cisco's applications call it; 0: it has none
 	// State.
-	Epoch         uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the current claim; 0: none yet
-	Link          string `protobuf:"bytes,11,opt,name=link,proto3" json:"link,omitempty"`    // claimed link
-	LinkUp        bool   `protobuf:"varint,12,opt,name=link_up,json=linkUp,proto3" json:"link_up,omitempty"`
-	Status        string `protobuf:"bytes,13,opt,name=status,proto3" json:"status,omitempty"`                           // systemStatus that clients are told
-	LinkStatus    string `protobuf:"bytes,14,opt,name=link_status,json=linkStatus,proto3" json:"link_status,omitempty"` // systemStatus that the link last said
-	Ready         bool   `protobuf:"varint,15,opt,name=ready,proto3" json:"ready,omitempty"`                            // SwitchReady of this epoch was seen
-	SinceMs       int64  `protobuf:"varint,16,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	DownReason    string `protobuf:"bytes,17,opt,name=down_reason,json=downReason,proto3" json:"down_reason,omitempty"`
-	Lingered      bool   `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                             // calls of it ended by lingering, and it was not compared since
-	Watched       bool   `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                               // level 8: all its provisioned devices are, as a client monitors everything or did lately
-	Relayed       bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                               // level 11: CSTA clients receive the switch's own messages
-	MonitorEpoch  uint64 `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"` // level 11: the earlier epoch whose monitors this one inherited; 0: none
-	NameEpoch     uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`          // level 11: the same for the switch's call IDs
-	IslandNumber  uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"` // level 7: tells the IDs of its islands from those of others
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Epoch            uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the current claim; 0: none yet
+	Link             string `protobuf:"bytes,11,opt,name=link,proto3" json:"link,omitempty"`    // claimed link
+	LinkUp           bool   `protobuf:"varint,12,opt,name=link_up,json=linkUp,proto3" json:"link_up,omitempty"`
+	Status           string `protobuf:"bytes,13,opt,name=status,proto3" json:"status,omitempty"`                           // systemStatus that clients are told
+	LinkStatus       string `protobuf:"bytes,14,opt,name=link_status,json=linkStatus,proto3" json:"link_status,omitempty"` // systemStatus that the link last said
+	Ready            bool   `protobuf:"varint,15,opt,name=ready,proto3" json:"ready,omitempty"`                            // SwitchReady of this epoch was seen
+	SinceMs          int64  `protobuf:"varint,16,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	DownReason       string `protobuf:"bytes,17,opt,name=down_reason,json=downReason,proto3" json:"down_reason,omitempty"`
+	Lingered         bool   `protobuf:"varint,18,opt,name=lingered,proto3" json:"lingered,omitempty"`                                        // calls of it ended by lingering, and it was not compared since
+	Watched          bool   `protobuf:"varint,20,opt,name=watched,proto3" json:"watched,omitempty"`                                          // level 8: all its provisioned devices are, as a client monitors everything or did lately
+	Relayed          bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                                          // level 11: CSTA clients receive the switch's own messages
+	MonitorEpoch     uint64 `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"`            // level 11: the earlier epoch whose monitors this one inherited; 0: none
+	NameEpoch        uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`                     // level 11: the same for the switch's call IDs
+	IslandNumber     uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
+	ForgottenClients []byte `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Switch) Reset() {
@@ -1274,6 +1275,13 @@ func (x *Switch) GetIslandNumber() uint64 {
 		return x.IslandNumber
 	}
 	return 0
+}
+
+func (x *Switch) GetForgottenClients() []byte {
+	if x != nil {
+		return x.ForgottenClients
+	}
+	return nil
 }
 
 type Option struct {
@@ -1712,6 +1720,7 @@ type IslandPart struct {
 	SignOns       []*SignOn              `protobuf:"bytes,5,rep,name=sign_ons,json=signOns,proto3" json:"sign_ons,omitempty"`
 	SignedOff     []*SignOn              `protobuf:"bytes,6,rep,name=signed_off,json=signedOff,proto3" json:"signed_off,omitempty"` // that the cluster has, and that ended on the island
 	SignOn        uint64                 `protobuf:"varint,7,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`         // Island.sign_on
+	Monitors      []*ExpiredMonitor      `protobuf:"bytes,8,rep,name=monitors,proto3" json:"monitors,omitempty"`                    // level 12: of the island's clients
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1793,6 +1802,13 @@ func (x *IslandPart) GetSignOn() uint64 {
 		return x.SignOn
 	}
 	return 0
+}
+
+func (x *IslandPart) GetMonitors() []*ExpiredMonitor {
+	if x != nil {
+		return x.Monitors
+	}
+	return nil
 }
 
 // Client is who may use the clients' ports, and for what. An empty list of may or dns stands for all.
@@ -3280,23 +3296,29 @@ type Session struct {
 	DueMs          int64                  `protobuf:"varint,8,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	SnapshotResume bool                   `protobuf:"varint,9,opt,name=snapshot_resume,json=snapshotResume,proto3" json:"snapshot_resume,omitempty"`
 	// Attachment.
-	Attachment    uint64    `protobuf:"varint,10,opt,name=attachment,proto3" json:"attachment,omitempty"` // 0: detached
-	Node          string    `protobuf:"bytes,11,opt,name=node,proto3" json:"node,omitempty"`
-	Nonce         string    `protobuf:"bytes,12,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	LastOrdinal   uint64    `protobuf:"varint,13,opt,name=last_ordinal,json=lastOrdinal,proto3" json:"last_ordinal,omitempty"` // of the attachment
-	Delivered     *Position `protobuf:"bytes,14,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	Peer          string    `protobuf:"bytes,15,opt,name=peer,proto3" json:"peer,omitempty"`
-	Resumed       uint64    `protobuf:"varint,16,opt,name=resumed,proto3" json:"resumed,omitempty"` // how often it was attached again
-	AttachedMs    int64     `protobuf:"varint,17,opt,name=attached_ms,json=attachedMs,proto3" json:"attached_ms,omitempty"`
-	OpenedMs      int64     `protobuf:"varint,18,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
-	AttachedAt    *Position `protobuf:"bytes,19,opt,name=attached_at,json=attachedAt,proto3" json:"attached_at,omitempty"` // of the record that told the attachment
-	Resuming      bool      `protobuf:"varint,20,opt,name=resuming,proto3" json:"resuming,omitempty"`                      // taken up again by its ID: the client holds its cross reference IDs
-	Asked         uint64    `protobuf:"varint,21,opt,name=asked,proto3" json:"asked,omitempty"`                            // log index at which the attachment was last asked for a sign of life
-	Answered      uint64    `protobuf:"varint,22,opt,name=answered,proto3" json:"answered,omitempty"`                      // log index of its last one; the first is that it attached
-	Site          string    `protobuf:"bytes,24,opt,name=site,proto3" json:"site,omitempty"`                               // level 7: of whose route points alone it is asked; empty: of all
-	Behind        *Position `protobuf:"bytes,23,opt,name=behind,proto3" json:"behind,omitempty"`                           // the next attachment is told again from here, if that is earlier: it may be a twin's
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Attachment  uint64    `protobuf:"varint,10,opt,name=attachment,proto3" json:"attachment,omitempty"` // 0: detached
+	Node        string    `protobuf:"bytes,11,opt,name=node,proto3" json:"node,omitempty"`
+	Nonce       string    `protobuf:"bytes,12,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	LastOrdinal uint64    `protobuf:"varint,13,opt,name=last_ordinal,json=lastOrdinal,proto3" json:"last_ordinal,omitempty"` // of the attachment
+	Delivered   *Position `protobuf:"bytes,14,opt,name=delivered,proto3" json:"delivered,omitempty"`
+	Peer        string    `protobuf:"bytes,15,opt,name=peer,proto3" json:"peer,omitempty"`
+	Resumed     uint64    `protobuf:"varint,16,opt,name=resumed,proto3" json:"resumed,omitempty"` // how often it was attached again
+	AttachedMs  int64     `protobuf:"varint,17,opt,name=attached_ms,json=attachedMs,proto3" json:"attached_ms,omitempty"`
+	OpenedMs    int64     `protobuf:"varint,18,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`
+	AttachedAt  *Position `protobuf:"bytes,19,opt,name=attached_at,json=attachedAt,proto3" json:"attached_at,omitempty"` // of the record that told the attachment
+	Resuming    bool      `protobuf:"varint,20,opt,name=resuming,proto3" json:"resuming,omitempty"`                      // taken up again by its ID: the client holds its cross reference IDs
+	Asked       uint64    `protobuf:"varint,21,opt,name=asked,proto3" json:"asked,omitempty"`                            // log index at which the attachment was last asked for a sign of life
+	Answered    uint64    `protobuf:"varint,22,opt,name=answered,proto3" json:"answered,omitempty"`                      // log index of its last one; the first is that it attached
+	Site        string    `protobuf:"bytes,24,opt,name=site,proto3" json:"site,omitempty"`                               // level 7: of whose route points alone it is asked; empty: of all
+	Behind      *Position `protobuf:"bytes,23,opt,name=behind,proto3" json:"behind,omitempty"`                           // the next attachment is told again from here, if that is earlier: it may be a twin's
+	// Level 12.
+	Confirmed      *Position `protobuf:"bytes,25,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                                 // the client has read all events up to here; unset: delivered counts
+	Unprobed       bool      `protobuf:"varint,26,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                  // the client is not probed or does not respond, so confirmed does not follow delivered
+	NodeLost       bool      `protobuf:"varint,27,opt,name=node_lost,json=nodeLost,proto3" json:"node_lost,omitempty"`                  // the attachment ended with its node
+	Ambiguous      bool      `protobuf:"varint,28,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                                // the next attachment may be another client's, which has read less
+	FormerIdentity string    `protobuf:"bytes,29,opt,name=former_identity,json=formerIdentity,proto3" json:"former_identity,omitempty"` // of an expired session whose monitors are still being removed
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
@@ -3497,6 +3519,41 @@ func (x *Session) GetBehind() *Position {
 	return nil
 }
 
+func (x *Session) GetConfirmed() *Position {
+	if x != nil {
+		return x.Confirmed
+	}
+	return nil
+}
+
+func (x *Session) GetUnprobed() bool {
+	if x != nil {
+		return x.Unprobed
+	}
+	return false
+}
+
+func (x *Session) GetNodeLost() bool {
+	if x != nil {
+		return x.NodeLost
+	}
+	return false
+}
+
+func (x *Session) GetAmbiguous() bool {
+	if x != nil {
+		return x.Ambiguous
+	}
+	return false
+}
+
+func (x *Session) GetFormerIdentity() string {
+	if x != nil {
+		return x.FormerIdentity
+	}
+	return ""
+}
+
 type Monitor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Xref          uint64                 `protobuf:"varint,1,opt,name=xref,proto3" json:"xref,omitempty"`
@@ -3513,6 +3570,7 @@ type Monitor struct {
 	Invoke        uint32                 `protobuf:"varint,12,opt,name=invoke,proto3" json:"invoke,omitempty"`
 	ResumeFrom    *Position              `protobuf:"bytes,13,opt,name=resume_from,json=resumeFrom,proto3" json:"resume_from,omitempty"` // the client was told up to here before the present attachment
 	Started       *Position              `protobuf:"bytes,14,opt,name=started,proto3" json:"started,omitempty"`                         // the record that began, claimed or resumed it
+	Gap           bool                   `protobuf:"varint,15,opt,name=gap,proto3" json:"gap,omitempty"`                                // level 12: messagesLost is due after started
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3645,6 +3703,98 @@ func (x *Monitor) GetStarted() *Position {
 	return nil
 }
 
+func (x *Monitor) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
+// ExpiredMonitor records monitors that ended without their client's request. Level 12.
+type ExpiredMonitor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Identity      string                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	Call          uint64                 `protobuf:"varint,4,opt,name=call,proto3" json:"call,omitempty"`
+	Count         uint32                 `protobuf:"varint,5,opt,name=count,proto3" json:"count,omitempty"` // clients that share a name have one monitor each
+	Index         uint64                 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"` // of the entry in which the last one ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpiredMonitor) Reset() {
+	*x = ExpiredMonitor{}
+	mi := &file_state_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpiredMonitor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpiredMonitor) ProtoMessage() {}
+
+func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
+func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ExpiredMonitor) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *ExpiredMonitor) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *ExpiredMonitor) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *ExpiredMonitor) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *ExpiredMonitor) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *ExpiredMonitor) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // Conn names a connection as clients do.
 type Conn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3656,7 +3806,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3818,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3831,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -3726,7 +3876,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3888,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3901,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Request) GetService() Service {
@@ -3898,7 +4048,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +4060,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4073,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Relay) GetName() string {
@@ -4009,7 +4159,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4021,7 +4171,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4034,7 +4184,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4186,7 +4336,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4348,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4361,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -4301,7 +4451,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4463,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4476,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Route) GetId() uint64 {
@@ -4491,7 +4641,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4503,7 +4653,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4516,7 +4666,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -4565,7 +4715,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4577,7 +4727,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4590,7 +4740,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -4634,7 +4784,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4646,7 +4796,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4659,7 +4809,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -4784,7 +4934,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4796,7 +4946,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4809,7 +4959,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5091,7 +5241,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5253,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5266,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -5274,6 +5424,7 @@ type Item struct {
 	//	*Item_SignOn
 	//	*Item_IslandPart
 	//	*Item_RelayedCall
+	//	*Item_ExpiredMonitor
 	Kind          isItem_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5281,7 +5432,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5293,7 +5444,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5306,7 +5457,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -5532,6 +5683,15 @@ func (x *Item) GetRelayedCall() *RelayedCall {
 	return nil
 }
 
+func (x *Item) GetExpiredMonitor() *ExpiredMonitor {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_ExpiredMonitor); ok {
+			return x.ExpiredMonitor
+		}
+	}
+	return nil
+}
+
 type isItem_Kind interface {
 	isItem_Kind()
 }
@@ -5632,6 +5792,10 @@ type Item_RelayedCall struct {
 	RelayedCall *RelayedCall `protobuf:"bytes,41,opt,name=relayed_call,json=relayedCall,proto3,oneof"`
 }
 
+type Item_ExpiredMonitor struct {
+	ExpiredMonitor *ExpiredMonitor `protobuf:"bytes,45,opt,name=expired_monitor,json=expiredMonitor,proto3,oneof"`
+}
+
 func (*Item_Switch) isItem_Kind() {}
 
 func (*Item_Link) isItem_Kind() {}
@@ -5680,6 +5844,8 @@ func (*Item_IslandPart) isItem_Kind() {}
 
 func (*Item_RelayedCall) isItem_Kind() {}
 
+func (*Item_ExpiredMonitor) isItem_Kind() {}
+
 // Trailer ends a snapshot: without it the snapshot is incomplete.
 type Trailer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5691,7 +5857,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5703,7 +5869,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5716,7 +5882,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -5764,7 +5930,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5776,7 +5942,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5789,7 +5955,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -6072,7 +6238,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6250,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6263,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -6161,7 +6327,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6173,7 +6339,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6186,7 +6352,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -6256,7 +6422,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6434,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6447,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -6546,7 +6712,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6558,7 +6724,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6571,7 +6737,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -6602,7 +6768,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6614,7 +6780,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6627,7 +6793,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -6690,7 +6856,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6702,7 +6868,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6715,7 +6881,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -6804,7 +6970,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6816,7 +6982,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6829,7 +6995,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -6902,7 +7068,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6914,7 +7080,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6927,7 +7093,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -6980,7 +7146,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6992,7 +7158,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7005,7 +7171,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -7072,7 +7238,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7084,7 +7250,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7097,7 +7263,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -7224,13 +7390,14 @@ type MonitorStarted struct {
 	OutOfService  bool                   `protobuf:"varint,7,opt,name=out_of_service,json=outOfService,proto3" json:"out_of_service,omitempty"`
 	Site          string                 `protobuf:"bytes,8,opt,name=site,proto3" json:"site,omitempty"`
 	Private       []byte                 `protobuf:"bytes,9,opt,name=private,proto3" json:"private,omitempty"`
+	Unproven      bool                   `protobuf:"varint,10,opt,name=unproven,proto3" json:"unproven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7242,7 +7409,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7255,7 +7422,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -7321,6 +7488,13 @@ func (x *MonitorStarted) GetPrivate() []byte {
 	return nil
 }
 
+func (x *MonitorStarted) GetUnproven() bool {
+	if x != nil {
+		return x.Unproven
+	}
+	return false
+}
+
 type FilterChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Xref          uint64                 `protobuf:"varint,1,opt,name=xref,proto3" json:"xref,omitempty"`
@@ -7332,7 +7506,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7344,7 +7518,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7357,7 +7531,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -7397,7 +7571,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7409,7 +7583,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7422,7 +7596,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -7490,7 +7664,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7676,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7689,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -7537,7 +7711,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7723,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7736,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -7607,7 +7781,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7619,7 +7793,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7632,7 +7806,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -7687,7 +7861,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7699,7 +7873,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7712,7 +7886,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -7746,7 +7920,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7758,7 +7932,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7771,7 +7945,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -7853,7 +8027,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7865,7 +8039,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7878,7 +8052,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -7942,7 +8116,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7954,7 +8128,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7967,7 +8141,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -8050,7 +8224,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xc5\x04\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xf2\x04\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -8075,7 +8249,8 @@ const file_state_proto_rawDesc = "" +
 	"\rmonitor_epoch\x18\x16 \x01(\x04R\fmonitorEpoch\x12\x1d\n" +
 	"\n" +
 	"name_epoch\x18\x17 \x01(\x04R\tnameEpoch\x12#\n" +
-	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\"2\n" +
+	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12+\n" +
+	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xdd\x02\n" +
@@ -8118,7 +8293,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +
-	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xf8\x01\n" +
+	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xb5\x02\n" +
 	"\n" +
 	"IslandPart\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -8128,7 +8303,8 @@ const file_state_proto_rawDesc = "" +
 	"\bsign_ons\x18\x05 \x03(\v2\x17.holdline.fsm.v1.SignOnR\asignOns\x126\n" +
 	"\n" +
 	"signed_off\x18\x06 \x03(\v2\x17.holdline.fsm.v1.SignOnR\tsignedOff\x12\x17\n" +
-	"\asign_on\x18\a \x01(\x04R\x06signOn\"\xa6\x01\n" +
+	"\asign_on\x18\a \x01(\x04R\x06signOn\x12;\n" +
+	"\bmonitors\x18\b \x03(\v2\x1f.holdline.fsm.v1.ExpiredMonitorR\bmonitors\"\xa6\x01\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -8287,7 +8463,7 @@ const file_state_proto_rawDesc = "" +
 	"\alinkage\x18\n" +
 	" \x01(\tR\alinkage\x12\x1a\n" +
 	"\blingered\x18\v \x01(\bR\blingered\x12\x18\n" +
-	"\acalling\x18\f \x01(\tR\acalling\"\xd3\x05\n" +
+	"\acalling\x18\f \x01(\tR\acalling\"\x8c\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -8317,7 +8493,12 @@ const file_state_proto_rawDesc = "" +
 	"\x05asked\x18\x15 \x01(\x04R\x05asked\x12\x1a\n" +
 	"\banswered\x18\x16 \x01(\x04R\banswered\x12\x12\n" +
 	"\x04site\x18\x18 \x01(\tR\x04site\x121\n" +
-	"\x06behind\x18\x17 \x01(\v2\x19.holdline.fsm.v1.PositionR\x06behind\"\xbb\x03\n" +
+	"\x06behind\x18\x17 \x01(\v2\x19.holdline.fsm.v1.PositionR\x06behind\x127\n" +
+	"\tconfirmed\x18\x19 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
+	"\bunprobed\x18\x1a \x01(\bR\bunprobed\x12\x1b\n" +
+	"\tnode_lost\x18\x1b \x01(\bR\bnodeLost\x12\x1c\n" +
+	"\tambiguous\x18\x1c \x01(\bR\tambiguous\x12'\n" +
+	"\x0fformer_identity\x18\x1d \x01(\tR\x0eformerIdentity\"\xcd\x03\n" +
 	"\aMonitor\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -8335,7 +8516,15 @@ const file_state_proto_rawDesc = "" +
 	"\x06invoke\x18\f \x01(\rR\x06invoke\x12:\n" +
 	"\vresume_from\x18\r \x01(\v2\x19.holdline.fsm.v1.PositionR\n" +
 	"resumeFrom\x123\n" +
-	"\astarted\x18\x0e \x01(\v2\x19.holdline.fsm.v1.PositionR\astarted\"2\n" +
+	"\astarted\x18\x0e \x01(\v2\x19.holdline.fsm.v1.PositionR\astarted\x12\x10\n" +
+	"\x03gap\x18\x0f \x01(\bR\x03gap\"\x9c\x01\n" +
+	"\x0eExpiredMonitor\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x1a\n" +
+	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x12\n" +
+	"\x04call\x18\x04 \x01(\x04R\x04call\x12\x14\n" +
+	"\x05count\x18\x05 \x01(\rR\x05count\x12\x14\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\"2\n" +
 	"\x04Conn\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\"\xcb\x04\n" +
@@ -8516,7 +8705,8 @@ const file_state_proto_rawDesc = "" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf9\t\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xc5\n" +
+	"\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -8543,7 +8733,8 @@ const file_state_proto_rawDesc = "" +
 	"\asign_on\x18\x1b \x01(\v2\x17.holdline.fsm.v1.SignOnH\x00R\x06signOn\x12>\n" +
 	"\visland_part\x18( \x01(\v2\x1b.holdline.fsm.v1.IslandPartH\x00R\n" +
 	"islandPart\x12A\n" +
-	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCallB\x06\n" +
+	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCall\x12J\n" +
+	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitorB\x06\n" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
@@ -8688,7 +8879,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04done\x18\v \x01(\v2\x1c.holdline.fsm.v1.RequestDoneH\x00R\x04done\x12;\n" +
 	"\x06router\x18\f \x01(\v2!.holdline.fsm.v1.RouterRegisteredH\x00R\x06router\x128\n" +
 	"\x06filter\x18\r \x01(\v2\x1e.holdline.fsm.v1.FilterChangedH\x00R\x06filterB\x06\n" +
-	"\x04body\"\xb9\x02\n" +
+	"\x04body\"\xd5\x02\n" +
 	"\x0eMonitorStarted\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x18\n" +
 	"\aresumed\x18\x02 \x01(\bR\aresumed\x12:\n" +
@@ -8699,7 +8890,9 @@ const file_state_proto_rawDesc = "" +
 	"\bgap_lost\x18\x06 \x01(\bR\agapLost\x12$\n" +
 	"\x0eout_of_service\x18\a \x01(\bR\foutOfService\x12\x12\n" +
 	"\x04site\x18\b \x01(\tR\x04site\x12\x18\n" +
-	"\aprivate\x18\t \x01(\fR\aprivate\"Z\n" +
+	"\aprivate\x18\t \x01(\fR\aprivate\x12\x1a\n" +
+	"\bunproven\x18\n" +
+	" \x01(\bR\bunproven\"Z\n" +
 	"\rFilterChanged\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x16\n" +
 	"\x06filter\x18\x02 \x01(\x04R\x06filter\x12\x1d\n" +
@@ -8862,7 +9055,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -8897,54 +9090,55 @@ var file_state_proto_goTypes = []any{
 	(*Tombstone)(nil),         // 30: holdline.fsm.v1.Tombstone
 	(*Session)(nil),           // 31: holdline.fsm.v1.Session
 	(*Monitor)(nil),           // 32: holdline.fsm.v1.Monitor
-	(*Conn)(nil),              // 33: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 34: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 35: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 36: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 37: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 38: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 39: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 40: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 41: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 42: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 43: holdline.fsm.v1.Header
-	(*Item)(nil),              // 44: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 45: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 46: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 47: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 48: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 49: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 50: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 51: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 52: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 53: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 54: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 55: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 56: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 57: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 58: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 59: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 60: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 61: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 62: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 63: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 64: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 65: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 66: holdline.fsm.v1.CallsRenamed
-	(*Agent)(nil),             // 67: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 68: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 69: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 70: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 71: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 72: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 73: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 74: holdline.fsm.v1.Verbatim
-	(*PrivateEvent)(nil),      // 75: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 76: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 77: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 78: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 79: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 80: holdline.fsm.v1.OutcomeResult
+	(*ExpiredMonitor)(nil),    // 33: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 34: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 35: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 36: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 37: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 38: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 39: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 40: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 41: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 42: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 43: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 44: holdline.fsm.v1.Header
+	(*Item)(nil),              // 45: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 46: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 47: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 48: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 49: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 50: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 51: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 52: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 53: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 54: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 55: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 56: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 57: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 58: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 59: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 60: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 61: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 62: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 63: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 64: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 65: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 66: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 67: holdline.fsm.v1.CallsRenamed
+	(*Agent)(nil),             // 68: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 69: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 70: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 71: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 72: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 73: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 74: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 75: holdline.fsm.v1.Verbatim
+	(*PrivateEvent)(nil),      // 76: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 77: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 78: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 79: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 80: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 81: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -8953,149 +9147,152 @@ var file_state_proto_depIdxs = []int32{
 	24,  // 3: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	22,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	22,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	0,   // 6: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 7: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 8: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	67,  // 9: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	68,  // 10: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	23,  // 11: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	23,  // 12: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	23,  // 13: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	23,  // 14: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	69,  // 15: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	52,  // 16: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	27,  // 17: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	28,  // 18: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	70,  // 19: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	70,  // 20: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	70,  // 21: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	71,  // 22: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	29,  // 23: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	28,  // 24: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	27,  // 25: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	26,  // 26: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	49,  // 27: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	72,  // 28: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	50,  // 29: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	73,  // 30: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	72,  // 31: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 32: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	27,  // 33: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	28,  // 34: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	8,   // 35: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 36: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 37: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	3,   // 38: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 39: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 40: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 41: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	33,  // 42: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	33,  // 43: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	71,  // 44: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	35,  // 45: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	34,  // 46: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	70,  // 47: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	70,  // 48: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	71,  // 49: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	74,  // 50: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	34,  // 51: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 52: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 53: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	42,  // 54: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 55: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 56: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 57: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 58: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 59: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 60: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	24,  // 61: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	30,  // 62: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	31,  // 63: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	32,  // 64: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 65: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	37,  // 66: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	38,  // 67: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	40,  // 68: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	46,  // 69: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	45,  // 70: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	39,  // 71: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 72: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 73: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 74: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 75: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 76: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	41,  // 77: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	22,  // 78: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 79: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	25,  // 80: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	8,   // 81: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	49,  // 82: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	52,  // 83: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	53,  // 84: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	75,  // 85: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	54,  // 86: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	56,  // 87: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	61,  // 88: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	62,  // 89: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	63,  // 90: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	64,  // 91: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	65,  // 92: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	66,  // 93: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	55,  // 94: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	47,  // 95: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	48,  // 96: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	73,  // 97: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 98: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	49,  // 99: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	52,  // 100: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	76,  // 101: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	74,  // 102: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	73,  // 103: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	72,  // 104: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	50,  // 105: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	70,  // 106: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	70,  // 107: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	70,  // 108: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	70,  // 109: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	70,  // 110: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	70,  // 111: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	51,  // 112: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	71,  // 113: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	70,  // 114: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	70,  // 115: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	70,  // 116: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	77,  // 117: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	27,  // 118: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	78,  // 119: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	72,  // 120: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	70,  // 121: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	72,  // 122: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 123: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 124: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	73,  // 125: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	68,  // 126: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	57,  // 127: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	59,  // 128: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	60,  // 129: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	58,  // 130: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 131: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	32,  // 132: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	34,  // 133: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	80,  // 134: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	33,  // 135: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	51,  // 136: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	74,  // 137: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 138: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	38,  // 139: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	70,  // 140: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	74,  // 141: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	72,  // 142: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 143: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	144, // [144:144] is the sub-list for method output_type
-	144, // [144:144] is the sub-list for method input_type
-	144, // [144:144] is the sub-list for extension type_name
-	144, // [144:144] is the sub-list for extension extendee
-	0,   // [0:144] is the sub-list for field type_name
+	33,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	0,   // 7: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 8: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 9: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	68,  // 10: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	69,  // 11: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	23,  // 12: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	23,  // 13: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	23,  // 14: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	23,  // 15: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	70,  // 16: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	53,  // 17: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	27,  // 18: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	28,  // 19: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	71,  // 20: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	71,  // 21: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	71,  // 22: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	72,  // 23: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	29,  // 24: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	28,  // 25: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	27,  // 26: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	26,  // 27: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	50,  // 28: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	73,  // 29: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	51,  // 30: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	74,  // 31: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	73,  // 32: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 33: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	27,  // 34: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	28,  // 35: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	8,   // 36: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 37: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 38: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 39: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 40: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 41: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 42: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 43: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	34,  // 44: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	34,  // 45: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	72,  // 46: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	36,  // 47: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	35,  // 48: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	71,  // 49: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	71,  // 50: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	72,  // 51: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	75,  // 52: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	35,  // 53: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 54: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 55: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	43,  // 56: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 57: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 58: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 59: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 60: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 61: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 62: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	24,  // 63: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	30,  // 64: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	31,  // 65: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	32,  // 66: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 67: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	38,  // 68: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	39,  // 69: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	41,  // 70: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	47,  // 71: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	46,  // 72: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	40,  // 73: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 74: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 75: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 76: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 77: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 78: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	42,  // 79: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	22,  // 80: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 81: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	25,  // 82: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	33,  // 83: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	8,   // 84: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	50,  // 85: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	53,  // 86: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	54,  // 87: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	76,  // 88: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	55,  // 89: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	57,  // 90: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	62,  // 91: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	63,  // 92: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	64,  // 93: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	65,  // 94: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	66,  // 95: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	67,  // 96: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	56,  // 97: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	48,  // 98: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	49,  // 99: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	74,  // 100: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	75,  // 101: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	50,  // 102: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	53,  // 103: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	77,  // 104: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	75,  // 105: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	74,  // 106: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	73,  // 107: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	51,  // 108: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	71,  // 109: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	71,  // 110: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	71,  // 111: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	71,  // 112: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	71,  // 113: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	71,  // 114: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	52,  // 115: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	72,  // 116: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	71,  // 117: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	71,  // 118: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	71,  // 119: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	78,  // 120: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	27,  // 121: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	79,  // 122: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	73,  // 123: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	71,  // 124: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	73,  // 125: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 126: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 127: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	74,  // 128: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	69,  // 129: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	58,  // 130: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	60,  // 131: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	61,  // 132: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	59,  // 133: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 134: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	32,  // 135: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	35,  // 136: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	81,  // 137: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	34,  // 138: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	52,  // 139: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	75,  // 140: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 141: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	39,  // 142: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	71,  // 143: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	75,  // 144: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	73,  // 145: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 146: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	147, // [147:147] is the sub-list for method output_type
+	147, // [147:147] is the sub-list for method input_type
+	147, // [147:147] is the sub-list for extension type_name
+	147, // [147:147] is the sub-list for extension extendee
+	0,   // [0:147] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9104,7 +9301,7 @@ func file_state_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_state_proto_msgTypes[36].OneofWrappers = []any{
+	file_state_proto_msgTypes[37].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -9129,8 +9326,9 @@ func file_state_proto_init() {
 		(*Item_SignOn)(nil),
 		(*Item_IslandPart)(nil),
 		(*Item_RelayedCall)(nil),
+		(*Item_ExpiredMonitor)(nil),
 	}
-	file_state_proto_msgTypes[38].OneofWrappers = []any{
+	file_state_proto_msgTypes[39].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -9147,8 +9345,8 @@ func file_state_proto_init() {
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
 	}
-	file_state_proto_msgTypes[41].OneofWrappers = []any{}
-	file_state_proto_msgTypes[48].OneofWrappers = []any{
+	file_state_proto_msgTypes[42].OneofWrappers = []any{}
+	file_state_proto_msgTypes[49].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -9160,7 +9358,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
