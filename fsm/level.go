@@ -84,6 +84,10 @@ const (
 	// LevelConfirmed: a returning client resumes from the position that it confirmed. It receives
 	// messagesLost without one, and after its monitors have expired.
 	LevelConfirmed = 12
+
+	// LevelContinuity: the active link logs standbys' probes, and a device's events have a gap unless
+	// a new connection proves that they continued.
+	LevelContinuity = 12
 )
 
 // raiseLevel commits a feature level that every node supports. It never falls. A

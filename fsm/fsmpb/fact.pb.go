@@ -433,6 +433,7 @@ type Fact struct {
 	//	*Fact_Other
 	//	*Fact_FromSwitch
 	//	*Fact_Inheritance
+	//	*Fact_Probe
 	Body isFact_Body `protobuf_oneof:"body"`
 	// Level 2. A switch that delivers an event again until it is answered gives it
 	// an ID, whatever link it comes on. Part counts the facts of one event from 1.
@@ -650,6 +651,15 @@ func (x *Fact) GetInheritance() *Inheritance {
 	return nil
 }
 
+func (x *Fact) GetProbe() *Probe {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Probe); ok {
+			return x.Probe
+		}
+	}
+	return nil
+}
+
 func (x *Fact) GetEvent() string {
 	if x != nil {
 		return x.Event
@@ -770,6 +780,10 @@ type Fact_Inheritance struct {
 	Inheritance *Inheritance `protobuf:"bytes,25,opt,name=inheritance,proto3,oneof"` // level 11
 }
 
+type Fact_Probe struct {
+	Probe *Probe `protobuf:"bytes,26,opt,name=probe,proto3,oneof"` // level 12
+}
+
 func (*Fact_Call) isFact_Body() {}
 
 func (*Fact_Agent) isFact_Body() {}
@@ -799,6 +813,8 @@ func (*Fact_Other) isFact_Body() {}
 func (*Fact_FromSwitch) isFact_Body() {}
 
 func (*Fact_Inheritance) isFact_Body() {}
+
+func (*Fact_Probe) isFact_Body() {}
 
 // Verbatim is a message as its sender wrote it, with placeholders for identifiers and secret
 // values. The state machine translates the call IDs and never reads the text. Level 11.
@@ -2701,6 +2717,7 @@ type EventsLost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
+	Unrepaired    bool                   `protobuf:"varint,3,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"` // level 12: the device's snapshot failed, so its gap is reported without a repair
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2749,6 +2766,59 @@ func (x *EventsLost) GetDevice() string {
 	return ""
 }
 
+func (x *EventsLost) GetUnrepaired() bool {
+	if x != nil {
+		return x.Unrepaired
+	}
+	return false
+}
+
+// Probe stands in the place of the switch's response to a request that a standby asked for. It
+// changes no state. Level 12.
+type Probe struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Round         uint64                 `protobuf:"fixed64,1,opt,name=round,proto3" json:"round,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probe) Reset() {
+	*x = Probe{}
+	mi := &file_fact_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probe) ProtoMessage() {}
+
+func (x *Probe) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probe.ProtoReflect.Descriptor instead.
+func (*Probe) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Probe) GetRound() uint64 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
 // Outcome is the switch's answer to an intent.
 type Outcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2768,7 +2838,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2850,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2863,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -2883,7 +2953,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +2965,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +2978,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -2983,7 +3053,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +3065,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +3078,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3066,7 +3136,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3148,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3161,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3146,7 +3216,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3228,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3241,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3235,7 +3305,8 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xe5\t\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\x95\n" +
+	"\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -3258,7 +3329,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x05other\x18\x17 \x01(\v2\x1b.holdline.fsm.v1.OtherEventH\x00R\x05other\x12A\n" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageH\x00R\n" +
 	"fromSwitch\x12@\n" +
-	"\vinheritance\x18\x19 \x01(\v2\x1c.holdline.fsm.v1.InheritanceH\x00R\vinheritance\x12\x14\n" +
+	"\vinheritance\x18\x19 \x01(\v2\x1c.holdline.fsm.v1.InheritanceH\x00R\vinheritance\x12.\n" +
+	"\x05probe\x18\x1a \x01(\v2\x16.holdline.fsm.v1.ProbeH\x00R\x05probe\x12\x14\n" +
 	"\x05event\x18\x1e \x01(\tR\x05event\x12\x12\n" +
 	"\x04part\x18\x1f \x01(\rR\x04part\x12\x16\n" +
 	"\x06target\x18  \x01(\tR\x06target\x12\"\n" +
@@ -3453,11 +3525,16 @@ const file_fact_proto_rawDesc = "" +
 	"\rrelayed_calls\x18\x05 \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\frelayedCalls\"$\n" +
 	"\n" +
 	"LinkStatus\x12\x16\n" +
-	"\x06status\x18\x01 \x01(\tR\x06status\"<\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\"\\\n" +
 	"\n" +
 	"EventsLost\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06device\x18\x02 \x01(\tR\x06device\"\x8e\x03\n" +
+	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1e\n" +
+	"\n" +
+	"unrepaired\x18\x03 \x01(\bR\n" +
+	"unrepaired\"\x1d\n" +
+	"\x05Probe\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\x06R\x05round\"\x8e\x03\n" +
 	"\aOutcome\x12\x16\n" +
 	"\x06intent\x18\x01 \x01(\x04R\x06intent\x126\n" +
 	"\x06result\x18\x02 \x01(\x0e2\x1e.holdline.fsm.v1.OutcomeResultR\x06result\x12\x1a\n" +
@@ -3586,7 +3663,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -3618,11 +3695,12 @@ var file_fact_proto_goTypes = []any{
 	(*Inheritance)(nil),     // 27: holdline.fsm.v1.Inheritance
 	(*LinkStatus)(nil),      // 28: holdline.fsm.v1.LinkStatus
 	(*EventsLost)(nil),      // 29: holdline.fsm.v1.EventsLost
-	(*Outcome)(nil),         // 30: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 31: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 32: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 33: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 34: holdline.fsm.v1.Agent
+	(*Probe)(nil),           // 30: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 31: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 32: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 33: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 34: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 35: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
 	15, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
@@ -3632,76 +3710,77 @@ var file_fact_proto_depIdxs = []int32{
 	22, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
 	25, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
 	28, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	30, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	31, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	32, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	33, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	31, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	32, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	33, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	34, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
 	29, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
 	8,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
 	9,  // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
 	27, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	6,  // 15: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,  // 16: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	4,  // 17: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	13, // 18: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	10, // 19: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	14, // 20: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	13, // 21: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 22: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	11, // 23: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 24: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 25: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 26: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	10, // 27: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	10, // 28: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	10, // 29: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	11, // 30: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 31: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	17, // 32: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	12, // 33: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	10, // 34: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	10, // 35: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	10, // 36: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	16, // 37: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	12, // 38: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	7,  // 39: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	11, // 40: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 41: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 42: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 43: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 44: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 45: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 46: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	20, // 47: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	23, // 48: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	34, // 49: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	20, // 50: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 51: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 52: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	24, // 53: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	10, // 54: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	10, // 55: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	12, // 56: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 57: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	26, // 58: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 59: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 60: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 61: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	11, // 62: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	17, // 63: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	22, // 64: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	11, // 65: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 66: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	10, // 67: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	12, // 68: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	10, // 69: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 70: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 71: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	72, // [72:72] is the sub-list for method output_type
-	72, // [72:72] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	30, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	6,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,  // 17: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	4,  // 18: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	13, // 19: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	10, // 20: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	14, // 21: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	13, // 22: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 23: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	11, // 24: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 25: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 26: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 27: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	10, // 28: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	10, // 29: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	10, // 30: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	11, // 31: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 32: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	17, // 33: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	12, // 34: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	10, // 35: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	10, // 36: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	10, // 37: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	16, // 38: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	12, // 39: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	7,  // 40: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	11, // 41: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 42: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 43: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 44: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 45: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	2,  // 46: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	0,  // 47: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	20, // 48: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	23, // 49: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	35, // 50: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 51: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	1,  // 52: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	10, // 53: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	24, // 54: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	10, // 55: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	10, // 56: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	12, // 57: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	1,  // 58: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	26, // 59: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 60: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	26, // 61: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 62: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	11, // 63: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	17, // 64: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	22, // 65: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	11, // 66: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	10, // 67: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	10, // 68: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	12, // 69: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	10, // 70: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 71: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 72: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	73, // [73:73] is the sub-list for method output_type
+	73, // [73:73] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -3725,6 +3804,7 @@ func file_fact_proto_init() {
 		(*Fact_Other)(nil),
 		(*Fact_FromSwitch)(nil),
 		(*Fact_Inheritance)(nil),
+		(*Fact_Probe)(nil),
 	}
 	file_fact_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
@@ -3733,7 +3813,7 @@ func file_fact_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1944,6 +1944,7 @@ type Device struct {
 	MonitorData    []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`          // private data that its clients gave in MonitorStart
 	MonitorPrivate []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"` // private data of the switch's response
 	Owed           []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                           // agent events that only another monitor has carried so far
+	EventsLost     bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`            // level 12: its events have a gap that is neither repaired nor reported yet
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2284,6 +2285,13 @@ func (x *Device) GetOwed() []*AgentChange {
 		return x.Owed
 	}
 	return nil
+}
+
+func (x *Device) GetEventsLost() bool {
+	if x != nil {
+		return x.EventsLost
+	}
+	return false
 }
 
 // SignOn keeps a DN in service whose service doesn't come from the switch: its phone's
@@ -2787,11 +2795,14 @@ type RelayedPart struct {
 	State   ConnectionState        `protobuf:"varint,3,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // NULL: it has left
 	Others  []*Hearer              `protobuf:"bytes,4,rep,name=others,proto3" json:"others,omitempty"`                                     // the other parties, by the model's names
 	// The last event.
-	Epoch         uint64    `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Ordinal       uint64    `protobuf:"varint,6,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
-	TimeMs        int64     `protobuf:"varint,7,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	Type          EventType `protobuf:"varint,8,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"`
-	Subject       string    `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"`
+	Epoch   uint64    `protobuf:"varint,5,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Ordinal uint64    `protobuf:"varint,6,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	TimeMs  int64     `protobuf:"varint,7,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Type    EventType `protobuf:"varint,8,opt,name=type,proto3,enum=holdline.fsm.v1.EventType" json:"type,omitempty"`
+	Subject string    `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"`
+	// Level 12.
+	AfterGap      bool `protobuf:"varint,10,opt,name=after_gap,json=afterGap,proto3" json:"after_gap,omitempty"` // the stream has had a gap during the call, so its next events may not follow
+	Reconstructed bool `protobuf:"varint,11,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"`       // its state is from a snapshot, and no event has come since
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2887,6 +2898,20 @@ func (x *RelayedPart) GetSubject() string {
 		return x.Subject
 	}
 	return ""
+}
+
+func (x *RelayedPart) GetAfterGap() bool {
+	if x != nil {
+		return x.AfterGap
+	}
+	return false
+}
+
+func (x *RelayedPart) GetReconstructed() bool {
+	if x != nil {
+		return x.Reconstructed
+	}
+	return false
 }
 
 type CallName struct {
@@ -8311,7 +8336,7 @@ const file_state_proto_rawDesc = "" +
 	"\fapplications\x18\x03 \x03(\tR\fapplications\x12\"\n" +
 	"\fcertificates\x18\x04 \x03(\tR\fcertificates\x12\x10\n" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
-	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xc1\f\n" +
+	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xe2\f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8363,7 +8388,9 @@ const file_state_proto_rawDesc = "" +
 	"heldEvents\x12!\n" +
 	"\fmonitor_data\x188 \x01(\fR\vmonitorData\x12'\n" +
 	"\x0fmonitor_private\x189 \x01(\fR\x0emonitorPrivate\x120\n" +
-	"\x04owed\x18: \x03(\v2\x1c.holdline.fsm.v1.AgentChangeR\x04owed\"\xa2\x01\n" +
+	"\x04owed\x18: \x03(\v2\x1c.holdline.fsm.v1.AgentChangeR\x04owed\x12\x1f\n" +
+	"\vevents_lost\x18F \x01(\bR\n" +
+	"eventsLost\"\xa2\x01\n" +
 	"\x06SignOn\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -8413,7 +8440,7 @@ const file_state_proto_rawDesc = "" +
 	"\x05parts\x18\x06 \x03(\v2\x1c.holdline.fsm.v1.RelayedPartR\x05parts\x12\x17\n" +
 	"\akeep_ms\x18\a \x01(\x03R\x06keepMs\x123\n" +
 	"\x06merger\x18\b \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\x06merger\x12\x14\n" +
-	"\x05sites\x18\t \x03(\tR\x05sites\"\xbb\x02\n" +
+	"\x05sites\x18\t \x03(\tR\x05sites\"\xfe\x02\n" +
 	"\vRelayedPart\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +
@@ -8423,7 +8450,10 @@ const file_state_proto_rawDesc = "" +
 	"\aordinal\x18\x06 \x01(\x04R\aordinal\x12\x17\n" +
 	"\atime_ms\x18\a \x01(\x03R\x06timeMs\x12.\n" +
 	"\x04type\x18\b \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x18\n" +
-	"\asubject\x18\t \x01(\tR\asubject\"H\n" +
+	"\asubject\x18\t \x01(\tR\asubject\x12\x1b\n" +
+	"\tafter_gap\x18\n" +
+	" \x01(\bR\bafterGap\x12$\n" +
+	"\rreconstructed\x18\v \x01(\bR\rreconstructed\"H\n" +
 	"\bCallName\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x14\n" +

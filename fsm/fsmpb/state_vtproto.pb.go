@@ -1238,6 +1238,18 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.EventsLost {
+		i--
+		if m.EventsLost {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xb0
+	}
 	if len(m.Owed) > 0 {
 		for iNdEx := len(m.Owed) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Owed[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -2181,6 +2193,26 @@ func (m *RelayedPart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Reconstructed {
+		i--
+		if m.Reconstructed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x58
+	}
+	if m.AfterGap {
+		i--
+		if m.AfterGap {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
 	}
 	if len(m.Subject) > 0 {
 		i -= len(m.Subject)
@@ -8037,6 +8069,9 @@ func (m *Device) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.EventsLost {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -8290,6 +8325,12 @@ func (m *RelayedPart) SizeVT() (n int) {
 	l = len(m.Subject)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.AfterGap {
+		n += 2
+	}
+	if m.Reconstructed {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

@@ -116,7 +116,7 @@ func (a *activeLink) step(ctx context.Context, v *fsm.State) {
 	}
 	a.requests.step(ctx, v)
 	a.routers.step(v)
-	a.monitors.step(v)
+	a.monitors.step(ctx, v)
 	a.readiness.step(ctx, v)
 	a.snapshots.step(v)
 	a.stuckCalls.step(ctx, v)

@@ -48,15 +48,16 @@ func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
 		synctest.Wait() // a sink needs a running manager
 		s, sent := newFactSink(r.nodes["a"].links, "l1", Settings{}), new(deviceStream)
 		defer s.cancel()
-		s.mirror = mirror.New("l1", 100)
-		s.mirror.Keep(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
+		m := &mirrored{Mirror: mirror.New("l1", 100), sink: s}
+		s.buffer = m
+		m.Keep(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
 		time.Sleep(mirror.Quiet)
-		makeOverdue(s.mirror, "1905", 1)
+		makeOverdue(m.Mirror, "1905", 1)
 		s.stream, s.cover.reported = sent, true
 		close(s.opened)
 		s.Fact(deliveredAt("1905", 0))
 		s.Fact(deliveredAt("1906", 0))
-		s.stopMirror()
+		s.fence()
 		s.Fact(deliveredAt("1905", 0))
 		if want := []string{"1906", "1905"}; !slices.Equal(sent.devices, want) {
 			t.Errorf("sent events of %v, want %v", sent.devices, want)
@@ -90,7 +91,7 @@ func TestGapsAreReported(t *testing.T) {
 			l.mu.Lock()
 			h := l.standby
 			l.mu.Unlock()
-			h.sink.beforeClaim(func(m *mirror.Mirror) { makeOverdue(m, "1905", r.epoch()) })
+			h.sink.withMirror(func(m *mirrored) { makeOverdue(m.Mirror, "1905", r.epoch()) })
 			time.Sleep(3 * mirror.Quiet)
 			crash(r)
 		}, 0},

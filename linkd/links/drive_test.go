@@ -140,6 +140,7 @@ func TestTakeoverOfAnOverloadedSwitch(t *testing.T) {
 		r := newRig(t, nil, "a", "b")
 		defer r.close()
 		r.begin("a")
+		time.Sleep(time.Second) // the standby anchors
 		r.fault(switchsim.Fault{Kind: "hang", Seconds: 2})
 		r.fault(switchsim.Fault{Kind: "status", Status: "overloadReached"})
 		time.Sleep(3 * time.Second)

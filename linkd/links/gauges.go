@@ -37,6 +37,7 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 		tell(desc("requests_waiting", "Requests to the switch that wait for their turn."), float64(l.Waiting))
 		tell(desc("round_trip_seconds", "Smoothed time from a request to its answer."), l.RoundTrip.Seconds())
 		tell(desc("monitors", "Monitors that this connection has at the switch."), float64(l.Monitors))
+		tell(desc("covered_devices", "Devices that this hot standby would continue without a gap."), float64(l.Covered))
 		tell(desc("relayed", "1 if another node relays the link."), relayed)
 		tell(desc("silent_seconds", "For how long the switch has said nothing although it was asked; 0: it answers."), l.Silent.Seconds())
 	}

@@ -26,12 +26,16 @@ type hotStandby struct {
 
 	complete time.Time // when every monitor that is wanted had its answer; zero: not yet. The link's lock guards it
 
-	demand fsm.Tally // of the state, when the monitors were last compared with it
-	lookAt time.Time // when to compare them again although the demand is unchanged; zero: no need
-	looked time.Time
-	pass   uint64 // counts the comparisons
-	up     int    // jobs whose monitor is up
-	first  int    // jobs that wait for their first response
+	// When the monitors were last compared with the state: its demand, the active link's monitors,
+	// and the channel that reports the next release.
+	demand, active fsm.Tally
+	release        <-chan struct{}
+	queued         int       // monitors that wait for the active link's
+	lookAt         time.Time // when to compare them again although the demand is unchanged; zero: no need
+	looked         time.Time
+	pass           uint64 // counts the comparisons
+	up             int    // jobs whose monitor is up
+	first          int    // jobs that wait for their first response
 
 	mismatches uint64 // that were reported
 
@@ -52,7 +56,7 @@ const (
 func newHotStandby(ctx context.Context, l *link, conn driver.Conn, s Settings) *hotStandby {
 	h := &hotStandby{mailbox: newMailbox(), l: l, conn: conn, sink: newFactSink(l.m, l.name, s), jobs: make(jobs)}
 	h.sink.hot = true
-	h.sink.startMirror(l)
+	h.sink.startBuffer(l, conn)
 	conn.Lead(h.sink)
 	h.start(ctx)
 	return h
@@ -113,9 +117,12 @@ func (h *hotStandby) run(ctx context.Context) {
 		select {
 		case <-changed:
 		case <-h.wake:
+		case <-h.release:
 		case <-sweep.C:
-			h.watchDriven(replica.View())
-			h.sweepMirror()
+			v := replica.View()
+			h.watchDriven(v)
+			h.sink.beforeClaim(func(b buffer) { b.Sweep(v) })
+			h.tendMirror(v)
 			h.countMismatches()
 		case <-ctx.Done():
 			return
@@ -123,23 +130,11 @@ func (h *hotStandby) run(ctx context.Context) {
 	}
 }
 
-// sweepMirror expires the mirror's old flows, and probes the link if copies are overdue.
-func (h *hotStandby) sweepMirror() {
-	probe := false
-	h.sink.beforeClaim(func(m *mirror.Mirror) {
-		m.Sweep()
-		probe = m.NeedsProbe()
-	})
-	if probe {
-		h.l.probe()
-	}
-}
-
 // countMismatches puts new mismatches into the metrics and the log.
 func (h *hotStandby) countMismatches() {
 	var more uint64
-	h.sink.beforeClaim(func(m *mirror.Mirror) {
-		more = m.Mismatches() - h.mismatches
+	h.sink.beforeClaim(func(b buffer) {
+		more = b.Mismatches() - h.mismatches
 		h.mismatches += more
 	})
 	if more == 0 {
@@ -157,13 +152,20 @@ func (h *hotStandby) countMismatches() {
 // postponed because the last comparison was too recent.
 func (h *hotStandby) stepMonitors(v *fsm.State) (postponed bool) {
 	sw, now := h.l.config.Load().Switch, time.Now()
-	demand := v.Demand(sw)
+	s, _ := v.Switch(sw)
+	demand, active := v.Demand(sw), v.MonitorsIn(sw, fsm.MonitorEpoch(s))
 	due := demand != h.demand || !h.lookAt.IsZero() && !now.Before(h.lookAt) || h.conn.Info().Monitors < h.up
-	if postponed = due && now.Sub(h.looked) < time.Duration(len(h.jobs))*standbyGapEach; due && !postponed {
-		h.demand, h.looked, h.lookAt = demand, now, time.Time{}
+	select {
+	case <-h.release:
+		due = true
+	default:
+		due = due || h.queued > 0 && (active != h.active || !s.GetLinkUp())
+	}
+	if postponed = due && now.Sub(h.looked) < time.Duration(len(h.jobs)+h.queued)*standbyGapEach; due && !postponed {
+		h.demand, h.active, h.release, h.looked, h.lookAt = demand, active, h.l.m.released.change(), now, time.Time{}
 		h.compareMonitors(v, sw)
 	}
-	if h.first == 0 && demand == h.demand {
+	if h.first == 0 && (h.queued == 0 || s.GetReady()) && demand == h.demand {
 		h.noteComplete(len(h.jobs) > 0)
 	}
 	return postponed
@@ -176,11 +178,21 @@ func (h *hotStandby) lookAgain(t time.Time) {
 	}
 }
 
-// compareMonitors starts the monitors that clients want and stops those that nobody wants.
+// compareMonitors starts the monitors that clients want, each after the active link's, and stops
+// those that nobody wants or that were released.
 func (h *hotStandby) compareMonitors(v *fsm.State, sw string) {
-	h.pass++
+	s, _ := v.Switch(sw)
+	h.pass, h.queued = h.pass+1, 0
 	for d := range v.Devices(sw) {
 		if !v.Wanted(d) && (d.ReleaseMs == 0 || h.jobs[d.Id] == nil) {
+			continue
+		}
+		if end := h.l.m.released.end(sw, d.Id); !end.IsZero() {
+			h.lookAgain(end)
+			continue
+		}
+		if j := h.jobs[d.Id]; s.GetLinkUp() && !v.Reported(d) && (j == nil || !j.open && !h.conn.Watches(d.Id)) {
+			h.queued++
 			continue
 		}
 		j := h.jobs.of(d.Id)

@@ -10,22 +10,23 @@ import (
 // namesPerFact bounds the call IDs in one fact, so that it fits into a log entry.
 const namesPerFact = 256
 
-// inherit lists what the mirror brings into a new epoch: the inheritance, if the cluster's feature
+// inherit lists what the buffer brings into a new epoch: the inheritance, if the cluster's feature
 // level has one, and the facts that follow it. The caller holds mu.
-func (s *factSink) inherit(all bool) (first *fsmpb.Fact, left []*fsmpb.Fact) {
+func (s *factSink) inherit() (first *fsmpb.Fact, left []*fsmpb.Fact) {
 	v := s.m.o.Replica.View()
 	l, _ := v.Link(s.link)
 	sw, ok := v.Switch(l.GetSwitch())
-	if !ok || v.Level() < fsm.LevelInheritance {
-		left = s.mirror.Left(all)
-		monitors := slices.DeleteFunc(slices.Clone(left), func(f *fsmpb.Fact) bool { return f.GetMonitor() == nil })
-		for i, k := range s.knownCalls(v, l.GetSwitch()) {
-			u := monitors[i%len(monitors)].GetMonitor()
+	if !ok {
+		return nil, nil
+	}
+	h, left, events := s.buffer.Inherit(v, sw)
+	if h == nil { // the monitors carry the call IDs
+		for i, k := range s.knownCalls(v, sw.Name) {
+			u := left[i%len(left)].GetMonitor()
 			u.Calls = append(u.Calls, k)
 		}
-		return nil, left
+		return nil, append(left, events...)
 	}
-	h, left, events := s.mirror.Inherit(v, sw, all)
 	if h.NameEpoch == 0 {
 		for calls := range slices.Chunk(s.knownCalls(v, sw.Name), namesPerFact) {
 			left = append(left, inheritanceFact(&fsmpb.Inheritance{Calls: calls}))
@@ -45,12 +46,12 @@ func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch) {
 	}
 }
 
-// inheritLate returns the fact for a call ID that the mirror has learnt from a copy after the
+// inheritLate returns the fact for a call ID that the buffer has learnt from a copy after the
 // claim; nil if there is none. The caller holds mu.
 func (s *factSink) inheritLate(device, own string) *fsmpb.Fact {
 	v := s.m.o.Replica.View()
-	c, ok := v.CallByName(s.mirror.Theirs(own))
-	if !ok || len(c.Names) == 0 || v.Level() < fsm.LevelInheritance || s.mirror.Name(device, c.Names[0]) != own {
+	c, ok := v.CallByName(s.buffer.Theirs(own))
+	if !ok || len(c.Names) == 0 || v.Level() < fsm.LevelInheritance || s.buffer.Name(device, c.Names[0]) != own {
 		return nil
 	}
 	return inheritanceFact(&fsmpb.Inheritance{Calls: []*fsmpb.KnownCall{{Call: c.Id, Name: own}}})
@@ -60,10 +61,10 @@ func inheritanceFact(h *fsmpb.Inheritance) *fsmpb.Fact {
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: h}}
 }
 
-// knownCalls lists the live calls whose IDs on this connection the mirror has learnt: from the
+// knownCalls lists the live calls whose IDs on this connection the buffer has learnt: from the
 // monitor of a party, or from any while the call is on its way to its next device.
 func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
-	if !s.mirror.Monitors("") {
+	if !s.buffer.Monitors("") {
 		return nil
 	}
 	for c := range v.Calls() {
@@ -72,12 +73,12 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 		}
 		own, monitored := "", false
 		for _, x := range c.Connections {
-			if own == "" && s.mirror.Monitors(x.Device) {
-				own, monitored = s.mirror.Name(x.Device, c.Names[0]), true
+			if own == "" && s.buffer.Monitors(x.Device) {
+				own, monitored = s.buffer.Name(x.Device, c.Names[0]), true
 			}
 		}
 		if !monitored {
-			own = s.mirror.Name("", c.Names[0])
+			own = s.buffer.Name("", c.Names[0])
 		}
 		if own != "" {
 			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
@@ -88,11 +89,11 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 
 // knownRelayed is knownCalls for the relayed calls that the model does not have.
 func (s *factSink) knownRelayed(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
-	if !s.mirror.Monitors("") {
+	if !s.buffer.Monitors("") {
 		return nil
 	}
 	for c := range v.Unmodelled(sw) {
-		if own := s.mirror.Name("", c.Name); own != "" {
+		if own := s.buffer.Name("", c.Name); own != "" {
 			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
 		}
 	}

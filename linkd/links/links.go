@@ -79,6 +79,8 @@ type Options struct {
 	Vault *vault.Vault
 	// Mark notes a step of a takeover of a switch.
 	Mark func(step failover.Step, sw string)
+	// Gaps notes how many devices a claim of a switch has left with a gap. May be nil.
+	Gaps func(sw string, devices int)
 
 	// Metrics may be nil.
 	Metrics prometheus.Registerer
@@ -96,7 +98,7 @@ type Options struct {
 	Reach    func(ctx context.Context, node string) ([]string, error)
 	HandOver func(ctx context.Context, node string) error
 	// Survey passes a request to another node's Manager.Surveyed, and returns the response. May be
-	// nil: then only Reach is used, and a dead link is found by its keepalive.
+	// nil: then only Reach is used, a dead link is found by its keepalive, and standbys do not anchor.
 	Survey func(ctx context.Context, node string, request []byte) ([]byte, error)
 	// Votes reports whether a node is a voter. May be nil: all are.
 	Votes func(node string) bool
@@ -117,6 +119,7 @@ type Manager struct {
 	log      hclog.Logger
 	metrics  *metrics
 	relays   relays
+	released released
 	policy   placement.Policy       // the placer's
 	placer   atomic.Pointer[placer] // nil: this node does not lead
 	draining atomic.Int32           // connections that are read on after leadership was lost

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/anchor"
 	"github.com/holdline/holdline/linkd/internal/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/mirror"
 )
 
 // A keepalive needs 30 s to find a dead path, because the switch may only be slow. Another link
@@ -72,7 +72,7 @@ func (v *vitals) mute() bool {
 
 // probe requests the switch's status, unless a request is outstanding.
 func (l *link) probe() {
-	timeout, began := l.config.Load().settings.RequestTimeout, time.Now()
+	began := time.Now()
 	l.mu.Lock()
 	conn, v := l.conn, l.vitals
 	if conn == nil || conn.Redelivers() || v.probing {
@@ -84,18 +84,18 @@ func (l *link) probe() {
 	}
 	v.probing = true
 	l.mu.Unlock()
-	conn.AskStatus(func() {
+	l.askStatus(conn, func(answered bool) {
 		took := time.Since(began)
 		l.m.wg.Go(func() { // a driver's callback must not wait for the link's lock
 			l.mu.Lock()
-			sink, answered := v.sink, took < timeout && conn.Err() == nil
+			sink := v.sink
 			if v.probing = false; answered {
 				v.answered, v.asked = time.Now(), time.Time{}
 				v.rtts = append(v.rtts[max(0, len(v.rtts)+1-rttSamples):], max(took, 1))
 			}
 			l.mu.Unlock()
 			if answered && sink != nil {
-				sink.beforeClaim(func(m *mirror.Mirror) { m.Probed(began) })
+				sink.withMirror(func(m *mirrored) { m.Probed(began) })
 			}
 		})
 	})
@@ -156,11 +156,13 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	sink, ok := v.sink, !v.mute()
 	l.mu.Unlock()
 	if needed && sink != nil {
-		sink.beforeClaim(func(m *mirror.Mirror) {
-			if oldest := m.Oldest(); !oldest.IsZero() {
+		sink.beforeClaim(func(b buffer) {
+			if oldest := b.Oldest(); !oldest.IsZero() {
 				p.Uncommitted = max(time.Since(oldest), 1)
 			}
-			p.Gap = !sink.overlapped() || !sink.cover.all && m.WouldDrop()
+			_, anchored := b.(*anchor.Buffer)
+			p.Gap = !b.Covers(l.m.o.Replica.View())
+			p.Proven = anchored && !p.Gap
 		})
 	}
 	return p, ok

@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/mirror"
 )
 
 // A switch may lose an association's monitors without a word, and go on answering. Nothing
@@ -34,7 +33,7 @@ func (h *hotStandby) watchDriven(v *fsm.State) {
 	l, ok := v.Link(sw.GetLink())
 	unheard := 0
 	if ok && sw.LinkUp && sw.Ready && l.Epoch == sw.Epoch && l.Reason == "" && m.o.Follows() {
-		h.sink.beforeClaim(func(m *mirror.Mirror) { unheard = m.Unheard(time.Now().Add(-lostAfter)) })
+		h.sink.beforeClaim(func(b buffer) { unheard = b.Unheard(time.Now().Add(-lostAfter)) })
 	}
 	if unheard < lostDevices {
 		h.lostSince = time.Time{}

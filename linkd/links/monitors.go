@@ -1,10 +1,12 @@
 package links
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/placement"
 )
 
 // monitors are those of the driven link at the switch.
@@ -16,6 +18,9 @@ type monitors struct {
 	underWay int       // being started or stopped
 	answered time.Time // when the switch last answered for one
 
+	release placement.Release // to be sent to the standbys
+	warned  bool              // about a limit
+
 	// Before the claim.
 	demand           fsm.Tally // when missing was listed
 	missing, started []string
@@ -23,8 +28,9 @@ type monitors struct {
 
 // step starts the monitors that are wanted and not up, and stops those that nobody wants
 // any more.
-func (m *monitors) step(v *fsm.State) {
+func (m *monitors) step(ctx context.Context, v *fsm.State) {
 	a := m.a
+	m.requestRelease(ctx)
 	if !a.knows(v, 0) {
 		return
 	}
@@ -80,6 +86,13 @@ func (m *monitors) startAll(v *fsm.State) bool {
 	})
 }
 
+// retryNow ends the pauses after failures before the claim: the old link may have had the monitors.
+func (m *monitors) retryNow() {
+	for _, j := range m.jobs {
+		j.fails, j.again = 0, time.Time{}
+	}
+}
+
 func (m *monitors) start(device string) {
 	j := m.jobs.of(device)
 	j.open = true
@@ -94,6 +107,8 @@ func (m *monitors) start(device string) {
 			}
 			if up { // one that the switch ends again and again is not started in a hurry
 				j.again = m.answered.Add(jobRetry)
+			} else if r := m.a.sink.limitRefusal(device); answered && r.count > 0 {
+				m.refusedForLimit(device, j, r)
 			}
 		})
 	})

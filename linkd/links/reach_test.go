@@ -25,6 +25,7 @@ func (r *rig) reaching(relays bool) (moves *[]string) {
 					return r.nodes[node].links.DialFor(ctx, n.id, link)
 				}
 			}
+			o.Survey = nil
 			o.Reach = func(_ context.Context, node string) ([]string, error) { return r.nodes[node].links.Reachable(), nil }
 			o.HandOver = func(_ context.Context, node string) error {
 				r.mu.Lock()

@@ -247,16 +247,36 @@ func (n *rigNode) start() {
 		Follows: func() bool { return true },
 		Mark:    func(failover.Step, string) {},
 	}
+	if !n.xsi && !n.ami {
+		o.Survey = n.survey
+	}
 	if n.adjust != nil {
 		n.adjust(&o)
 	}
-	n.links = New(o)
-	links := n.links
+	links := New(o)
+	n.mu.Lock()
+	n.links = links
+	n.mu.Unlock()
 	n.work.Go(func() {
 		if err := links.Run(ctx); err != nil {
 			n.t.Errorf("links of %s: %v", n.id, err)
 		}
 	})
+}
+
+// survey passes a standby's or the leader's request to another node.
+func (n *rigNode) survey(ctx context.Context, node string, request []byte) ([]byte, error) {
+	n.mu.Lock()
+	to := n.nodes[node]
+	var links *Manager
+	if to != nil && !to.dead && !n.dead {
+		links = to.links
+	}
+	n.mu.Unlock()
+	if links == nil {
+		return nil, fmt.Errorf("node %s is down", node)
+	}
+	return links.Surveyed(ctx, request)
 }
 
 func (n *rigNode) log() hclog.Logger {

@@ -7,10 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/linkd/proposer"
 )
 
@@ -25,16 +24,17 @@ type factSink struct {
 	cancel context.CancelFunc
 
 	mu       sync.Mutex
-	mirror   *mirror.Mirror // nil: nobody else reads the switch
-	unwatch  func()         // ends what the mirror is told
-	kept     []*fsmpb.Fact  // without a mirror
-	resumed  *fsmpb.Fact    // the inheritance of a connection that was driven before; else nil
-	opened   chan struct{}  // closed when all that was kept is on its way
-	overflow chan struct{}  // closed when more than limit facts are kept
+	buffer   buffer        // nil: no other connection's events can be copies of this one's
+	unwatch  func()        // ends the buffer's view of the Raft log
+	kept     []*fsmpb.Fact // without a buffer
+	resumed  *fsmpb.Fact   // the inheritance of a connection that was driven before; else nil
+	opened   chan struct{} // closed when all that was kept is on its way
+	overflow chan struct{} // closed when more than limit facts are kept
 	epoch    uint64
 	stream   proposer.Stream // nil before the claim
 	waiters  waiters
 	cover    cover
+	refusals map[string]limitRefusal // by device
 
 	// These are read under the link's lock, which must not wait for mu.
 	began     time.Time
@@ -44,6 +44,7 @@ type factSink struct {
 
 func newFactSink(m *Manager, link string, s Settings) *factSink {
 	f := &factSink{m: m, link: link, limit: s.HandoverEvents, unwatch: func() {}, opened: make(chan struct{}), overflow: make(chan struct{}), began: time.Now()}
+	f.refusals = make(map[string]limitRefusal)
 	f.ctx, f.cancel = context.WithCancel(m.run)
 	return f
 }
@@ -61,27 +62,22 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		s.unsent()
 		return
 	}
-	if f = s.unlessCopy(f); f != nil {
+	before, f := s.judge(f)
+	if before != nil {
+		s.send(before)
+	}
+	if f != nil {
 		s.send(f)
 	}
 }
 
-// unlessCopy returns what to commit for a fact that arrives after the claim; nil: nothing.
-func (s *factSink) unlessCopy(f *fsmpb.Fact) *fsmpb.Fact {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.mirror == nil {
-		return f
+// afterClaim is Fact for a fact that is of no use before the claim.
+func (s *factSink) afterClaim(f *fsmpb.Fact) {
+	select {
+	case <-s.opened:
+		s.Fact(f)
+	default:
 	}
-	device, call := mirror.FlowOf(f)
-	_, paired := s.mirror.Theirs(call)
-	switch twin := s.mirror.Arrive(f, false); {
-	case twin && paired == "":
-		return s.inheritLate(device, call)
-	case twin, s.cover.reported && s.mirror.Overdue(device): // it may be a late copy, and the resync covers it
-		return nil
-	}
-	return f
 }
 
 // keep keeps a fact if it is not yet time to send it and there is room. A hot
@@ -89,30 +85,27 @@ func (s *factSink) unlessCopy(f *fsmpb.Fact) *fsmpb.Fact {
 func (s *factSink) keep(f *fsmpb.Fact) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	device, _ := mirror.FlowOf(f)
-	if device != "" {
+	if anchor.Device(f) != "" {
 		s.noteEvent(time.Now())
 	}
 	if s.stream != nil {
 		return false
 	}
-	if s.hot && s.mirror != nil && s.mirror.Full() {
-		s.mirror.Forget()
+	if s.hot && s.buffer != nil && s.buffer.Full() {
+		s.buffer.Forget()
 	}
 	switch {
-	case s.mirror == nil && len(s.kept) < s.limit:
+	case s.buffer == nil && len(s.kept) < s.limit:
 		s.kept = append(s.kept, f)
-	case s.mirror == nil || s.mirror.Full():
+	case s.buffer == nil || s.buffer.Full():
 		select {
 		case <-s.overflow:
 		default:
 			close(s.overflow)
 		}
 		return false
-	case device != "":
-		s.mirror.Arrive(f, true)
 	default:
-		s.mirror.Keep(f)
+		s.buffer.Add(f)
 	}
 	return true
 }
@@ -121,7 +114,7 @@ func (s *factSink) keep(f *fsmpb.Fact) bool {
 func (s *factSink) FactUnread(u driver.Unread) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.mirror == nil || s.stream != nil || s.mirror.Full() || !s.mirror.ArriveUnread(u) {
+	if s.buffer == nil || s.stream != nil || s.buffer.Full() || !s.buffer.AddUnread(u) {
 		return false
 	}
 	s.noteEvent(u.At)
@@ -136,54 +129,6 @@ func (s *factSink) Last() uint64 {
 		return 0
 	}
 	return s.stream.Last()
-}
-
-// startMirror begins to recognise the copies of what the other connections to a link's
-// switch bring. Nothing has come yet.
-func (s *factSink) startMirror(l *link) {
-	s.mirror = mirror.New(s.link, s.limit)
-	s.unwatch = s.m.o.Applied(func(f *fsmpb.Fact) { // which holds the replica's lock
-		if f != nil && !l.sibling(f.Link) {
-			return
-		}
-		s.beforeClaim(func(m *mirror.Mirror) {
-			if f == nil { // the state comes from a snapshot, which has most of what waits here
-				m.Restart()
-			} else if m.CommitLate(f, s.m.o.Late()); !m.LacksMonitors() {
-				return
-			}
-			s.tellMonitors(m, l)
-		})
-	})
-	s.beforeClaim(func(m *mirror.Mirror) { s.tellMonitors(m, l) })
-}
-
-// tellMonitors tells the mirror what the driven connection monitors.
-func (s *factSink) tellMonitors(m *mirror.Mirror, l *link) {
-	v := s.m.o.Replica.View()
-	sw, _ := v.Switch(l.config.Load().Switch)
-	for d := range v.MonitoredIn(sw.GetName(), fsm.MonitorEpoch(sw)) {
-		m.Watched(d.Id, sw.GetEpoch())
-	}
-	m.Follow(sw)
-}
-
-// stopMirror ends the recognition: what comes from now on is no copy.
-func (s *factSink) stopMirror() {
-	s.mu.Lock()
-	unwatch := s.unwatch
-	s.mirror, s.unwatch = nil, func() {}
-	s.mu.Unlock()
-	unwatch()
-}
-
-// beforeClaim runs f with the mirror, if there is one and the link isn't claimed yet.
-func (s *factSink) beforeClaim(f func(*mirror.Mirror)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.mirror != nil && s.stream == nil {
-		f(s.mirror)
-	}
 }
 
 // quiet is for how long the connection has brought no event.
@@ -204,15 +149,16 @@ func (s *factSink) eventAt() time.Time {
 // backlog reports whether the connection is not being read because the sink is full.
 func (s *factSink) backlog() bool { return s.sending.Load() > 0 }
 
-// open starts the epoch: first says what stands before everything kept. all says
-// that the old epoch's connection was read until now.
-func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool) {
+// open starts the epoch: first says what stands before everything kept. It returns how many devices
+// a buffer has continued without a gap.
+func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int) (covered int) {
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("facts of link "+s.link, unapplied)
 	inherited, left := s.resumed, s.kept
-	if s.mirror != nil {
-		inherited, left = s.inherit(all)
+	if s.buffer != nil {
+		covered = s.buffer.Covered()
+		inherited, left = s.inherit()
 	}
 	gap := s.gap()
 	s.cover.reported = gap != ""
@@ -234,6 +180,7 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int, all bool
 	close(s.opened)
 	s.mu.Unlock()
 	s.place(len(left))
+	return covered
 }
 
 // send numbers a fact and puts it on its way.
@@ -258,7 +205,7 @@ func (s *factSink) send(f *fsmpb.Fact) {
 // close forgets what did not take effect.
 func (s *factSink) close() {
 	s.cancel()
-	s.stopMirror()
+	s.stopBuffer()
 	if s.stream != nil {
 		s.stream.Close()
 	}

@@ -26,6 +26,8 @@ type LinkInfo struct {
 	Via                   string        // the node that relays it; empty: none
 	Silent                time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
 	Mismatches            uint64        // calls of which a hot standby did not hear what the driven link brought
+	// Covered counts the devices that this connection would continue without a gap if it became active.
+	Covered int
 }
 
 // Standing is how well this node could lead: each link that it could drive at once counts,
@@ -47,6 +49,7 @@ func (m *Manager) Status() (all []LinkInfo) {
 	leading := m.leads()
 	for _, l := range m.all() {
 		n := l.status()
+		n.Covered = l.covered()
 		if n.State == StandingBy && leading {
 			n.State = Spare
 		}
@@ -56,6 +59,16 @@ func (m *Manager) Status() (all []LinkInfo) {
 		return cmp.Or(cmp.Compare(a.Switch, b.Switch), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Name, b.Name))
 	})
 	return all
+}
+
+func (l *link) covered() (n int) {
+	l.mu.Lock()
+	h := l.standby
+	l.mu.Unlock()
+	if h != nil {
+		h.sink.beforeClaim(func(b buffer) { n = b.Covered() })
+	}
+	return n
 }
 
 func (l *link) status() LinkInfo {

@@ -40,6 +40,12 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 	if s.LogMS != 0 && m.o.LogTime != nil {
 		m.o.LogTime.LeaderTime(s.LogMS)
 	}
+	if s.Round != nil {
+		m.logProbe(s.Round)
+	}
+	if s.Release != nil {
+		m.released.add(s.Release)
+	}
 	for _, l := range m.all() {
 		sw := l.config.Load().Switch
 		if others, ok := s.Switches[sw]; ok {
@@ -68,6 +74,9 @@ func (m *Manager) paths(needed []string) placement.Report {
 			p.Activity, p.Tunnelled = latest(p.Activity, o.Activity), p.Tunnelled && o.Tunnelled
 			if o.Standby > p.Standby {
 				p.Gap = o.Gap
+			}
+			if p.Proven = p.Proven || o.Proven; p.Proven {
+				p.Gap = false
 			}
 			p.Standby, p.Uncommitted = max(p.Standby, o.Standby), max(p.Uncommitted, o.Uncommitted)
 			if p.RTT == 0 || o.RTT != 0 && o.RTT < p.RTT {

@@ -40,7 +40,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 		reader = old.Node
 		if a.before == nil && !a.conn.Redelivers() && a.m.mayRead(old) {
 			if !a.reading { // else it stood by hot
-				a.sink.startMirror(a.link)
+				a.sink.startBuffer(a.link, a.conn)
 				a.read()
 			}
 			var err error
@@ -49,7 +49,8 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 			}
 		}
 	}
-	if err := a.consult(ctx, all); err != nil {
+	a.sink.withMirror(func(*mirrored) { a.sink.cover.all = all })
+	if err := a.consult(ctx); err != nil {
 		return err
 	}
 	a.needCover()
@@ -61,26 +62,32 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	}
 	a.epoch, a.leader.complete = claim.ID, false
 	a.inheritResumed(v, sw)
-	a.sink.open(a.epoch, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts, all)
+	covered := a.sink.open(a.epoch, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
 	a.read() // not before: what a driver kept may be more than the sink keeps
 	a.m.o.Mark(failover.Claimed, a.sw)
 	a.claimed = a.sink.Last()
 	a.fence()
-	a.log.Info("link claimed", "epoch", a.epoch, "term", a.leader.term, "before", sw.Epoch, "of", reader)
+	a.monitors.retryNow()
+	gaps := 0
+	if sw.Epoch != 0 && a.sink.resumed == nil && !a.conn.Redelivers() {
+		gaps = max(0, v.Demand(a.sw).Count-covered)
+	}
+	if a.m.o.Gaps != nil {
+		a.m.o.Gaps(a.sw, gaps)
+	}
+	a.log.Info("link claimed", "epoch", a.epoch, "term", a.leader.term, "before", sw.Epoch, "of", reader, "devices_with_gap", gaps)
 	return nil
 }
 
 // consult lets the placement policy move leadership before a claim that could lose events, which
-// another node's hot standby may have. After the claim they would belong to an old epoch. all says
-// that the old epoch's connection was read to its end.
-func (a *activeLink) consult(ctx context.Context, all bool) error {
+// another node's hot standby may have. After the claim they would belong to an old epoch.
+func (a *activeLink) consult(ctx context.Context) error {
 	p, v := a.m.placer.Load(), a.m.o.Replica.View()
 	sw, _ := v.Switch(a.sw)
 	if p == nil || sw.GetEpoch() == 0 || a.continues(v) || a.settings.Standby != Hot {
 		return nil
 	}
-	a.sink.beforeClaim(func(*mirror.Mirror) { a.sink.cover.all = all })
-	if own, _ := a.link.path(true); own.Standby >= mirror.Quiet && !own.Gap {
+	if own, _ := a.link.path(true); own.Proven || own.Standby >= mirror.Quiet && !own.Gap {
 		return nil
 	}
 	if err := p.consult(ctx, a.sw); err != nil {
@@ -114,14 +121,12 @@ func (a *activeLink) read() {
 	}
 }
 
-// fence asks the switch for its status: what it told while nobody listened isn't
-// known. Clients hear no status before the answer. It also ends the recognition of
-// copies: by then the switch has brought all that it said before the claim. Until
-// then no snapshot is asked for: an event that was taken for a copy by mistake would
-// be missing from the state for good.
+// fence requests the switch's status, which may have changed while no link was active. Clients
+// receive no status before the response, and no snapshot is requested: it must come after every
+// event that a device with a gap may mistake for a copy.
 func (a *activeLink) fence() {
 	a.conn.AskStatus(func() {
-		a.sink.stopMirror()
+		a.sink.fence()
 		last := a.sink.Last()
 		a.post(func() { a.fenced, a.claimed, a.monitors.answered = true, last, time.Now() })
 	})
@@ -215,14 +220,13 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 // time to settle.
 const maxSettle = 10
 
-// settledAt is when to claim, by limit, given since when all monitors are up. What the switch said
-// before they were is with the old leader alone. It has passed that point when no
-// copy of ours waits any more that came that long ago.
+// settledAt is when to claim, by limit, given since when all monitors are up. Only the old leader has
+// the events from before that, so the claim waits until the buffer finds them in the Raft log.
 func (a *activeLink) settledAt(up, limit time.Time) time.Time {
 	now := time.Now()
 	due := up.Add(handoverSettle)
-	a.sink.beforeClaim(func(m *mirror.Mirror) {
-		if !now.Before(due) && now.Before(up.Add(maxSettle*handoverSettle)) && m.WaitsSince(now.Add(-handoverSettle)) {
+	a.sink.beforeClaim(func(b buffer) {
+		if !now.Before(due) && now.Before(up.Add(maxSettle*handoverSettle)) && b.Unsettled() {
 			due = now.Add(10 * time.Millisecond)
 		}
 	})

@@ -170,7 +170,7 @@ func (w *worth) add(sw Switch, path Path, reach, intact, covers bool) {
 		return
 	}
 	w.reach += 1 + sw.Calls
-	if intact || covers {
+	if intact = intact || path.Proven; intact || covers {
 		w.cover += 1 + sw.Calls
 	}
 	if intact || covers && !path.Gap {

@@ -15,11 +15,28 @@ type Survey struct {
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
 	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
-	// Uncommitted and Gap.
+	// Uncommitted, Gap and Proven.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last
 	// received anything.
 	Driven map[string]time.Duration `json:",omitempty"`
+	// Round is sent by a standby to the node with the active link.
+	Round *Round `json:",omitempty"`
+	// Release is sent by the leader when the switch refuses a monitor for a limit.
+	Release *Release `json:",omitempty"`
+}
+
+// Round asks for a probe on a switch's active link, whose response goes into the Raft log.
+type Round struct {
+	Switch string
+	Number uint64
+}
+
+// Release asks hot standbys to stop their monitors on some devices of a switch, or on all.
+type Release struct {
+	Switch  string
+	All     bool     `json:",omitempty"`
+	Devices []string `json:",omitempty"`
 }
 
 // Never is the age of something that has not happened.
@@ -44,6 +61,8 @@ type Path struct {
 	Uncommitted time.Duration `json:",omitempty"`
 	// Gap says that a claim of this standby would be followed by messagesLost.
 	Gap bool `json:",omitempty"`
+	// Proven says that the standby has anchored every device, so that its age does not matter.
+	Proven bool `json:",omitempty"`
 	// RTT is the shortest recent round trip; 0: not measured.
 	RTT time.Duration `json:",omitempty"`
 }

@@ -9,11 +9,8 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/anchor"
 )
-
-// maxExcept bounds the devices that an inheritance leaves out, so that it fits into a log entry.
-// With more, every monitor is committed on its own.
-const maxExcept = 512
 
 // stamps are the epochs under which the state has the other connection's monitors and call IDs.
 type stamps struct {
@@ -73,6 +70,14 @@ func (m *Mirror) Monitors(device string) bool {
 	return m.ownMonitors[device].fact != nil || device == "" && len(m.ownMonitors) > 0
 }
 
+// OwnMonitors lists the facts of our connection's monitors.
+func (m *Mirror) OwnMonitors() (facts []*fsmpb.Fact) {
+	for _, u := range m.ownMonitors {
+		facts = append(facts, u.fact)
+	}
+	return facts
+}
+
 // Covers reports whether our connection has each wanted monitor that the other one had.
 func (m *Mirror) Covers(v *fsm.State, sw string) bool {
 	if v.MonitorsIn(sw, m.stamps.monitors) == m.ownTally {
@@ -121,7 +126,7 @@ func (m *Mirror) Inherit(v *fsm.State, sw *fsm.Switch, all bool) (h *fsmpb.Inher
 			}
 		}
 	}
-	if m.stamps.monitors == 0 || len(differ) > maxExcept {
+	if m.stamps.monitors == 0 || len(differ) > anchor.MaxExcept {
 		return h, m.stood(slices.Collect(maps.Keys(m.ownMonitors)), incomplete), events
 	}
 	h.MonitorEpoch, h.Except = m.stamps.monitors, slices.Sorted(maps.Keys(differ))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/anchor"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -226,46 +227,10 @@ func (m *Mirror) disagree(via, own string) {
 	}
 }
 
-// same tells whether two events are copies of one, but for their calls' names.
+// same reports whether two events are copies of one. Without the relay, private data counts too.
 func same(old, new *fsmpb.Fact) bool {
-	o, n := old.GetCall(), new.GetCall()
-	if o == nil && n == nil && old.Verbatim != nil && new.Verbatim != nil {
-		return sameRelayed(old, new)
-	}
-	if o == nil || n == nil {
-		return o == n && proto.Equal(old.GetAgent(), new.GetAgent()) && proto.Equal(old.GetFeature(), new.GetFeature()) && proto.Equal(old.GetPrivate(), new.GetPrivate())
-	}
-	return o.Type == n.Type && o.Cause == n.Cause && o.HasLocal == n.HasLocal && o.Local == n.Local &&
-		o.Subject.GetDevice() == n.Subject.GetDevice() && sameParty(o.Calling, n.Calling) && sameParty(o.Called, n.Called) &&
-		(o.Linkage == "" || n.Linkage == "" || o.Linkage == n.Linkage)
-}
-
-// sameRelayed is same for relayed events that are not about calls. Private data is not compared:
-// it may hold timestamps and identifiers that differ between links.
-func sameRelayed(old, new *fsmpb.Fact) bool {
-	o, n := old.GetAgent(), new.GetAgent()
-	return o.GetType() == n.GetType() && o.GetDevice() == n.GetDevice() && o.GetAgentId() == n.GetAgentId() && o.GetGroup() == n.GetGroup() &&
-		o.GetCause() == n.GetCause() && o.GetPending() == n.GetPending() &&
-		old.GetOther().GetName() == new.GetOther().GetName() && proto.Equal(old.GetFeature(), new.GetFeature())
-}
-
-// sameParty is proto.Equal without reflection, which would be half of what the
-// mirror does for an event.
-func sameParty(a, b *fsmpb.Party) bool {
-	return (a == nil) == (b == nil) && a.GetKind() == b.GetKind() && a.GetId() == b.GetId() && a.GetTypeOfNumber() == b.GetTypeOfNumber()
-}
-
-// callNames are the calls that an event names besides its own, in its order.
-func callNames(f *fsmpb.Fact) (names []string) {
-	e := f.GetCall()
-	if e == nil {
-		return nil
-	}
-	names = append(names, e.Subject.GetCall(), e.SecondaryOld.GetCall())
-	for _, c := range e.Connections {
-		names = append(names, c.NewConnection.GetCall(), c.OldConnection.GetCall())
-	}
-	return names
+	relayed := old.Verbatim != nil && new.Verbatim != nil
+	return anchor.Same(old, new) && (relayed || proto.Equal(old.GetAgent(), new.GetAgent()) && proto.Equal(old.GetPrivate(), new.GetPrivate()))
 }
 
 // learn pairs the other calls that two copies of one event name: a transfer may
@@ -274,7 +239,7 @@ func (m *Mirror) learn(theirs, ours *fsmpb.Fact) {
 	if theirs.Link == m.link {
 		return
 	}
-	a, b := callNames(theirs), callNames(ours)
+	a, b := anchor.CallIDs(theirs), anchor.CallIDs(ours)
 	if len(a) != len(b) {
 		return
 	}

@@ -1,0 +1,332 @@
+package anchor
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// maxSpareTexts bounds the text buffers that are kept for reuse.
+const maxSpareTexts = 1024
+
+// Buffer holds the facts of a connection that is not active, and pairs its events with those in
+// the Raft log. It is not safe for concurrent use.
+type Buffer struct {
+	sw, link string
+	limit    int // of size
+
+	streams   map[string]*stream // by device: those with a monitor on this connection
+	searching map[string]*stream // those without a final anchor
+	monitors  fsm.Tally          // of streams
+	others    []event            // facts that have no copy in the Raft log
+	size      int                // of others, and of all streams' events on both sides
+	seq       uint64
+	texts     [][]byte
+
+	stamps     stamps
+	ids        *callIDs
+	round      *Round // under way; nil: none
+	lastLogged time.Time
+	mismatches uint64
+}
+
+// stamps describe the connection whose facts were last committed: its epoch and link, and the
+// epochs under which the state has its monitors and call IDs.
+type stamps struct {
+	epoch           uint64
+	link            string
+	monitors, names uint64
+}
+
+// New returns a buffer for a connection of a link to sw. It is full at limit events.
+func New(sw *fsm.Switch, link string, limit int) *Buffer {
+	b := &Buffer{sw: sw.GetName(), link: link, limit: limit, streams: make(map[string]*stream), searching: make(map[string]*stream)}
+	b.follow(sw)
+	return b
+}
+
+func (b *Buffer) follow(sw *fsm.Switch) {
+	b.stamps = stamps{epoch: sw.GetEpoch(), link: sw.GetLink(), monitors: fsm.MonitorEpoch(sw), names: fsm.NameEpoch(sw)}
+}
+
+// Add takes the next fact of the standby's connection.
+func (b *Buffer) Add(f *fsmpb.Fact) {
+	b.seq++
+	e := event{Unread: driver.Unread{At: time.Now(), Device: Device(f)}, fact: f, seq: b.seq}
+	switch status := f.GetStatus().GetStatus(); {
+	case e.Device != "":
+		b.addEvent(e)
+	case f.GetMonitor() != nil:
+		b.setMonitor(f)
+	case status == fsm.StatusEnabled, status == fsm.StatusDisabled: // the monitors are gone
+		b.Forget()
+		b.monitors = fsm.Tally{}
+		clear(b.streams)
+		clear(b.searching)
+	case status == fsm.StatusMessagesLost, f.GetLost() != nil:
+		b.Forget()
+	case f.GetStatus() == nil: // the claim commits the present status
+		b.others = append(b.others, e)
+		b.size++
+	}
+}
+
+// AddUnread is Add for an event that has not been parsed. It reports false if it needs the fact.
+func (b *Buffer) AddUnread(u driver.Unread) bool {
+	if s := b.streams[u.Device]; s == nil || s.search != nil {
+		return false
+	}
+	var text []byte
+	if n := len(b.texts); n > 0 {
+		text, b.texts = b.texts[n-1], b.texts[:n-1]
+	}
+	u.Text = append(text, u.Text...)
+	b.seq++
+	b.addEvent(event{Unread: u, seq: b.seq})
+	return true
+}
+
+func (b *Buffer) addEvent(e event) {
+	if s := b.streams[e.Device]; s != nil {
+		s.own = append(s.own, e)
+		b.size++
+		b.advance(e.Device, s, e.fact)
+	}
+}
+
+func (b *Buffer) setMonitor(f *fsmpb.Fact) {
+	m := f.GetMonitor()
+	if s := b.streams[m.Device]; s != nil {
+		was := s.monitor.GetMonitor()
+		if m.Up && bytes.Equal(was.Data, m.Data) {
+			return
+		}
+		b.size -= len(s.own) + len(s.logged)
+		b.monitors.Remove(was.Device, was.Data)
+		delete(b.streams, m.Device)
+		delete(b.searching, m.Device)
+	}
+	if m.Up {
+		b.monitors.Add(m.Device, m.Data)
+		b.streams[m.Device] = &stream{monitor: f}
+		b.restart(m.Device)
+	}
+}
+
+// Commit takes the next fact of the switch that the state machine has applied; nil if the state
+// was replaced by a Raft snapshot.
+func (b *Buffer) Commit(f *fsmpb.Fact) {
+	if f == nil {
+		b.stamps = stamps{}
+		b.Forget()
+		return
+	}
+	if f.Epoch != b.stamps.epoch {
+		b.stamps = stamps{epoch: f.Epoch, link: f.Link, monitors: f.Epoch, names: f.Epoch}
+	}
+	switch body := f.Body.(type) {
+	case *fsmpb.Fact_Inheritance:
+		if h := body.Inheritance; fsm.Inherits(h, f.Ordinal) {
+			b.stamps.monitors, b.stamps.names = cmp.Or(h.MonitorEpoch, f.Epoch), cmp.Or(h.NameEpoch, f.Epoch)
+		}
+	case *fsmpb.Fact_Probe:
+		b.probed(body.Probe.Round)
+	case *fsmpb.Fact_Monitor:
+		if m := body.Monitor; !m.Unanswered && (!m.Stood || m.Incomplete) {
+			b.restart(m.Device)
+		}
+	case *fsmpb.Fact_Lost:
+		if body.Lost.Device == "" {
+			b.Forget()
+		}
+		b.restart(body.Lost.Device)
+	case *fsmpb.Fact_Status:
+		if body.Status.Status == fsm.StatusMessagesLost {
+			b.Forget()
+		}
+	default:
+		b.commitEvent(f)
+	}
+}
+
+func (b *Buffer) commitEvent(f *fsmpb.Fact) {
+	device := Device(f)
+	if device != "" {
+		b.lastLogged = time.Now()
+	}
+	if s := b.streams[device]; s != nil {
+		if b.Full() { // the standby's connection has stalled
+			b.Forget()
+		}
+		s.logged = append(s.logged, f)
+		b.size++
+		b.advance(device, s, f)
+	}
+}
+
+// advance evaluates a stream after event f was added to either side.
+func (b *Buffer) advance(device string, s *stream, f *fsmpb.Fact) {
+	q, ids := s.search, b.callIDs()
+	if q == nil {
+		b.pair(device, s)
+		return
+	}
+	if own, logged, ok := s.uniquePair(f, ids); ok {
+		b.settle(device, s, logged-own)
+		return
+	}
+	if from, to := s.overlap(q.offset); q.found && from < to && !ids.copies(s.logged[to-1+q.offset], s.own[to-1].fact) {
+		q.refute()
+	}
+}
+
+// settle makes an offset final. Pairs up to the last one that differs are discarded.
+func (b *Buffer) settle(device string, s *stream, offset int) {
+	from, to := s.overlap(offset)
+	for i := from; i < to; i++ {
+		if !Same(s.logged[i+offset], s.own[i].fact) {
+			from = i + 1
+		}
+	}
+	b.discard(s, from, from+offset)
+	s.search = nil
+	delete(b.searching, device)
+	b.pair(device, s)
+}
+
+// pair cancels the copies at the head of an anchored stream. A pair that differs removes the anchor.
+func (b *Buffer) pair(device string, s *stream) {
+	for ids := b.callIDs(); len(s.own) > 0 && len(s.logged) > 0; {
+		e, logged := &s.own[0], s.logged[0]
+		own := logged // if both have the same text
+		if e.fact != nil || e.Sum != logged.TextSum {
+			if own = e.parse(); own == nil {
+				b.discard(s, 1, 0)
+				continue
+			}
+			if !ids.copies(logged, own) {
+				b.mismatches++
+				ids.forget(logged.GetCall().GetSubject().GetCall())
+				b.discard(s, 1, 1)
+				b.startSearch(device, s)
+				return
+			}
+		}
+		ids.learn(logged, own)
+		b.discard(s, 1, 1)
+	}
+}
+
+// parse returns the event's fact; nil if the driver has no use for the event.
+func (e *event) parse() *fsmpb.Fact {
+	if e.fact == nil {
+		e.fact = e.Reader.Read(e.Device, e.Text)
+		if e.fact != nil && e.fact.Verbatim.GetSecret() == nil && e.fact.GetCall().GetType() != fsmpb.EventType_DIGITS_DIALED {
+			e.fact.TextSum = e.Sum // a checksum would give a short secret away
+		}
+	}
+	return e.fact
+}
+
+// parseAll parses a stream's own events, and drops those without a fact.
+func (b *Buffer) parseAll(s *stream) {
+	n := len(s.own)
+	for i := range s.own {
+		s.own[i].parse()
+	}
+	s.own = slices.DeleteFunc(s.own, func(e event) bool { return e.fact == nil })
+	b.size -= n - len(s.own)
+}
+
+// discard drops the first events of both sides.
+func (b *Buffer) discard(s *stream, own, logged int) {
+	for _, e := range s.own[:own] {
+		if e.Text != nil && len(b.texts) < maxSpareTexts {
+			b.texts = append(b.texts, e.Text[:0])
+		}
+	}
+	s.own, s.logged = dropFirst(s.own, own), dropFirst(s.logged, logged)
+	b.size -= own + logged
+}
+
+// dropFirst removes n elements in constant time each. An emptied list reuses its last element.
+func dropFirst[T any](list []T, n int) []T {
+	clear(list[:n])
+	if n > 0 && n == len(list) {
+		return list[n-1 : n-1]
+	}
+	return list[n:]
+}
+
+func (b *Buffer) startSearch(device string, s *stream) {
+	b.parseAll(s)
+	s.search, b.searching[device] = new(search), s
+}
+
+// restart drops a device's anchor and events.
+func (b *Buffer) restart(device string) {
+	if s := b.streams[device]; s != nil {
+		b.discard(s, len(s.own), len(s.logged))
+		b.startSearch(device, s)
+	}
+}
+
+// Forget drops all anchors and events.
+func (b *Buffer) Forget() {
+	for device := range b.streams {
+		b.restart(device)
+	}
+	b.others, b.size = nil, 0
+}
+
+// Full reports whether the buffer has reached its limit.
+func (b *Buffer) Full() bool { return b.size >= b.limit }
+
+// Mismatches counts the pairs that differed.
+func (b *Buffer) Mismatches() uint64 { return b.mismatches }
+
+// Monitors reports whether the connection has a monitor on a device, or on any if device is empty.
+func (b *Buffer) Monitors(device string) bool {
+	return b.streams[device] != nil || device == "" && len(b.streams) > 0
+}
+
+// Oldest returns when the oldest event arrived that the Raft log is known to lack; zero if there is none.
+func (b *Buffer) Oldest() (oldest time.Time) {
+	for _, s := range b.streams {
+		if at := b.uncommittedSince(s); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
+			oldest = at
+		}
+	}
+	return oldest
+}
+
+// Unheard counts the devices with an event from before some time, since which the Raft log has
+// received no event at all.
+func (b *Buffer) Unheard(before time.Time) (n int) {
+	for _, s := range b.streams {
+		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
+			n++
+		}
+	}
+	return n
+}
+
+func (b *Buffer) uncommittedSince(s *stream) time.Time {
+	next := 0
+	if q := s.search; q != nil && !q.found {
+		return time.Time{}
+	} else if q != nil {
+		_, next = s.overlap(q.offset)
+	}
+	for i := next; i < len(s.own); i++ {
+		if s.own[i].parse() != nil {
+			return s.own[i].At
+		}
+	}
+	return time.Time{}
+}

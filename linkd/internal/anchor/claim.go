@@ -1,0 +1,165 @@
+package anchor
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// MaxExcept bounds the devices that an inheritance leaves out, so that it fits into a log entry.
+// With more, every monitor is committed on its own.
+const MaxExcept = 512
+
+// Covered counts the devices that a claim would continue without a gap.
+func (b *Buffer) Covered() int { return len(b.streams) - b.uncovered() }
+
+// Covers reports whether a claim would leave no gap for a device that clients want.
+func (b *Buffer) Covers(v *fsm.State) bool {
+	for device, s := range b.searching {
+		if d, _ := v.Device(b.sw, device); v.Wanted(d) && !s.covered() {
+			return false
+		}
+	}
+	if len(b.streams) > 0 && v.MonitorsIn(b.sw, b.stamps.monitors) == b.monitors {
+		return true
+	}
+	for d := range v.Devices(b.sw) {
+		if v.Wanted(d) && !d.Refused && d.Silent == 0 && b.streams[d.Id] == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// Inherit returns the facts that begin the connection's epoch in state v: the inheritance, the
+// monitors that it does not include, and the backlog in its order. The monitor of a device that is
+// not covered is marked incomplete, and that device's backlog is a guess.
+//
+// From then on the buffer holds only the copies to skip, and takes only calls of Judge and Fence.
+func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, monitors, events []*fsmpb.Fact) {
+	if sw.Lingered { // clients have seen all calls end
+		b.Forget()
+	}
+	differ := make(map[string]bool)
+	for device, s := range b.searching {
+		if s.gap = !s.covered(); s.gap {
+			differ[device] = true
+		}
+		b.settle(device, s, s.guess(b.callIDs()))
+	}
+	for device, s := range b.searching { // its call IDs have disproved the offset
+		s.gap, differ[device] = true, true
+		b.discard(s, 0, len(s.logged))
+	}
+	events = b.takeBacklog()
+	h = new(fsmpb.Inheritance)
+	if len(b.streams) == 0 {
+		return h, nil, events
+	}
+	if b.callIDs().equal {
+		h.NameEpoch = b.stamps.names
+	}
+	b.compareMonitors(v, differ)
+	if b.stamps.monitors == 0 || len(differ) > MaxExcept {
+		return h, b.monitorFacts(slices.Sorted(maps.Keys(b.streams))), events
+	}
+	h.MonitorEpoch, h.Except = b.stamps.monitors, slices.Sorted(maps.Keys(differ))
+	return h, b.monitorFacts(h.Except), events
+}
+
+func (b *Buffer) takeBacklog() (events []*fsmpb.Fact) {
+	backlog := b.others
+	for _, s := range b.streams {
+		if len(s.own) > 0 {
+			backlog, s.own = append(backlog, s.own...), nil
+		}
+	}
+	b.others, b.size = nil, b.size-len(backlog)
+	slices.SortFunc(backlog, func(x, y event) int { return cmp.Compare(x.seq, y.seq) })
+	for i := range backlog {
+		if f := backlog[i].parse(); f != nil {
+			events = append(events, f)
+		}
+	}
+	return events
+}
+
+// compareMonitors adds the devices whose monitors differ from the state's. If none does, the
+// checksums show it at once.
+func (b *Buffer) compareMonitors(v *fsm.State, differ map[string]bool) {
+	if v.MonitorsIn(b.sw, b.stamps.monitors) == b.monitors {
+		return
+	}
+	for d := range v.MonitoredIn(b.sw, b.stamps.monitors) {
+		if s := b.streams[d.Id]; s == nil || !bytes.Equal(s.monitor.GetMonitor().Data, d.MonitorData) {
+			differ[d.Id] = true
+		}
+	}
+	for device := range b.streams {
+		if d, _ := v.Device(b.sw, device); d.GetId() != device || d.MonitoredEpoch != b.stamps.monitors {
+			differ[device] = true
+		}
+	}
+}
+
+func (b *Buffer) monitorFacts(devices []string) (facts []*fsmpb.Fact) {
+	for _, device := range devices {
+		if s := b.streams[device]; s != nil {
+			m := s.monitor.GetMonitor()
+			m.Stood, m.Incomplete = true, s.gap
+			facts = append(facts, s.monitor)
+		}
+	}
+	return facts
+}
+
+// Verdict says what to do with a fact that arrives after the claim.
+type Verdict int
+
+// The verdicts.
+const (
+	Commit         Verdict = iota // it is new
+	Skip                          // the Raft log has it
+	CommitAfterGap                // it is not the copy that was due, so the device's anchor was wrong
+)
+
+// Judge takes a fact that arrives after the claim.
+func (b *Buffer) Judge(f *fsmpb.Fact) Verdict {
+	if status := f.GetStatus().GetStatus(); status == fsm.StatusEnabled || status == fsm.StatusDisabled {
+		b.Forget()
+	}
+	s := b.streams[cmp.Or(Device(f), f.GetMonitor().GetDevice())]
+	if s == nil || len(s.logged) == 0 {
+		return Commit
+	}
+	ids := b.callIDs()
+	if f.GetMonitor() == nil && ids.copies(s.logged[0], f) {
+		ids.learn(s.logged[0], f)
+		b.discard(s, 0, 1)
+		return Skip
+	}
+	b.discard(s, 0, len(s.logged))
+	if s.gap || f.GetMonitor() != nil {
+		return Commit
+	}
+	b.mismatches++
+	return CommitAfterGap
+}
+
+// Fence notes the switch's first response after the claim. Devices with a gap skip nothing more,
+// so that their snapshots correct any event that was mistaken for a copy. The others skip their
+// copies however late they come.
+func (b *Buffer) Fence() {
+	for _, s := range b.streams {
+		if s.gap {
+			b.discard(s, 0, len(s.logged))
+		}
+	}
+}
+
+// Drained reports whether no copy is left to skip after the claim.
+func (b *Buffer) Drained() bool { return b.size == 0 }

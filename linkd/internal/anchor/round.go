@@ -1,0 +1,81 @@
+package anchor
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+// Round is one sequence of the probes A, L and B.
+type Round struct {
+	// Number identifies the round among those of all standbys. Probe L carries it.
+	Number uint64
+	// Logged is closed when probe L has been committed.
+	Logged chan struct{}
+	logged bool
+}
+
+// Searching counts the devices that need another round, and those among them that are not covered.
+func (b *Buffer) Searching() (provisional, uncovered int) { return len(b.searching), b.uncovered() }
+
+// Unsettled reports whether a planned claim should wait for further rounds.
+func (b *Buffer) Unsettled() bool { return b.uncovered() > 0 }
+
+func (b *Buffer) uncovered() (n int) {
+	for _, s := range b.searching {
+		if !s.covered() {
+			n++
+		}
+	}
+	return n
+}
+
+// Begin starts a round in the place of the response to probe A, and abandons any earlier one.
+func (b *Buffer) Begin() *Round {
+	b.round = &Round{Number: rand.Uint64(), Logged: make(chan struct{})}
+	for _, s := range b.searching {
+		s.search.current = &lengths{own: len(s.own)}
+	}
+	return b.round
+}
+
+func (b *Buffer) probed(number uint64) {
+	r := b.round
+	if r == nil || r.Number != number || r.logged {
+		return
+	}
+	for _, s := range b.searching {
+		if at := s.search.current; at != nil {
+			at.logged = len(s.logged)
+		}
+	}
+	r.logged = true
+	close(r.Logged)
+}
+
+// Finish ends a round in the place of the response to probe B. v is the state after probe L.
+func (b *Buffer) Finish(r *Round, v *fsm.State) {
+	if r != b.round || !r.logged {
+		return
+	}
+	b.round = nil
+	if sw, _ := v.Switch(b.sw); sw.GetEpoch() == b.stamps.epoch {
+		b.follow(sw) // the buffer may have missed the epoch's inheritance
+	}
+	now := time.Now()
+	for device, s := range b.searching {
+		// Probe L proves nothing about a device that the active link does not monitor.
+		if d, _ := v.Device(b.sw, device); s.search.current == nil || !v.Reported(d) {
+			continue
+		}
+		s.finishRound(b.callIDs(), now)
+		switch q := s.search; {
+		case q.agreed < MaxLag:
+		case q.found:
+			b.settle(device, s, q.offset)
+		default: // the sequences differ somewhere, which refutes every offset
+			b.restart(device)
+		}
+	}
+}

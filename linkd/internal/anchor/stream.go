@@ -1,0 +1,147 @@
+package anchor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+const (
+	// MinAgreement is how long rounds must have agreed on an offset before a device is covered.
+	MinAgreement = 250 * time.Millisecond
+	// MaxLag is how long a response is assumed to overtake an event at most. An offset on which
+	// rounds have agreed for this long is final.
+	MaxLag = 5 * time.Second
+)
+
+// event is an event of the standby's connection. Most are never parsed, because the checksum of
+// their text equals that of the committed copy.
+type event struct {
+	driver.Unread
+	fact *fsmpb.Fact // nil: not parsed
+	seq  uint64      // order of arrival among all devices
+}
+
+// stream is one device's events on the standby's connection and in the Raft log.
+//
+// While search is set, own and logged hold all events since it began. Otherwise the anchor is
+// final: they hold the unpaired events, and one of them is empty.
+type stream struct {
+	monitor *fsmpb.Fact
+	own     []event
+	logged  []*fsmpb.Fact
+	search  *search
+	gap     bool // after the claim: the device was not covered, so logged is a guess
+}
+
+// search is the evidence about a stream's offset, by which own[i] is a copy of logged[i+offset].
+type search struct {
+	// first and current are the stream's lengths in its first round and in the one under way.
+	first, current *lengths
+
+	found    bool // offset is consistent with all events and with the last round
+	offset   int
+	since    time.Time     // of the first round with the present result
+	agreed   time.Duration // from then to the last round
+	disputed bool          // an earlier offset was refuted, so a monitor may be lagging
+}
+
+// lengths are the number of own events at probe A and of logged events at probe L.
+type lengths struct{ own, logged int }
+
+// covered reports whether the stream's remainder can be trusted.
+func (s *stream) covered() bool {
+	q := s.search
+	return q == nil || q.found && !q.disputed && q.agreed >= MinAgreement
+}
+
+// overlap returns the range of own events that have a logged counterpart at an offset.
+func (s *stream) overlap(offset int) (from, to int) {
+	from = max(0, -offset)
+	return from, max(from, min(len(s.own), len(s.logged)-offset))
+}
+
+// consistent reports whether all pairs at an offset are copies.
+func (s *stream) consistent(offset int, ids *callIDs) bool {
+	from, to := s.overlap(offset)
+	for i := to - 1; i >= from; i-- {
+		if !ids.copies(s.logged[i+offset], s.own[i].fact) {
+			return false
+		}
+	}
+	return true
+}
+
+// refute drops the provisional offset.
+func (q *search) refute() {
+	q.found, q.disputed, q.since, q.agreed = false, true, time.Time{}, 0
+}
+
+// finishRound evaluates a round at probe B.
+func (s *stream) finishRound(ids *callIDs, now time.Time) {
+	q, at := s.search, s.search.current
+	if q.current = nil; q.first == nil {
+		q.first = at
+	}
+	least, most := at.logged-len(s.own), at.logged-at.own
+	if q.found && (q.offset < least || q.offset > most) {
+		q.refute()
+	}
+	if !q.found {
+		if offset, ok := s.onlyOffset(least, most, ids); ok {
+			q.found, q.offset, q.since = true, offset, now
+		} else if q.since.IsZero() {
+			q.since = now
+		}
+	}
+	q.agreed = now.Sub(q.since)
+}
+
+// onlyOffset returns the consistent offset in a range, if there is exactly one.
+func (s *stream) onlyOffset(least, most int, ids *callIDs) (offset int, ok bool) {
+	n := 0
+	for candidate := least; candidate <= most && n < 2; candidate++ {
+		if s.consistent(candidate, ids) {
+			offset, n = candidate, n+1
+		}
+	}
+	return offset, n == 1
+}
+
+// uniquePair finds the two copies of an event that occurs only once. Events from before the first
+// round do not count: one side may lack them and have a later, equal event instead.
+func (s *stream) uniquePair(f *fsmpb.Fact, ids *callIDs) (own, logged int, ok bool) {
+	first := s.search.first
+	if first == nil || !beginsConnection(f.GetCall()) {
+		return 0, 0, false
+	}
+	own = onlyIndex(s.own, func(e event) bool { return Same(f, e.fact) })
+	logged = onlyIndex(s.logged, func(l *fsmpb.Fact) bool { return Same(f, l) })
+	return own, logged, own >= first.own && logged >= first.logged && ids.sameCall(s.logged[logged], s.own[own].fact)
+}
+
+// onlyIndex returns the index of the only element that matches; -1 if none or several do.
+func onlyIndex[T any](list []T, match func(T) bool) int {
+	i := slices.IndexFunc(list, match)
+	if i < 0 || slices.ContainsFunc(list[i+1:], match) {
+		return -1
+	}
+	return i
+}
+
+// guess returns the most likely offset of a stream that is not covered: the one with the longest
+// overlap, or else the one by which no own event has been committed.
+func (s *stream) guess(ids *callIDs) int {
+	best, longest := len(s.logged), 0
+	if q := s.search; q.found && !q.disputed {
+		return q.offset
+	}
+	for offset := len(s.logged) - 1; offset > -len(s.own); offset-- {
+		if from, to := s.overlap(offset); to-from > longest && s.consistent(offset, ids) {
+			best, longest = offset, to-from
+		}
+	}
+	return best
+}
