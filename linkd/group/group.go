@@ -154,5 +154,8 @@ func (g *Group) Configuration() raft.Configuration {
 	return r.GetConfiguration().Configuration()
 }
 
+// Membership is the latest configuration with its index, for a change of it. Call it after Start.
+func (g *Group) Membership() consensus.Membership { return g.late.node.Load().Membership() }
+
 // settle is the time that the cluster may take to agree on something at start.
 const settle = 10 * time.Second

@@ -35,12 +35,8 @@ func (n *Members) begin(ctx context.Context) (now []raft.Server, index uint64, e
 	case <-ctx.Done():
 		return nil, 0, nil, context.Cause(ctx)
 	}
-	f := n.Raft().GetConfiguration()
-	if err := f.Error(); err != nil {
-		end()
-		return nil, 0, nil, err
-	}
-	return f.Configuration().Servers, f.Index(), end, nil
+	latest := n.Membership()
+	return latest.Servers, latest.Index, end, nil
 }
 
 // admit makes an applicant a member, without a vote at first; or gives a member its new

@@ -5,6 +5,8 @@
 //   - heartbeat.go: heartbeats change no state outside Raft's main loop (hashicorp/raft#695).
 //   - inbound.go: received entries are verified, and only matched entries are committed.
 //   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
+//   - snapshot.go: a node's own snapshot never replaces a later one from the leader (#248).
+//   - membership.go: the latest configuration is known with its index.
 //   - followers.go: replication to a returning follower resumes without back-off.
 //   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.
 //   - compaction.go: the leader keeps the entries that a reachable follower still needs.

@@ -49,6 +49,7 @@ type scripted struct {
 	state   *journal
 	leader  *raft.InmemTransport
 	members raft.Configuration
+	snaps   raft.SnapshotStore
 }
 
 func withFollower(t *testing.T, test func(*scripted)) {
@@ -58,7 +59,7 @@ func withFollower(t *testing.T, test func(*scripted)) {
 		_, f.leader = raft.NewInmemTransport("l")
 		f.leader.Connect("f", wire)
 		c, logs, snaps := raft.DefaultConfig(), monotonicLog{raft.NewInmemStore()}, raft.NewInmemSnapshotStore()
-		c.LocalID, c.Logger = "f", hclog.NewNullLogger()
+		c.LocalID, c.Logger, f.snaps = "f", hclog.NewNullLogger(), snaps
 		err := raft.BootstrapCluster(c, logs, logs, snaps, wire, f.members)
 		if err == nil {
 			f.Node, err = Start(c, f.state, logs, logs, snaps, wire)

@@ -40,8 +40,14 @@ func (n *Node) install(rpc raft.RPC) (any, error) {
 		return &raft.InstallSnapshotResponse{Term: q.Term, Success: true}, nil
 	}
 	staleTail := r.LastIndex() >= q.LastLogIndex
+	n.completing <- struct{}{}
+	defer func() { n.installed.Add(1); <-n.completing }()
 	response, err := n.call(rpc)
-	if a, ok := response.(*raft.InstallSnapshotResponse); ok && a.Success && staleTail {
+	if a, ok := response.(*raft.InstallSnapshotResponse); !ok || !a.Success {
+		return response, err
+	}
+	n.members.reset(Membership{raft.DecodeConfiguration(q.Configuration), q.ConfigurationIndex})
+	if staleTail {
 		err = n.forgetTail(q)
 	}
 	return response, err

@@ -25,6 +25,10 @@ type Node struct {
 	followers followers
 	pipelines sync.Map // *pipeline keys
 	gate      gate
+	members   memberships
+
+	completing chan struct{} // one slot: the snapshot that is being completed or installed
+	installed  atomic.Uint64 // installations that have ended
 
 	ctx     context.Context
 	stop    context.CancelFunc
@@ -37,10 +41,13 @@ func Start(c *raft.Config, fsm raft.FSM, logs raft.LogStore, stable raft.StableS
 	n := &Node{
 		config: *c, logs: logs, wire: wire,
 		rpcs: make(chan raft.RPC), beats: make(chan raft.RPC, 1), installs: make(chan raft.RPC),
-		gate: gate{turn: make(chan struct{}, 1)},
+		gate: gate{turn: make(chan struct{}, 1)}, completing: make(chan struct{}, 1),
+	}
+	if err := n.members.load(logs, snaps); err != nil {
+		return nil, err
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
-	r, err := raft.NewRaft(c, fsm, compaction{logs, n}, stable, snaps, transport{wire, n})
+	r, err := raft.NewRaft(c, n.orderSnapshots(fsm), membershipLog{compaction{logs, n}}, stable, snaps, transport{wire, n})
 	if err != nil {
 		n.stop()
 		return nil, err

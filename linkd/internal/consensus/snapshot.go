@@ -1,0 +1,76 @@
+package consensus
+
+import (
+	"errors"
+
+	"github.com/hashicorp/raft"
+)
+
+// Raft writes its own snapshots concurrently with installing the leader's, and keeps the index of
+// whichever completes last. If that is its own, its last index falls back, and it votes for a
+// candidate that lacks entries which it has acknowledged (hashicorp/raft#248). So snapshots
+// complete one at a time, and an own snapshot is discarded if an installation has ended since it
+// was taken.
+
+var errSuperseded = errors.New("superseded by the leader's snapshot")
+
+// orderSnapshots returns the state machine that the library sees.
+func (n *Node) orderSnapshots(fsm raft.FSM) raft.FSM {
+	if batching, ok := fsm.(raft.BatchingFSM); ok {
+		return batchingFSM{orderedFSM{fsm, n}, batching}
+	}
+	return orderedFSM{fsm, n}
+}
+
+type orderedFSM struct {
+	raft.FSM
+	n *Node
+}
+
+func (f orderedFSM) Snapshot() (raft.FSMSnapshot, error) {
+	s, err := f.FSM.Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	return &ownSnapshot{FSMSnapshot: s, n: f.n, installed: f.n.installed.Load()}, nil
+}
+
+type batchingFSM struct {
+	orderedFSM
+	batching raft.BatchingFSM
+}
+
+func (f batchingFSM) ApplyBatch(logs []*raft.Log) []any { return f.batching.ApplyBatch(logs) }
+
+// ownSnapshot holds Node.completing from the end of Persist until Release. In between, Raft
+// closes the sink, records the index and compacts the log.
+type ownSnapshot struct {
+	raft.FSMSnapshot
+	n          *Node
+	installed  uint64 // Node.installed when it was taken
+	completing bool
+}
+
+func (s *ownSnapshot) Persist(sink raft.SnapshotSink) error {
+	if err := s.FSMSnapshot.Persist(unclosed{sink}); err != nil {
+		return err
+	}
+	s.n.completing <- struct{}{}
+	s.completing = true
+	if s.n.installed.Load() != s.installed {
+		return errSuperseded
+	}
+	return nil
+}
+
+func (s *ownSnapshot) Release() {
+	if s.completing {
+		<-s.n.completing
+	}
+	s.FSMSnapshot.Release()
+}
+
+// unclosed leaves it to Raft to close or cancel a sink.
+type unclosed struct{ raft.SnapshotSink }
+
+func (unclosed) Close() error { return nil }
