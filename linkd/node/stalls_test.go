@@ -23,9 +23,10 @@ import (
 type host struct {
 	raft.LogStore
 	clock.Clock
-	writeTime atomic.Int64 // nanoseconds
-	offset    atomic.Int64 // of the wall clock
-	dead      atomic.Bool  // its node opens no more connections
+	writeTime atomic.Int64         // nanoseconds
+	offset    atomic.Int64         // of the wall clock
+	dead      atomic.Bool          // its node opens no more connections
+	line      atomic.Pointer[line] // towards the host; nil: unlimited
 	onWrite   atomic.Pointer[func()]
 	onLine    sync.Map // func() by the text of a line
 }
@@ -94,7 +95,11 @@ func (v *stalling) up(ids ...string) {
 				if v.hosts[id].dead.Load() {
 					return nil, net.ErrClosed
 				}
-				return v.net.Dialer(id)(ctx, to)
+				c, err := v.net.Dialer(id)(ctx, to)
+				if h := v.hosts[to]; err == nil && h != nil && h.line.Load() != nil {
+					c = slowConn{c, h.line.Load()}
+				}
+				return c, err
 			},
 			Logger: hookedLog{hclog.NewNullLogger(), v.hosts[id]}, Self: &fsmpb.Node{Id: id, Level: fsm.MaxLevel, RaftAddress: id},
 			Settings: &fsmpb.Settings{}, Failover: recorder(v.t), Fatal: func(err error) { v.t.Errorf("%s: %v", id, err) },

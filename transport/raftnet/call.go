@@ -91,7 +91,7 @@ func (p *Port) runCaller(address string, at *dialing) {
 		close(at.ready)
 		return
 	}
-	at.caller = &caller{out: newOutbox(c, p.cfg.IdleTimeout), setup: time.Since(began), sent: make(chan uint64, 1), waiting: make(map[uint64]chan answer)}
+	at.caller = &caller{conn: c, out: newOutbox(c, p.cfg.IdleTimeout), setup: time.Since(began), sent: make(chan uint64, 1), waiting: make(map[uint64]chan answer)}
 	close(at.ready)
 	var wg sync.WaitGroup
 	wg.Go(at.caller.out.run)
@@ -99,12 +99,12 @@ func (p *Port) runCaller(address string, at *dialing) {
 		if err := p.watch(at.caller, address); err != nil {
 			p.cfg.Logger.Warn("replacing silent connections: a firewall may have dropped them", "to", c.peer.NodeID)
 			forget()
-			p.raft.closeDialed(c.peer.NodeID)
+			p.raft.closeDialed(c.peer.NodeID, 2*at.caller.patience())
 			at.caller.out.fail(err)
 		}
 	})
 	if err = at.caller.read(p.cfg.IdleTimeout); errors.Is(err, os.ErrDeadlineExceeded) {
-		p.raft.closeDialed(c.peer.NodeID)
+		p.raft.closeDialed(c.peer.NodeID, p.cfg.IdleTimeout/2)
 	}
 	forget() // first, so that whoever hears of the end gets a new connection
 	at.caller.out.fail(err)
@@ -113,6 +113,7 @@ func (p *Port) runCaller(address string, at *dialing) {
 
 // caller is the calling half of a peer connection.
 type caller struct {
+	conn   *conn
 	out    *outbox
 	setup  time.Duration // of its handshake: at least two round trips
 	frames atomic.Uint64 // received

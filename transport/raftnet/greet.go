@@ -219,10 +219,13 @@ func (p *Port) connect(ctx context.Context, kind byte, address string, secured b
 	defer unhook()
 
 	talk := raw
+	if kind == kindRaft {
+		talk = &patientConn{Conn: raw}
+	}
 	var names []string
 	want := p.cfg.NodeAt(host)
 	if secured {
-		t := tls.Client(raw, p.ids.config(x509.ExtKeyUsageServerAuth))
+		t := tls.Client(talk, p.ids.config(x509.ExtKeyUsageServerAuth))
 		if err := t.HandshakeContext(ctx); err != nil {
 			if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 				err = fmt.Errorf("the other node closed the connection: has it the cluster's secret, too? %w", err)

@@ -19,7 +19,7 @@ var errStale = errors.New("the connection is silent although a new one works")
 
 // watch returns errStale once the connection has proved stale, and nil when it ends otherwise.
 func (p *Port) watch(c *caller, address string) error {
-	patience := min(max(c.setup, minPatience), time.Second)
+	patience := c.patience()
 	idle := time.NewTicker(p.cfg.IdleTimeout / 3)
 	defer idle.Stop()
 	for {
@@ -36,12 +36,18 @@ func (p *Port) watch(c *caller, address string) error {
 			if c.ping(); !c.silent(seen, patience) {
 				break
 			}
+			if c.conn.transferring(patience) { // the ping waits behind a large call
+				continue
+			}
 			if p.answers(c, address) && c.silent(seen, patience) {
 				return errStale
 			}
 		}
 	}
 }
+
+// patience is how long a response may take before the connection is doubted.
+func (c *caller) patience() time.Duration { return min(max(c.setup, minPatience), time.Second) }
 
 // silent waits, and reports whether the connection is still open and has had no frame since the
 // count seen.
@@ -69,12 +75,13 @@ func (p *Port) answers(c *caller, address string) bool {
 	return err == nil
 }
 
-// closeDialed closes the Raft streams that this node opened to another.
-func (l *streamLayer) closeDialed(node string) {
+// closeDialed closes the Raft streams that this node opened to another. It spares those that were
+// transferring within the given time: they work, and their load may have caused the silence.
+func (l *streamLayer) closeDialed(node string, within time.Duration) {
 	var stale []*stream
 	l.mu.Lock()
 	for s := range l.open {
-		if !s.accepted && s.peer.NodeID == node {
+		if !s.accepted && s.peer.NodeID == node && !s.transferring(within) {
 			stale = append(stale, s)
 		}
 	}

@@ -7,7 +7,7 @@
 //   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
 //   - snapshot.go: a node's own snapshot never replaces a later one from the leader (#248).
 //   - membership.go: the latest configuration is known with its index.
-//   - followers.go: replication to a returning follower resumes without back-off.
+//   - followers.go: replication to a returning follower resumes without back-off, in bounded appends.
 //   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.
 //   - compaction.go: the leader keeps the entries that a reachable follower still needs.
 //   - transfer.go: leadership moves only to a live voter that has the whole log (#696).

@@ -188,3 +188,21 @@ func TestCorruptEntryIsRejected(t *testing.T) {
 		f.hasApplied("2/2", "3/2")
 	})
 }
+
+func TestLargeAppendIsSplit(t *testing.T) {
+	withFollower(t, func(f *scripted) {
+		q := request(2, 1, 1, 5, 6)
+		for i, kib := range []int{300, 100, 100, 100, 1} {
+			q.Entries[i].Data, q.Entries[i].Extensions = make([]byte, kib<<10), nil
+			checksum.Seal(q.Entries[i])
+		}
+		var counts []int
+		for _, part := range split(q) {
+			f.accepts(part)
+			counts = append(counts, len(part.Entries))
+		}
+		if synctest.Wait(); !slices.Equal(counts, []int{1, 2, 2}) || f.Raft().CommitIndex() != 6 {
+			f.t.Errorf("parts of %v entries committed up to %d", counts, f.Raft().CommitIndex())
+		}
+	})
+}

@@ -79,15 +79,36 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 		}
 		return err
 	}
-	err := t.n.appendUntilAnswered(id, to, q, a)
-	switch {
-	case err != nil:
-	case a.Success:
-		t.n.followers.matched(q, id)
-	default:
-		t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: min(q.PrevLogEntry, a.LastLog)} })
+	for _, part := range split(q) {
+		if err := t.n.appendUntilAnswered(id, to, part, a); err != nil {
+			return err
+		}
+		if !a.Success {
+			t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: min(part.PrevLogEntry, a.LastLog)} })
+			return nil
+		}
+		t.n.followers.matched(part, id)
 	}
-	return err
+	return nil
+}
+
+// maxAppendBytes bounds the entries of one append, unless it has only one. Raft bounds their
+// number alone, so a failure on a slow line could discard minutes of transfer.
+const maxAppendBytes = 256 << 10
+
+// split divides an append into consecutive ones of at most maxAppendBytes.
+func split(q *raft.AppendEntriesRequest) (parts []*raft.AppendEntriesRequest) {
+	rest, size := *q, 0
+	for i, l := range q.Entries {
+		if before := len(rest.Entries) - len(q.Entries[i:]); before > 0 && size+len(l.Data) > maxAppendBytes {
+			part, last := rest, q.Entries[i-1]
+			part.Entries = rest.Entries[:before]
+			parts, size = append(parts, &part), 0
+			rest.PrevLogEntry, rest.PrevLogTerm, rest.Entries = last.Index, last.Term, q.Entries[i:]
+		}
+		size += len(l.Data)
+	}
+	return append(parts, &rest)
 }
 
 func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
