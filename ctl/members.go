@@ -23,7 +23,7 @@ func membersCommand() *cli.Command {
 			Usage:     "drain a node for maintenance",
 			ArgsUsage: "ID",
 			Description: "A drained node keeps voting and replicating, but does not lead or serve clients. It stays drained\n" +
-				"across restarts, until linkctl members undrain.\n\n" + examples("linkctl members drain n2"),
+				"across restarts, until linkctl members undrain. Draining the last live voter that is not drained is\nrefused (exit status 6).\n\n" + examples("linkctl members drain n2"),
 			Action: do(func(ctx context.Context, c *cmd) error { return memberDrain(ctx, c, false) }),
 		}, {
 			Name:        "undrain",

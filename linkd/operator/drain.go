@@ -2,6 +2,8 @@ package operator
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
@@ -21,6 +23,8 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	if leader != nil {
 		return leader.DrainMember(ctx, connect.NewRequest(req.Msg))
 	}
+	s.draining.Lock()
+	defer s.draining.Unlock()
 	v, err := s.atLevel(ctx, fsm.LevelMembers, "knows nothing of drained ones")
 	if err != nil {
 		return nil, err
@@ -28,8 +32,10 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	r := &apipb.DrainMemberResponse{Id: req.Msg.Id, Leader: s.o.NodeID}
 	known, _ := v.Node(r.Id)
 	r.Already = known.GetDrained() != req.Msg.Back
-	if !r.Already && !req.Msg.Back && !s.othersCanLead(v, r.Id) {
-		return nil, api.Refused("no other voter could lead: put another one back first")
+	if !r.Already && !req.Msg.Back {
+		if err := s.checkSuccessor(ctx, v, r.Id); err != nil {
+			return nil, err
+		}
 	}
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DrainNode{DrainNode: &fsmpb.DrainNode{Id: r.Id, Drained: !req.Msg.Back}}}); err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
@@ -42,12 +48,37 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	return connect.NewResponse(r), nil
 }
 
-// othersCanLead tells whether a voter but one is not drained.
-func (s *Service) othersCanLead(v *fsm.State, but string) bool {
+// checkSuccessor fails unless a voter other than the given one could lead: it is not drained, and
+// it is this node, which leads, or one that follows it now.
+func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) error {
+	var candidates []*fsm.Node
 	for _, m := range s.o.Members() {
 		if n, ok := v.Node(string(m.ID)); ok && m.Suffrage == raft.Voter && n.Id != but && !n.Drained {
-			return true
+			if n.Id == s.o.NodeID {
+				return nil
+			}
+			candidates = append(candidates, n)
 		}
 	}
-	return false
+	if len(candidates) == 0 {
+		return api.Refused("no other voter could lead: undrain another one first")
+	}
+	ctx, cancel := asking(ctx)
+	defer cancel()
+	var down []string
+	atOnce(slices.Values(candidates), func(n *fsm.Node) func() {
+		r, err := s.o.Dial(n).Status(ctx, connect.NewRequest(&apipb.StatusRequest{Local: true}))
+		return func() {
+			if err != nil || !r.Msg.Ready || r.Msg.Leader != s.o.NodeID {
+				down = append(down, n.Id)
+			} else {
+				cancel() // one is enough
+			}
+		}
+	})
+	if len(down) < len(candidates) {
+		return nil
+	}
+	slices.Sort(down)
+	return api.Refused("no other voter could lead (down or not ready: %s): start one, or undrain another one first", strings.Join(down, ", "))
 }

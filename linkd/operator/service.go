@@ -3,6 +3,7 @@ package operator
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
@@ -50,6 +51,8 @@ type Options struct {
 	Log     proposer.Log
 	// PreferredSite is the node's preferred_site; empty: none.
 	PreferredSite string
+	// Timing and Placement are the node's settings of these names.
+	Timing, Placement string
 	// Raft is that of the group that the node serves from now.
 	Raft func() Raft
 	// Leading: this node leads and has applied what earlier leaders committed.
@@ -104,6 +107,7 @@ type Service struct {
 	feedTurn  chan struct{} // one slot: for who reads the feed
 	traceTurn chan struct{} // one slot: for who looks through the trace
 	fileTurn  chan struct{} // one slot: files are parsed one at a time, which bounds memory
+	draining  sync.Mutex    // two drains must not each count on the other's node
 }
 
 // New makes the service.
