@@ -102,18 +102,8 @@ func (e fileErrors) Error() string { return errors.Join(e...).Error() }
 // readDNs parses a decoded CSV file. notes describe the parts that were skipped. Rows keep an
 // empty switch if neither they nor the options name one. An error is a fileErrors.
 func readDNs(file string, text []byte, o csvOptions) (rows []row, notes []string, err error) {
-	d := &dnReader{csvOptions: o, file: file, seen: map[[2]string]int{}}
-	h, ok := findHeader(text, o)
-	if !ok {
-		d.fail(1, 1, noHeader(text, o))
-		return nil, nil, d.errs
-	}
-	if h.skipped > 0 {
-		d.notes = append(d.notes, fmt.Sprintf("%s above the header in line %d ignored", plural(h.skipped, "line"), h.line))
-	}
-	d.text, d.linesAbove = text[h.offset:], h.line-1
-	d.csv = newCSVReader(d.text, h.delimiter)
-	if d.header(); len(d.errs) > 0 {
+	d := newDNReader(file, text, o)
+	if len(d.errs) > 0 {
 		return nil, nil, d.errs
 	}
 	for len(d.errs) < mostErrors {
@@ -130,6 +120,23 @@ func readDNs(file string, text []byte, o csvOptions) (rows []row, notes []string
 	}
 	d.noteIgnored()
 	return rows, d.notes, nil
+}
+
+// newDNReader reads up to the first row, or notes why it cannot.
+func newDNReader(file string, text []byte, o csvOptions) *dnReader {
+	d := &dnReader{csvOptions: o, file: file, seen: map[[2]string]int{}}
+	h, ok := findHeader(text, o)
+	if !ok {
+		d.fail(1, 1, noHeader(text, o))
+		return d
+	}
+	if h.skipped > 0 {
+		d.notes = append(d.notes, fmt.Sprintf("%s above the header in line %d ignored", plural(h.skipped, "line"), h.line))
+	}
+	d.text, d.linesAbove = text[h.offset:], h.line-1
+	d.csv = newCSVReader(d.text, h.delimiter)
+	d.header()
+	return d
 }
 
 type dnReader struct {
@@ -186,12 +193,23 @@ func (d *dnReader) next() (record, error) {
 // commentRow also matches the code fence of a table that was pasted from Markdown.
 var commentRow = regexp.MustCompile("^((#|//)\\s|```)")
 
-// row makes a device of a record, or notes what is wrong with it.
-func (d *dnReader) row(rec record) (row, bool) {
+// cellsOf returns a record's trimmed cells; none for a row that is skipped.
+func (d *dnReader) cellsOf(rec record) []string {
 	cells := each(rec.cells, trimCell)
 	for len(cells) > 0 && cells[len(cells)-1] == "" {
 		cells = cells[:len(cells)-1]
 	}
+	isTitle := func(cell, title string) bool { return cell == trimCell(title) }
+	repeatsHeader := len(cells) > slices.Index(d.order, "id") && len(cells) <= len(d.titles) && slices.EqualFunc(cells, d.titles[:len(cells)], isTitle)
+	if len(cells) == 0 || commentRow.MatchString(cells[0]) || repeatsHeader { // as in concatenated files
+		return nil
+	}
+	return cells
+}
+
+// row makes a device of a record, or notes what is wrong with it.
+func (d *dnReader) row(rec record) (row, bool) {
+	cells := d.cellsOf(rec)
 	line, at := rec.position(0)
 	idAt := slices.Index(d.order, "id")
 	cell := func(i int) string { // spreadsheets omit empty cells at the end of a row
@@ -201,13 +219,11 @@ func (d *dnReader) row(rec record) (row, bool) {
 		return ""
 	}
 	switch {
-	case len(cells) == 0, commentRow.MatchString(cells[0]):
+	case len(cells) == 0:
 		return row{}, false
 	case len(cells) > len(d.order):
 		d.fail(line, at, fmt.Errorf("%s, where the header has %d: quote a cell that contains the delimiter", plural(len(cells), "column"), len(d.order)))
 		return row{}, false
-	case cell(idAt) != "" && slices.EqualFunc(cells, d.titles[:len(cells)], func(a, b string) bool { return a == trimCell(b) }):
-		return row{}, false // the header again, as in concatenated files
 	}
 	before := len(d.errs)
 	dev := &apipb.DeviceInfo{Provisioned: true}

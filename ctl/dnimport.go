@@ -104,6 +104,9 @@ func (c *cmd) readRows(ctx context.Context, file string) (rows []row, notes []st
 	if err != nil {
 		return nil, nil, fmt.Errorf("import: %w", err)
 	}
+	if err := c.checkRoom(ctx, file, text, o); err != nil {
+		return nil, nil, fmt.Errorf("nothing was changed: %w", err)
+	}
 	rows, notes, err = readDNs(file, text, o)
 	if wrong, ok := errors.AsType[fileErrors](err); ok {
 		return nil, nil, c.rejected(file, each(wrong, error.Error))

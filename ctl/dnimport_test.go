@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"connectrpc.com/connect"
 
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/loopback"
 )
 
@@ -237,5 +240,24 @@ func TestSpreadsheetExportImportsUnchanged(t *testing.T) {
 	}
 	if r := run(t, []string{addr}, "dn", "import", write(t, export.out)); !strings.Contains(r.out, "4 unchanged") {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestImportPastTheLimitAsksNoNode(t *testing.T) {
+	text := []byte("id\n# comments and empty rows do not count\n\n")
+	for i := range api.MaxDevices {
+		text = append(strconv.AppendInt(text, int64(i), 10), '\n')
+	}
+	if _, rows := planDNs("dns.csv", text, csvOptions{}); rows != api.MaxDevices {
+		t.Errorf("%d rows were counted", rows)
+	}
+	r := run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, string(text)+"x\n"))
+	r.want(t, exitFailed, "more than 500000 DNs")
+}
+
+func TestPlanListsIDsBySwitch(t *testing.T) {
+	planned, _ := planDNs("dns.csv", []byte("switch;ext\na;'01\n;2\nswitch;ext\na;3.0\n"), csvOptions{sw: "b"})
+	if got := fmt.Sprint(each(planned, func(p *apipb.PlannedDevices) any { return fmt.Sprint(p.Switch, p.Ids) })); got != "[a[01 3] b[2]]" {
+		t.Error(got)
 	}
 }

@@ -3,13 +3,14 @@ package config
 import (
 	"fmt"
 
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/textfile"
 )
 
 // Limits of a configuration file. They bound the time and memory that a node spends on one.
 const (
 	MaxBytes   = textfile.MaxBytes // of the file, as UTF-8
-	MaxDNs     = 500_000           // of all switches, including those of ranges
+	MaxDNs     = api.MaxDevices    // of all switches, including those of ranges
 	MaxNesting = 32                // of blocks, brackets and template sequences
 
 	maxRange        = 100_000   // numbers of one dn_range
@@ -31,11 +32,19 @@ func (s *Shared) CountDNs() (n int) {
 	return n
 }
 
+// CheckDNCount returns an error if the number of DNs would grow past MaxDNs.
+func CheckDNCount(now, then int) error {
+	if then > MaxDNs && then > now {
+		return fmt.Errorf("the cluster would have %d DNs, and the limit is %d", then, MaxDNs)
+	}
+	return nil
+}
+
 // CheckGrowth returns an error if replacing now by s would leave a configuration whose
 // export exceeds the limits of a file. A change that does not grow it is always allowed.
 func (s *Shared) CheckGrowth(now *Shared) error {
-	if n := s.CountDNs(); n > MaxDNs && n > now.CountDNs() {
-		return fmt.Errorf("the cluster would have %d DNs, and the limit is %d", n, MaxDNs)
+	if err := CheckDNCount(now.CountDNs(), s.CountDNs()); err != nil {
+		return err
 	}
 	if n := len(s.Write()); n > MaxBytes && n > len(now.Write()) {
 		return fmt.Errorf("the cluster's export would have %d bytes and could not be restored: the limit is %d MiB", n, MaxBytes>>20)

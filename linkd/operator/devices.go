@@ -125,11 +125,25 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 // or none.
 func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.PutDevicesRequest]) (*connect.Response[apipb.PutDevicesResponse], error) {
 	v := s.o.Replica.View()
-	q := req.Msg
+	q, r := req.Msg, new(apipb.PutDevicesResponse)
+	if len(q.Planned) > 0 {
+		if err := provision.CheckRoom(v, q.Planned); err != nil {
+			return nil, connect.NewError(connect.CodeFailedPrecondition, err)
+		}
+		if len(q.Devices) == 0 {
+			return connect.NewResponse(r), nil
+		}
+	}
 	if _, ok := v.Switch(q.Switch); !ok {
 		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("switch %q is not configured", q.Switch))
 	}
-	r := &apipb.PutDevicesResponse{}
+	ids := make([]string, len(q.Devices))
+	for i, d := range q.Devices {
+		ids[i] = d.Id
+	}
+	if err := provision.CheckRoom(v, []*apipb.PlannedDevices{{Switch: q.Switch, Ids: ids}}); err != nil {
+		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
+	}
 	put := &fsmpb.PutDevices{Switch: q.Switch}
 	for _, i := range q.Devices {
 		res := &apipb.DeviceResult{Id: i.Id}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/userid"
+	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -30,6 +31,25 @@ func CheckDevice(d *fsmpb.DeviceSetup) (warnings []string, err error) {
 		return nil, fmt.Errorf("the settings of one DN are limited to %d KiB", config.MaxDNBytes>>10)
 	}
 	return dn.Warnings(), nil
+}
+
+// CheckRoom returns an error if storing DNs, given as IDs by switch, would exceed their limit.
+// Unlike CheckGrowth it is cheap, so it comes before all other work.
+func CheckRoom(v *fsm.State, planned []*apipb.PlannedDevices) error {
+	have, added := 0, 0
+	for d := range v.Devices("") {
+		if d.Provisioned {
+			have++
+		}
+	}
+	for _, p := range planned {
+		for _, id := range p.Ids {
+			if d, _ := v.Device(p.Switch, id); !d.GetProvisioned() {
+				added++
+			}
+		}
+	}
+	return config.CheckDNCount(have, have+added)
 }
 
 // CheckGrowth returns an error if the cluster's export could not be restored after put.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"io"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -57,6 +59,30 @@ func TestPrintedTokenIsABearerToken(t *testing.T) {
 		r.Body.Close()
 		if got := <-shown; string(got) != string(token.Secret) {
 			t.Errorf("%.16s...: the node sees another secret", header)
+		}
+	}
+}
+
+func TestOverlongListIsRejectedUndecoded(t *testing.T) {
+	addr, _ := serve(t, &node{}, api.ServerConfig{})
+	for kind, body := range map[string]string{
+		"proto": strings.Repeat("\x12\x00", api.MaxDevices+1),
+		"json":  `{"devices":[` + strings.Repeat("{},", api.MaxDevices) + `{}]}`,
+	} {
+		q, _ := http.NewRequest(http.MethodPost, "http://"+addr+"/holdline.api.v1.Operator/PutDevices", strings.NewReader(body))
+		q.Header.Set("Content-Type", "application/"+kind)
+		q.Close = true
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r, err := http.DefaultClient.Do(q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, _ := io.ReadAll(r.Body)
+		r.Body.Close()
+		runtime.ReadMemStats(&after)
+		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 50 || !strings.Contains(string(text), "500001 DNs, and the limit is 500000") {
+			t.Errorf("%s: %s after %d MiB", kind, text, used)
 		}
 	}
 }

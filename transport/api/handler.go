@@ -26,7 +26,9 @@ const (
 // bound is the one that counts for a method.
 func bound(s connect.Spec) []connect.HandlerOption {
 	switch s.Procedure {
-	case apipbconnect.OperatorPutDevicesProcedure, apipbconnect.OperatorDeleteDevicesProcedure, apipbconnect.OperatorApplyProcedure:
+	case apipbconnect.OperatorPutDevicesProcedure, apipbconnect.OperatorDeleteDevicesProcedure:
+		return []connect.HandlerOption{connect.WithReadMaxBytes(maxMessage), countingCodecs()}
+	case apipbconnect.OperatorApplyProcedure:
 		return []connect.HandlerOption{connect.WithReadMaxBytes(maxMessage)}
 	}
 	return []connect.HandlerOption{connect.WithReadMaxBytes(maxQuestion)}

@@ -569,28 +569,32 @@ func (x *Counter) GetValue() uint64 {
 }
 
 type Member struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Site          string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
-	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"` // Raft
-	ApiAddress    string                 `protobuf:"bytes,4,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
-	HttpAddress   string                 `protobuf:"bytes,5,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	State         string                 `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"` // leader, follower, drained, candidate, waiting (for the cluster to form), unreachable
-	Voter         bool                   `protobuf:"varint,7,opt,name=voter,proto3" json:"voter,omitempty"`
-	Applied       uint64                 `protobuf:"varint,8,opt,name=applied,proto3" json:"applied,omitempty"`
-	LastIndex     uint64                 `protobuf:"varint,9,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
-	Behind        uint64                 `protobuf:"varint,10,opt,name=behind,proto3" json:"behind,omitempty"` // entries that the foremost member has applied and this one hasn't
-	Error         string                 `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"`    // why it couldn't be asked
-	Version       string                 `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
-	Hash          string                 `protobuf:"bytes,13,opt,name=hash,proto3" json:"hash,omitempty"` // state hash, hex, and the entry it was taken after
-	HashIndex     uint64                 `protobuf:"varint,14,opt,name=hash_index,json=hashIndex,proto3" json:"hash_index,omitempty"`
-	BootId        string                 `protobuf:"bytes,15,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
-	Leader        string                 `protobuf:"bytes,16,opt,name=leader,proto3" json:"leader,omitempty"` // whom it hears as leader, node ID; empty: nobody
-	Term          uint64                 `protobuf:"varint,17,opt,name=term,proto3" json:"term,omitempty"`
-	Unreached     []*Unreached           `protobuf:"bytes,18,rep,name=unreached,proto3" json:"unreached,omitempty"`
-	Findings      []*Finding             `protobuf:"bytes,19,rep,name=findings,proto3" json:"findings,omitempty"`
-	SinceMs       int64                  `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`                  // that its process has been a member
-	StateSinceMs  int64                  `protobuf:"varint,31,opt,name=state_since_ms,json=stateSinceMs,proto3" json:"state_since_ms,omitempty"` // when it became leader or was drained; 0: another state, or unknown
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Id           string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Site         string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
+	Address      string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"` // Raft
+	ApiAddress   string                 `protobuf:"bytes,4,opt,name=api_address,json=apiAddress,proto3" json:"api_address,omitempty"`
+	HttpAddress  string                 `protobuf:"bytes,5,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	State        string                 `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"` // leader, follower, drained, candidate, waiting (for the cluster to form), unreachable
+	Voter        bool                   `protobuf:"varint,7,opt,name=voter,proto3" json:"voter,omitempty"`
+	Applied      uint64                 `protobuf:"varint,8,opt,name=applied,proto3" json:"applied,omitempty"`
+	LastIndex    uint64                 `protobuf:"varint,9,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	Behind       uint64                 `protobuf:"varint,10,opt,name=behind,proto3" json:"behind,omitempty"` // entries that the foremost member has applied and this one hasn't
+	Error        string                 `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"`    // why it couldn't be asked
+	Version      string                 `protobuf:"bytes,12,opt,name=version,proto3" json:"version,omitempty"`
+	Hash         string                 `protobuf:"bytes,13,opt,name=hash,proto3" json:"hash,omitempty"` // state hash, hex, and the entry it was taken after
+	HashIndex    uint64                 `protobuf:"varint,14,opt,name=hash_index,json=hashIndex,proto3" json:"hash_index,omitempty"`
+	BootId       string                 `protobuf:"bytes,15,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
+	Leader       string                 `protobuf:"bytes,16,opt,name=leader,proto3" json:"leader,omitempty"` // whom it hears as leader, node ID; empty: nobody
+	Term         uint64                 `protobuf:"varint,17,opt,name=term,proto3" json:"term,omitempty"`
+	Unreached    []*Unreached           `protobuf:"bytes,18,rep,name=unreached,proto3" json:"unreached,omitempty"`
+	Findings     []*Finding             `protobuf:"bytes,19,rep,name=findings,proto3" json:"findings,omitempty"`
+	SinceMs      int64                  `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`                  // that its process has been a member
+	StateSinceMs int64                  `protobuf:"varint,31,opt,name=state_since_ms,json=stateSinceMs,proto3" json:"state_since_ms,omitempty"` // when it became leader or was drained; 0: another state, or unknown
+	// Settings of its file that must be equal on all nodes. An older release reports no timing.
+	Timing        string `protobuf:"bytes,40,opt,name=timing,proto3" json:"timing,omitempty"`
+	Placement     string `protobuf:"bytes,41,opt,name=placement,proto3" json:"placement,omitempty"`
+	PreferredSite string `protobuf:"bytes,42,opt,name=preferred_site,json=preferredSite,proto3" json:"preferred_site,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -770,6 +774,27 @@ func (x *Member) GetStateSinceMs() int64 {
 		return x.StateSinceMs
 	}
 	return 0
+}
+
+func (x *Member) GetTiming() string {
+	if x != nil {
+		return x.Timing
+	}
+	return ""
+}
+
+func (x *Member) GetPlacement() string {
+	if x != nil {
+		return x.Placement
+	}
+	return ""
+}
+
+func (x *Member) GetPreferredSite() string {
+	if x != nil {
+		return x.PreferredSite
+	}
+	return ""
 }
 
 // Unreached is a member whose Raft port another one tried just now, in vain.
@@ -3537,10 +3562,13 @@ func (x *ForwardInfo) GetDestination() string {
 // Nothing that a switch or a client says of it (service, agents ...) is looked at. If
 // one is refused none is stored: the others are then told as what they would be.
 type PutDevicesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
-	Devices       []*DeviceInfo          `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
-	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Switch  string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Devices []*DeviceInfo          `protobuf:"bytes,2,rep,name=devices,proto3" json:"devices,omitempty"`
+	DryRun  bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// All DNs of an import, over all its switches. The request fails if the cluster has no room for
+	// them. A request without devices checks only that.
+	Planned       []*PlannedDevices `protobuf:"bytes,4,rep,name=planned,proto3" json:"planned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3596,6 +3624,65 @@ func (x *PutDevicesRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *PutDevicesRequest) GetPlanned() []*PlannedDevices {
+	if x != nil {
+		return x.Planned
+	}
+	return nil
+}
+
+type PlannedDevices struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Ids           []string               `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlannedDevices) Reset() {
+	*x = PlannedDevices{}
+	mi := &file_api_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlannedDevices) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlannedDevices) ProtoMessage() {}
+
+func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlannedDevices.ProtoReflect.Descriptor instead.
+func (*PlannedDevices) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *PlannedDevices) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *PlannedDevices) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
 type PutDevicesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*DeviceResult        `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
@@ -3609,7 +3696,7 @@ type PutDevicesResponse struct {
 
 func (x *PutDevicesResponse) Reset() {
 	*x = PutDevicesResponse{}
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3621,7 +3708,7 @@ func (x *PutDevicesResponse) String() string {
 func (*PutDevicesResponse) ProtoMessage() {}
 
 func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3634,7 +3721,7 @@ func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesResponse.ProtoReflect.Descriptor instead.
 func (*PutDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{44}
+	return file_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PutDevicesResponse) GetResults() []*DeviceResult {
@@ -3684,7 +3771,7 @@ type DeviceResult struct {
 
 func (x *DeviceResult) Reset() {
 	*x = DeviceResult{}
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +3783,7 @@ func (x *DeviceResult) String() string {
 func (*DeviceResult) ProtoMessage() {}
 
 func (x *DeviceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +3796,7 @@ func (x *DeviceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceResult.ProtoReflect.Descriptor instead.
 func (*DeviceResult) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{45}
+	return file_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DeviceResult) GetId() string {
@@ -3752,7 +3839,7 @@ type DeleteDevicesRequest struct {
 
 func (x *DeleteDevicesRequest) Reset() {
 	*x = DeleteDevicesRequest{}
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3764,7 +3851,7 @@ func (x *DeleteDevicesRequest) String() string {
 func (*DeleteDevicesRequest) ProtoMessage() {}
 
 func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3777,7 +3864,7 @@ func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{46}
+	return file_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DeleteDevicesRequest) GetSwitch() string {
@@ -3811,7 +3898,7 @@ type DeleteDevicesResponse struct {
 
 func (x *DeleteDevicesResponse) Reset() {
 	*x = DeleteDevicesResponse{}
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3910,7 @@ func (x *DeleteDevicesResponse) String() string {
 func (*DeleteDevicesResponse) ProtoMessage() {}
 
 func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,7 +3923,7 @@ func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{47}
+	return file_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DeleteDevicesResponse) GetResults() []*DeviceResult {
@@ -3869,7 +3956,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +3968,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +3981,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{48}
+	return file_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ApplyRequest) GetName() string {
@@ -3939,7 +4026,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3951,7 +4038,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3964,7 +4051,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{49}
+	return file_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ApplyResponse) GetApplied() *Applied {
@@ -4020,7 +4107,7 @@ type SetupChange struct {
 
 func (x *SetupChange) Reset() {
 	*x = SetupChange{}
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4119,7 @@ func (x *SetupChange) String() string {
 func (*SetupChange) ProtoMessage() {}
 
 func (x *SetupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4132,7 @@ func (x *SetupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupChange.ProtoReflect.Descriptor instead.
 func (*SetupChange) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{50}
+	return file_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetupChange) GetAction() string {
@@ -4078,7 +4165,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4090,7 +4177,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4103,7 +4190,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{51}
+	return file_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExportRequest) GetRead() *Read {
@@ -4123,7 +4210,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4135,7 +4222,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4148,7 +4235,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{52}
+	return file_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExportResponse) GetApplied() *Applied {
@@ -4175,7 +4262,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4187,7 +4274,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4200,7 +4287,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{53}
+	return file_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -4227,7 +4314,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4239,7 +4326,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4252,7 +4339,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{54}
+	return file_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -4293,7 +4380,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4392,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4318,7 +4405,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{55}
+	return file_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -4442,7 +4529,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4454,7 +4541,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4467,7 +4554,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{56}
+	return file_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -4487,7 +4574,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4499,7 +4586,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4512,7 +4599,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{57}
+	return file_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -4544,7 +4631,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4643,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4656,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -4635,7 +4722,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4647,7 +4734,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4660,7 +4747,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -4716,7 +4803,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +4815,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +4828,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -4784,7 +4871,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4796,7 +4883,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4809,7 +4896,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -4898,7 +4985,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4910,7 +4997,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4923,7 +5010,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -4943,7 +5030,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5042,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5055,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -5002,7 +5089,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5014,7 +5101,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5027,7 +5114,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -5108,7 +5195,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5207,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5220,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -5174,7 +5261,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5186,7 +5273,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5199,7 +5286,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -5282,7 +5369,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5294,7 +5381,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5307,7 +5394,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -5399,7 +5486,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5411,7 +5498,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5424,7 +5511,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -5570,7 +5657,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5582,7 +5669,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5595,7 +5682,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -5624,7 +5711,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5636,7 +5723,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5649,7 +5736,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -5688,7 +5775,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5700,7 +5787,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5713,7 +5800,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -5775,7 +5862,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5787,7 +5874,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5800,7 +5887,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 type TokensResponse struct {
@@ -5813,7 +5900,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5825,7 +5912,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5838,7 +5925,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -5868,7 +5955,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5880,7 +5967,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5893,7 +5980,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -5942,7 +6029,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5954,7 +6041,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5967,7 +6054,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -6001,7 +6088,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6013,7 +6100,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6026,7 +6113,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -6052,7 +6139,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6064,7 +6151,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6077,7 +6164,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -6096,7 +6183,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6108,7 +6195,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6121,7 +6208,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -6156,7 +6243,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6168,7 +6255,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6181,7 +6268,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -6287,7 +6374,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6386,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6399,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -6347,7 +6434,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6359,7 +6446,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6372,7 +6459,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -6420,7 +6507,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6432,7 +6519,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6445,7 +6532,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -6570,7 +6657,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6582,7 +6669,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6595,7 +6682,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TraceField) GetName() string {
@@ -6630,7 +6717,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6642,7 +6729,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6655,7 +6742,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -6738,7 +6825,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6750,7 +6837,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6763,7 +6850,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -6850,7 +6937,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6949,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6962,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -6982,7 +7069,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6994,7 +7081,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7007,7 +7094,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -7047,7 +7134,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7059,7 +7146,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7072,7 +7159,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -7095,7 +7182,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7107,7 +7194,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7120,7 +7207,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -7169,7 +7256,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7181,7 +7268,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7194,7 +7281,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -7223,7 +7310,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7235,7 +7322,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7248,7 +7335,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -7324,7 +7411,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xe0\x04\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\xbd\x05\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x18\n" +
@@ -7350,7 +7437,10 @@ const file_api_proto_rawDesc = "" +
 	"\tunreached\x18\x12 \x03(\v2\x1a.holdline.api.v1.UnreachedR\tunreached\x124\n" +
 	"\bfindings\x18\x13 \x03(\v2\x18.holdline.api.v1.FindingR\bfindings\x12\x19\n" +
 	"\bsince_ms\x18\x14 \x01(\x03R\asinceMs\x12$\n" +
-	"\x0estate_since_ms\x18\x1f \x01(\x03R\fstateSinceMs\"K\n" +
+	"\x0estate_since_ms\x18\x1f \x01(\x03R\fstateSinceMs\x12\x16\n" +
+	"\x06timing\x18( \x01(\tR\x06timing\x12\x1c\n" +
+	"\tplacement\x18) \x01(\tR\tplacement\x12%\n" +
+	"\x0epreferred_site\x18* \x01(\tR\rpreferredSite\"K\n" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -7595,11 +7685,15 @@ const file_api_proto_rawDesc = "" +
 	"\vForwardInfo\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x0e\n" +
 	"\x02on\x18\x02 \x01(\bR\x02on\x12 \n" +
-	"\vdestination\x18\x03 \x01(\tR\vdestination\"{\n" +
+	"\vdestination\x18\x03 \x01(\tR\vdestination\"\xb6\x01\n" +
 	"\x11PutDevicesRequest\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x125\n" +
 	"\adevices\x18\x02 \x03(\v2\x1b.holdline.api.v1.DeviceInfoR\adevices\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\"\xb9\x01\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x129\n" +
+	"\aplanned\x18\x04 \x03(\v2\x1f.holdline.api.v1.PlannedDevicesR\aplanned\":\n" +
+	"\x0ePlannedDevices\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x10\n" +
+	"\x03ids\x18\x02 \x03(\tR\x03ids\"\xb9\x01\n" +
 	"\x12PutDevicesResponse\x127\n" +
 	"\aresults\x18\x01 \x03(\v2\x1d.holdline.api.v1.DeviceResultR\aresults\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\rR\acreated\x12\x18\n" +
@@ -7950,7 +8044,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -7997,54 +8091,55 @@ var file_api_proto_goTypes = []any{
 	(*AgentInfo)(nil),              // 42: holdline.api.v1.AgentInfo
 	(*ForwardInfo)(nil),            // 43: holdline.api.v1.ForwardInfo
 	(*PutDevicesRequest)(nil),      // 44: holdline.api.v1.PutDevicesRequest
-	(*PutDevicesResponse)(nil),     // 45: holdline.api.v1.PutDevicesResponse
-	(*DeviceResult)(nil),           // 46: holdline.api.v1.DeviceResult
-	(*DeleteDevicesRequest)(nil),   // 47: holdline.api.v1.DeleteDevicesRequest
-	(*DeleteDevicesResponse)(nil),  // 48: holdline.api.v1.DeleteDevicesResponse
-	(*ApplyRequest)(nil),           // 49: holdline.api.v1.ApplyRequest
-	(*ApplyResponse)(nil),          // 50: holdline.api.v1.ApplyResponse
-	(*SetupChange)(nil),            // 51: holdline.api.v1.SetupChange
-	(*ExportRequest)(nil),          // 52: holdline.api.v1.ExportRequest
-	(*ExportResponse)(nil),         // 53: holdline.api.v1.ExportResponse
-	(*SessionsRequest)(nil),        // 54: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 55: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 56: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 57: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 58: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 59: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 60: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 61: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 62: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 63: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 64: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 65: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 66: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 67: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 68: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 69: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 70: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 71: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 72: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 73: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 74: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 75: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 76: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 77: holdline.api.v1.CreateTokenResponse
-	(*RevokeTokenRequest)(nil),     // 78: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 79: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 80: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 81: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 82: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 83: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 84: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 85: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 86: holdline.api.v1.CallHistoryResponse
-	(*EndedCall)(nil),              // 87: holdline.api.v1.EndedCall
-	(*LogLevelRequest)(nil),        // 88: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 89: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 90: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 91: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 92: holdline.api.v1.DebugFile
+	(*PlannedDevices)(nil),         // 45: holdline.api.v1.PlannedDevices
+	(*PutDevicesResponse)(nil),     // 46: holdline.api.v1.PutDevicesResponse
+	(*DeviceResult)(nil),           // 47: holdline.api.v1.DeviceResult
+	(*DeleteDevicesRequest)(nil),   // 48: holdline.api.v1.DeleteDevicesRequest
+	(*DeleteDevicesResponse)(nil),  // 49: holdline.api.v1.DeleteDevicesResponse
+	(*ApplyRequest)(nil),           // 50: holdline.api.v1.ApplyRequest
+	(*ApplyResponse)(nil),          // 51: holdline.api.v1.ApplyResponse
+	(*SetupChange)(nil),            // 52: holdline.api.v1.SetupChange
+	(*ExportRequest)(nil),          // 53: holdline.api.v1.ExportRequest
+	(*ExportResponse)(nil),         // 54: holdline.api.v1.ExportResponse
+	(*SessionsRequest)(nil),        // 55: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 56: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 57: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 58: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 59: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 60: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 61: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 62: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 63: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 64: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 65: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 66: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 67: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 68: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 69: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 70: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 71: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 72: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 73: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 74: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 75: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 76: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 77: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 78: holdline.api.v1.CreateTokenResponse
+	(*RevokeTokenRequest)(nil),     // 79: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 80: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 81: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 82: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 83: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 84: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 85: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 86: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 87: holdline.api.v1.CallHistoryResponse
+	(*EndedCall)(nil),              // 88: holdline.api.v1.EndedCall
+	(*LogLevelRequest)(nil),        // 89: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 90: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 91: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 92: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 93: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -8078,100 +8173,101 @@ var file_api_proto_depIdxs = []int32{
 	43, // 28: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
 	41, // 29: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
 	40, // 30: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	46, // 31: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	46, // 32: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,  // 33: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	51, // 34: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,  // 35: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 36: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	2,  // 37: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 38: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	56, // 39: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,  // 40: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 41: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	59, // 42: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,  // 43: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 44: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	62, // 45: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,  // 46: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 47: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	65, // 48: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	70, // 49: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,  // 50: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	75, // 51: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	75, // 52: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	82, // 53: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	83, // 54: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	84, // 55: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,  // 56: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 57: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	87, // 58: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	69, // 59: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	36, // 60: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	90, // 61: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,  // 62: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	11, // 63: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	14, // 64: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	16, // 65: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	18, // 66: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	20, // 67: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	24, // 68: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	27, // 69: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	30, // 70: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	32, // 71: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	38, // 72: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	44, // 73: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	47, // 74: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	54, // 75: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	57, // 76: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	60, // 77: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	63, // 78: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	49, // 79: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	52, // 80: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	66, // 81: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	68, // 82: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	71, // 83: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	73, // 84: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	76, // 85: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	78, // 86: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	80, // 87: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	85, // 88: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	88, // 89: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	91, // 90: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	5,  // 91: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	12, // 92: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	15, // 93: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	17, // 94: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	19, // 95: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	21, // 96: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	25, // 97: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	28, // 98: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	31, // 99: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	33, // 100: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	39, // 101: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	45, // 102: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	48, // 103: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	55, // 104: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	58, // 105: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	61, // 106: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	64, // 107: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	50, // 108: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	53, // 109: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	67, // 110: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	69, // 111: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	72, // 112: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	74, // 113: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	77, // 114: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	79, // 115: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	81, // 116: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	86, // 117: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	89, // 118: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	92, // 119: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	91, // [91:120] is the sub-list for method output_type
-	62, // [62:91] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	45, // 31: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	47, // 32: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	47, // 33: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	3,  // 34: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	52, // 35: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	2,  // 36: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 37: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	2,  // 38: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 39: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	57, // 40: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,  // 41: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 42: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	60, // 43: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,  // 44: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 45: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	63, // 46: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,  // 47: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 48: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	66, // 49: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	71, // 50: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,  // 51: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	76, // 52: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	76, // 53: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	83, // 54: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	84, // 55: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	85, // 56: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,  // 57: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 58: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	88, // 59: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	70, // 60: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	36, // 61: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	91, // 62: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,  // 63: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	11, // 64: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	14, // 65: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	16, // 66: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	18, // 67: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	20, // 68: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	24, // 69: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	27, // 70: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	30, // 71: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	32, // 72: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	38, // 73: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	44, // 74: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	48, // 75: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	55, // 76: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	58, // 77: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	61, // 78: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	64, // 79: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	50, // 80: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	53, // 81: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	67, // 82: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	69, // 83: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	72, // 84: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	74, // 85: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	77, // 86: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	79, // 87: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	81, // 88: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	86, // 89: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	89, // 90: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	92, // 91: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	5,  // 92: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	12, // 93: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	15, // 94: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	17, // 95: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	19, // 96: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	21, // 97: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	25, // 98: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	28, // 99: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	31, // 100: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	33, // 101: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	39, // 102: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	46, // 103: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	49, // 104: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	56, // 105: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	59, // 106: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	62, // 107: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	65, // 108: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	51, // 109: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	54, // 110: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	68, // 111: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	70, // 112: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	73, // 113: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	75, // 114: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	78, // 115: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	80, // 116: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	82, // 117: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	87, // 118: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	90, // 119: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	93, // 120: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	92, // [92:121] is the sub-list for method output_type
+	63, // [63:92] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -8185,7 +8281,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   92,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
