@@ -72,6 +72,7 @@ type Daemon struct {
 	probes    probes
 	names     names.Cache
 	crossings clients.Crossings
+	monitors  monitorResponses
 	compared  comparison                          // of the node's file with what the cluster has
 	shown     *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
 	inbox     *api.Inbox                          // of the operators' API, for the other nodes
@@ -239,6 +240,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 		return errors.Join(err, d.node.Stop())
 	}
 	defer d.names.Start(d.dialled)()
+	defer d.node.Replica().WatchFacts(d.monitors.observe)()
 	d.openVault()
 	d.shift.Store(d.newShift(d.node.Group, d.failover))
 	others := newOthers(d.tunnel)

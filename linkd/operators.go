@@ -33,7 +33,8 @@ func (d *Daemon) operators(others *others) *operator.Service {
 		CutOff:  func() bool { return d.node.Role().Isolated() && d.alone() == nil },
 		Members: d.members, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: d.findings, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
 		Links: d.linkInfos, SwitchLink: func(link string) error { return d.shift.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.shift.Load().links.Restart(link) }, Failover: d.failover.Last,
-		PreferredSite: d.c.Cluster.PreferredSite, Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
+		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite,
+		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
 		Dial: others.operator, Pin: d.pin, Logger: d.log.Named("api"),
 	})
 }

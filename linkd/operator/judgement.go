@@ -28,7 +28,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 		r.Health = leaderless
 		return
 	}
-	for _, look := range []func(){j.members, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
+	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
@@ -151,6 +151,30 @@ func (j *judgement) members() {
 	}
 	if differ := j.diverged(); differ != "" && !doubted {
 		j.say("", StatesDiffer.Finding(Unhealthy, "", "", "members hold different states: %s", differ))
+	}
+}
+
+// settings reports those that must be equal on all nodes, and differ.
+func (j *judgement) settings() {
+	for _, s := range []struct {
+		name, harm string
+		of         func(*apipb.Member) string
+	}{
+		{"timing", "a node with a shorter one can depose a healthy leader", (*apipb.Member).GetTiming},
+		{"placement", "whether leadership moves depends on the leader", (*apipb.Member).GetPlacement},
+		{"preferred_site", "leadership can move back and forth", (*apipb.Member).GetPreferredSite},
+	} {
+		var each []string
+		values := make(map[string]bool)
+		for _, m := range j.Members {
+			if m.Timing != "" { // it responded, and its release reports the settings
+				each, values[s.of(m)] = append(each, fmt.Sprintf("%s has %q", m.Id, s.of(m))), true
+			}
+		}
+		if len(values) > 1 {
+			j.say("", SettingsDiffer.Finding(Degraded, s.name, "set the same "+s.name+" in every node's file, and restart the changed nodes one at a time",
+				"%s differs between nodes (%s): %s", s.name, strings.Join(each, ", "), s.harm))
+		}
 	}
 }
 

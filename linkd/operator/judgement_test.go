@@ -65,6 +65,16 @@ func TestJudgement(t *testing.T) {
 		want   []string // name, object: text
 	}{
 		"all is well": {func(*apipb.StatusResponse) {}, "ok", nil},
+		"timing and placement differ": {func(r *apipb.StatusResponse) {
+			r.Members[0].Timing, r.Members[0].Placement = "wan", "stay"
+			r.Members[2].Timing, r.Members[2].Placement = "lan", "nearest" // n2 runs an older release
+		}, "degraded", []string{
+			`settings_differ timing: timing differs between nodes (n1 has "wan", n3 has "lan"): a node with a shorter one can depose a healthy leader`,
+			`settings_differ placement: placement differs between nodes (n1 has "stay", n3 has "nearest"): whether leadership moves depends on the leader`,
+		}},
+		"one node prefers a site": {func(r *apipb.StatusResponse) {
+			r.Members[0].Timing, r.Members[1].Timing, r.Members[1].PreferredSite = "lan", "lan", "east"
+		}, "degraded", []string{`settings_differ preferred_site: preferred_site differs between nodes (n1 has "", n2 has "east"): leadership can move back and forth`}},
 		"a witness has no path to the switch": {func(r *apipb.StatusResponse) {
 			r.Members[1].State, r.Links[1].State = "drained", "down"
 		}, "ok", nil},

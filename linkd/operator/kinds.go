@@ -48,6 +48,8 @@ const (
 	AlarmsWait
 	DNSFailing
 	SiteUnknown
+	MonitorsRefused
+	SettingsDiffer
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -89,6 +91,8 @@ var kinds = [...]struct{ name, cause string }{
 	AlarmsWait:         {"alarms_wait", "communicationsSubsystemFailure"},
 	DNSFailing:         {"dns_failing", "underlyingResourceUnavailable"},
 	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
+	MonitorsRefused:    {"monitors_refused", "informationMissing"},
+	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 
 // How a finding, or the cluster, is. Degraded: it serves, and something that should be there

@@ -175,6 +175,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 			m.Applied, m.LastIndex = v.Index(), s.o.Raft().LastIndex()
 			m.Hash, m.HashIndex, m.Version, m.BootId = fmt.Sprintf("%016x", hash), index, s.o.Version, s.o.BootID
 			m.SinceMs = cmp.Or(m.SinceMs, s.started.UnixMilli()) // the state has none for the node that formed the cluster
+			m.Timing, m.Placement, m.PreferredSite = s.o.Timing, s.o.Placement, s.o.PreferredSite
 			m.Findings = s.o.Findings()
 			if probe {
 				m.Unreached = s.unreached(ctx)
