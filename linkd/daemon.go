@@ -223,7 +223,8 @@ func (d *Daemon) newRegistry() (*prometheus.Registry, error) {
 
 // serve starts the node on its open ports and keeps it running.
 func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
-	o := d.nodeOptions(p)
+	o := d.nodeOptions(p.raft)
+	d.advertise(o.Self, p)
 	if file := d.faults.CutOff; file != "" {
 		c := newCut(ctx, file)
 		o.Dial, o.Listener = c.dial, c.listener(o.Listener)
@@ -378,10 +379,10 @@ func (d *Daemon) fail(err error) {
 	}
 }
 
-func (d *Daemon) nodeOptions(p *ports) node.Options {
+func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 	c := d.c
 	o := node.Options{
-		ID: c.Node.ID, Site: c.Node.Site, Listener: p.raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.dialer(),
+		ID: c.Node.ID, Site: c.Node.Site, Listener: raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.dialer(),
 		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.sick, SpoilState: d.faults.SpoilState,
 		Unfit: d.unfit, Renounce: d.renounce,
 		Standing: func() int {
@@ -394,14 +395,8 @@ func (d *Daemon) nodeOptions(p *ports) node.Options {
 			return d.shift.Load().links.Standing()
 		}, Failover: d.failover,
 		Self: &fsmpb.Node{
-			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, ApiAddress: d.advertised(p.api), HttpAddress: d.advertised(p.http), Version: Version(), Level: fsm.MaxLevel,
+			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: Version(), Level: fsm.MaxLevel,
 		},
-	}
-	for _, l := range c.ClientPorts() {
-		o.Self.Listeners = append(o.Self.Listeners, l.Name+" "+l.Switch+" "+l.Address)
-	}
-	for i, l := range c.IVRs {
-		o.Self.Listeners = append(o.Self.Listeners, l.Name+" "+l.Switch+" "+l.URL(d.advertised(p.ivr[i])))
 	}
 	o.Timing, _ = group.TimingProfile(c.Node.Timing)
 	o.Known = d.known
@@ -414,6 +409,17 @@ func (d *Daemon) nodeOptions(p *ports) node.Options {
 	}
 	o.Secret, o.Open = c.Secret(), c.Node.Insecure
 	return o
+}
+
+// advertise adds the node's ports to what it registers with the cluster.
+func (d *Daemon) advertise(self *fsmpb.Node, p *ports) {
+	self.ApiAddress, self.HttpAddress = d.advertised(p.api), d.advertised(p.http)
+	for _, l := range d.c.ClientPorts() {
+		self.Listeners = append(self.Listeners, l.Name+" "+l.Switch+" "+l.Address)
+	}
+	for i, l := range d.c.IVRs {
+		self.Listeners = append(self.Listeners, l.Name+" "+l.Switch+" "+l.URL(d.advertised(p.ivr[i])))
+	}
 }
 
 // advertised is how others reach a port of this node: its own address, or where

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -21,6 +22,9 @@ import (
 func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) (err error) {
 	defer flush(log, time.Second)
 	d := &Daemon{c: c, host: host.System(), log: log, failed: make(chan error, 1)}
+	if _, err := os.Stat(c.Node.DataDir); err != nil { // Open would create it
+		return fmt.Errorf("node %s has no data to recover from: %w", c.Node.ID, err)
+	}
 	if d.store, err = store.Open(c.Node.DataDir, store.Options{Logs: store.LogStore(c.Node.LogStore), Logger: log}); err != nil {
 		return err
 	}
@@ -32,15 +36,15 @@ func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Wri
 	if err != nil {
 		return fmt.Errorf("see what node %s has of its cluster: %w", c.Node.ID, err)
 	}
-	ports, err := d.open()
+	port, err := d.host.Listen(d.here(c.Node.RaftListen))
 	if err != nil {
-		return err
+		return fmt.Errorf("open node.raft_listen: %w", err)
 	}
-	defer ports.close()
+	defer port.Close()
 	if d.failover, err = failover.New(nil); err != nil {
 		return err
 	}
-	if d.node, err = node.New(d.nodeOptions(ports)); err != nil {
+	if d.node, err = node.New(d.nodeOptions(port)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.node.Stop()) }()
@@ -59,6 +63,9 @@ func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Wri
 		"Afterwards linkd rejoin, on each of their hosts, has them join this one.\n")
 	if !confirm() {
 		return errors.New("nothing was changed")
+	}
+	if err := store.Pardon(c.Node.DataDir); err != nil { // or it would wait for a majority to rejoin
+		return fmt.Errorf("cancel this node's pending rejoin: %w", err)
 	}
 	if err := d.node.Recover(has); err != nil {
 		return fmt.Errorf("begin the cluster anew: %w", err)

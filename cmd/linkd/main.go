@@ -98,33 +98,10 @@ func runCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return linkd.Run(c.Context, file, linkd.NewLogger(file, os.Stderr), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
-		},
-	}
-}
-
-func checkCommand() *cli.Command {
-	return &cli.Command{
-		Name:         "check",
-		Usage:        "validate a configuration file",
-		ArgsUsage:    "FILE",
-		Description:  "Prints each error as file:line:column and exits with 2 if there are any. Also reads the certificate\nand password files that FILE names, so run it as the user that runs the node.\n\nExample:\n  linkd check /etc/holdline/linkd.hcl",
-		Before:       exactly(1, "one FILE"),
-		OnUsageError: usageError,
-		Action: func(c *cli.Context) error {
-			file, err := config.Check(c.Args().First())
-			if err != nil {
+			if err := linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter); err != nil {
 				return err
 			}
-			fmt.Fprintf(c.App.Writer, "%s: node %s of %d peers, %d listeners, %d switches: fine\n",
-				c.Args().First(), file.Node.ID, len(file.Cluster.Peers), len(file.ClientPorts()), len(file.Switches))
-			for _, warning := range file.Warnings() {
-				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", c.Args().First(), warning)
-			}
-			for _, line := range append(file.Prices(), file.Recommendations()...) {
-				fmt.Fprintln(c.App.Writer, line)
-			}
-			return nil
+			return linkd.Run(c.Context, file, linkd.NewLogger(file, os.Stderr), linkd.Reload{When: again, Read: read, File: c.String("config")}, linkd.Faults{SkipResync: c.Bool("skip-resync"), SpoilState: c.Bool("spoil-state"), CutOff: c.String("cut-off")})
 		},
 	}
 }

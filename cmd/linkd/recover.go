@@ -24,7 +24,7 @@ func recoverCommand() *cli.Command {
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
-			file, err := config.Load(c.String("config"))
+			file, err := loadAsOwner(c)
 			if err != nil {
 				return err
 			}
@@ -33,6 +33,15 @@ func recoverCommand() *cli.Command {
 			return linkd.Recover(c.Context, file, log, c.App.Writer, func() bool { return c.Bool("yes") || agreed(c.App.Reader, c.App.Writer) })
 		},
 	}
+}
+
+// loadAsOwner reads the configuration for a command that writes into data_dir.
+func loadAsOwner(c *cli.Context) (*config.Config, error) {
+	file, err := config.Load(c.String("config"))
+	if err != nil {
+		return nil, err
+	}
+	return file, linkd.ActAsOwner(file.Node.DataDir, false, c.App.ErrWriter)
 }
 
 // agreed asks a person.
@@ -54,7 +63,7 @@ func rejoinCommand() *cli.Command {
 		Before:       exactly(0, "no argument"),
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
-			file, err := config.Load(c.String("config"))
+			file, err := loadAsOwner(c)
 			if err != nil {
 				return err
 			}

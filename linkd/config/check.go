@@ -68,16 +68,23 @@ func (d *decoder) checkPeers(c *Config) {
 // checkAddresses: two listeners of a node can't share an address.
 func (d *decoder) checkAddresses(c *Config) {
 	used := make(map[string]string)
-	take := func(what string, address *string) {
-		if strings.HasSuffix(*address, ":0") {
-			return // any free port
+	for _, l := range c.listenAddresses() {
+		if other, ok := used[*l.address]; !ok {
+			used[*l.address] = l.what
+		} else if !strings.HasSuffix(*l.address, ":0") { // any free port
+			d.errorf(d.at[l.address], "%s %s is taken by %s: each needs its own", l.what, *l.address, other)
 		}
-		if other, ok := used[*address]; ok {
-			d.errorf(d.at[address], "%s %s is taken by %s: each needs its own", what, *address, other)
-			return
-		}
-		used[*address] = what
 	}
+}
+
+// listenAddress is a setting that opens a TCP port.
+type listenAddress struct {
+	what    string
+	address *string
+}
+
+func (c *Config) listenAddresses() (all []listenAddress) {
+	take := func(what string, address *string) { all = append(all, listenAddress{what, address}) }
 	take("raft_listen", &c.Node.RaftListen)
 	take("api_listen", &c.Node.APIListen)
 	take("http_listen", &c.Node.HTTPListen)
@@ -94,6 +101,7 @@ func (d *decoder) checkAddresses(c *Config) {
 			take(fmt.Sprintf("address of sip_listener %q tls", l.Name), &l.TLS.Address)
 		}
 	}
+	return all
 }
 
 // checkSIP: phones' requests may go to PBXs only.

@@ -17,12 +17,31 @@ import (
 // and switches are the cluster's once it is seeded.
 func Check(path string) (*Config, error) { return load(path, (*decoder).surroundings) }
 
+// Review is Check for the host that is to run the node: it also fails where the node would not start
+// there, and returns warnings. prepare is called once the file is valid, before anything else is read.
+func Review(path string, prepare func(*Config) error) (c *Config, warnings []string, err error) {
+	c, err = load(path, func(d *decoder, c *Config) {
+		d.wrong(d.at[&c.Node.DataDir], prepare(c))
+		d.surroundings(c)
+		d.warnings, d.warned = nil, 0 // Config.Warnings has those so far
+		d.host(c)
+		for _, w := range d.allWarnings() {
+			warnings = append(warnings, w.Text)
+		}
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	return c, append(warnings, c.Warnings()...), nil
+}
+
 func (d *decoder) surroundings(c *Config) {
 	if t := c.TLS; t != nil {
 		if err := (raftnet.TLSFiles{Cert: t.Cert, Key: t.Key, CA: t.CA}).Check(c.Node.ID); err != nil {
 			d.errorf(d.at[t], "tls can't be used: %v", err)
 		}
-	} else if s := c.Secret(); s != nil {
+	}
+	if s := c.Secret(); s != nil {
 		if err := s.Check(); err != nil {
 			d.errorf(d.at[&c.Cluster], "%v", err)
 		}

@@ -36,7 +36,28 @@ func damaged(err error) error {
 
 // Condemn notes why a directory's data are not to be gone on with.
 func Condemn(dir, why string) error {
-	return os.WriteFile(filepath.Join(dir, condemnation), []byte(why+"\n"), 0o600)
+	note, err := os.CreateTemp(dir, condemnation+".*")
+	if err != nil {
+		return withOwnerRemedy(dir, err)
+	}
+	defer os.Remove(note.Name())
+	_, err = note.WriteString(why + "\n")
+	// The node may run as another user, and an earlier note may be another user's.
+	if err := errors.Join(err, note.Chmod(0o644), note.Sync(), note.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(note.Name(), filepath.Join(dir, condemnation)); err != nil {
+		return err
+	}
+	return syncDir(dir)
+}
+
+// Pardon undoes Condemn.
+func Pardon(dir string) error {
+	if err := os.Remove(filepath.Join(dir, condemnation)); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // Condemned tells why; empty: they are fine.

@@ -84,7 +84,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 			for _, c := range opened {
 				c.Close()
 			}
-			err = fmt.Errorf("open data directory %s: %w", dir, err)
+			err = fmt.Errorf("open data directory %s: %w", dir, withOwnerRemedy(dir, err))
 		}
 	}()
 	opts.setDefaults()

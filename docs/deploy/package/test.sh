@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Does what docs/getting-started/install.md says on three clean Debian hosts: systemd-nspawn containers with
 # addresses of their own, behind a switch of which nobody else hears. Installs the package,
-# forms a cluster, upgrades it, removes it, and looks at what is left.
+# forms a cluster, upgrades it, recovers it from faults, removes it, and looks at what is left.
 #
 # Needs root, mmdebstrap, systemd-container and iproute2, and dist/ as make dist leaves it.
 set -euo pipefail
@@ -40,8 +40,11 @@ plug() {
 # on runs its standard input on a host, as root.
 on() { nsenter --target "$(cat "$dir/$1/pid")" --all -- /bin/bash -euo pipefail -s; }
 
-# documented prints the shell commands under a heading of the install or upgrade page.
-documented() { awk -v h="## $1" '/^## /{in_it = $0 == h} /^```/{typed = in_it && $0 == "```sh"; next} typed' docs/getting-started/install.md docs/guides/upgrade.md; }
+# documented prints the shell commands under a heading of the manual: all, or those of one block.
+documented() {
+	awk -v h="## $1" -v block="${2:-0}" '/^## /{in_it = $0 == h} /^ *```/{typed = in_it && /```sh$/ && (++n == block || !block); next} typed' \
+		docs/getting-started/install.md docs/guides/{upgrade,backup-restore}.md | grep . || fail "the manual has no commands under $1"
+}
 
 boot() {
 	local host=$1
@@ -62,6 +65,16 @@ until_ok() {
 	cat "$dir/status"
 	on n1 <<<'journalctl --unit holdline --no-pager | tail -20'
 	fail "the cluster isn't well after a minute"
+}
+
+# recovered checks that the cluster has three voters and its configuration, and no file of root's.
+recovered() {
+	until_ok
+	[ "$(on n1 <<<'linkctl members --json' | grep -c '"voter": true')" = 3 ] || fail "the cluster lacks a voter"
+	on n1 <<<'linkctl dn show 1500' | grep -q other || fail "a DN's kind was lost"
+	for host in "${hosts[@]}"; do
+		[ -z "$(on "$host" <<<'find /var/lib/holdline ! -user holdline')" ] || fail "$host has data that is not the service's"
+	done
 }
 
 cluster() { on n1 <<<'linkctl status --json' | sed -n 's/.*"cluster_id": *"\([^"]*\)".*/\1/p'; }
@@ -115,10 +128,35 @@ done
 [ "$(cluster)" = "$id" ] || fail "after the upgrade it is another cluster"
 on n1 <<<'linkctl dn show 1500' | grep -q other || fail "the upgrade lost a DN's kind"
 
+say "Bring back a removed node"
+on n3 <<<'systemctl stop holdline'
+on n1 <<<'linkctl members remove n3'
+on n3 <<<'systemctl start holdline'
+sed -n 's/^| Bring back a removed node | Run `\([^`]*\)`.*/\1/p' docs/guides/operations.md | on n3
+recovered
+
+say "Replace a disk"
+on n2 <<<'systemctl stop holdline; find /var/lib/holdline -mindepth 1 -delete; systemctl start holdline'
+recovered
+
+say "Recover from quorum loss"
+for host in n2 n3; do on "$host" <<<'systemctl stop holdline'; done
+documented "Recover from quorum loss" 1 | sed 's/linkd recover/echo y | &/' | on n1
+for host in n2 n3; do documented "Recover from quorum loss" 2 | on "$host"; done
+recovered
+
+say "Restore a backup"
+documented "Back up" | on n1
+for host in "${hosts[@]}"; do on "$host" <<<'systemctl stop holdline; find /var/lib/holdline -mindepth 1 -delete'; done
+for host in "${hosts[@]}"; do on "$host" <<<'systemctl start holdline'; done
+until_ok
+documented Restore | sed 's/linkctl apply/& --yes/' | on n1
+recovered
+
 say "Remove and purge"
 on n3 <<<'dpkg --remove holdline'
 on n3 <<<'! grep --silent --no-messages linkd /proc/[0-9]*/comm' || fail "the node outlives its package"
 on n3 <<<'test -e /etc/holdline/secret && test -d /var/lib/holdline/wal' || fail "secret or data went with the package"
 on n3 <<<'dpkg --purge holdline && rm /root/*.deb'
 files n3 | diff "$dir/before" - || fail "the package left something behind, or took it along"
-say "All is as docs/getting-started/install.md says"
+say "All is as the manual says"

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/urfave/cli/v2"
+)
+
+func checkCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "check",
+		Usage:     "validate a configuration file",
+		ArgsUsage: "FILE",
+		Description: "Prints each error as file:line:column and exits with 2 if there are any, as when the node would not\n" +
+			"start. Probable mistakes are warnings. Also examines data_dir, the listen addresses and the files that\n" +
+			"FILE names, so run it on the node's host, as the user that runs the node.\n\nExample:\n  linkd check /etc/holdline/linkd.hcl",
+		Before:       exactly(1, "one FILE"),
+		OnUsageError: usageError,
+		Action: func(c *cli.Context) error {
+			path := c.Args().First()
+			file, warnings, err := config.Review(path, func(file *config.Config) error { return linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter) })
+			if err != nil {
+				return err
+			}
+			verdict := "fine"
+			if len(warnings) > 0 {
+				verdict = "valid, with warnings"
+			}
+			fmt.Fprintf(c.App.Writer, "%s: node %s of %d peers, %d listeners, %d switches: %s\n",
+				path, file.Node.ID, len(file.Cluster.Peers), len(file.ClientPorts()), len(file.Switches), verdict)
+			for _, warning := range warnings {
+				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", path, warning)
+			}
+			for _, line := range append(file.Prices(), file.Recommendations()...) {
+				fmt.Fprintln(c.App.Writer, line)
+			}
+			return nil
+		},
+	}
+}

@@ -1,0 +1,8 @@
+//go:build !unix
+
+package linkd
+
+import "io"
+
+// ActAsOwner does nothing on this system.
+func ActAsOwner(string, bool, io.Writer) error { return nil }
