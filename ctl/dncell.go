@@ -55,6 +55,9 @@ func trimCell(s string) string {
 
 // readCell returns the values of a cell: none, one, or several in a list column.
 func readCell(column, cell string) ([]string, error) {
+	if cell != "" && !strings.ContainsFunc(cell, func(r rune) bool { return r < '0' || r > '9' }) {
+		return []string{cell}, nil // most cells, and far cheaper than the patterns below
+	}
 	cell, literal := unmark(trimCell(cell))
 	if cell == "" {
 		return nil, nil
