@@ -16,7 +16,7 @@ CODE := cmd ctl fsm linkd transport
 CLUSTERS := $(addprefix ./,$(wildcard linkd/drill linkd/e2e))
 
 # Where goroutines share things; the race detector makes them several times slower.
-RACE := ./fsm ./linkd/... ./transport/api/... ./transport/raftnet/... ./transport/sipnet ./transport/switchsim/... ./transport/xsi ./ctl
+RACE := ./fsm/... ./linkd/... ./transport/api/... ./transport/raftnet/... ./transport/sipnet ./transport/switchsim/... ./transport/xsi ./ctl
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
 # costs a minute at the first build, which go run and the tests do without.

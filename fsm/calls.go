@@ -1,127 +1,91 @@
 package fsm
 
 import (
-	"cmp"
-	"slices"
-	"strconv"
-	"strings"
+	"iter"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
 )
 
-// calls are the live calls, and what remains of those that ended.
-type calls struct {
-	*txn
-	*table[uint64, *Call]
+// Call finds a live call.
+func (s *State) Call(id uint64) (*Call, bool) { return s.data().Calls.Get(id) }
+
+// Calls yields the live calls by ID.
+func (s *State) Calls() iter.Seq[*Call] { return s.data().Calls.Values() }
+
+// CallsAfter yields the live calls with IDs above id, by ID.
+func (s *State) CallsAfter(id uint64) iter.Seq[*Call] {
+	return state.Values(s.data().Calls.From(id + 1))
 }
 
-func (t calls) put(c *Call) {
-	c.Version, c.ChangedMs = t.index, t.timeMS
-	t.table.put(c)
+// CallCount is the number of live calls.
+func (s *State) CallCount() int { return s.data().Calls.Len() }
+
+// CallByName finds a live call by the switch's call ID on a link.
+func (s *State) CallByName(link, name string) (*Call, bool) {
+	return s.Call(s.data().CallFor(link, name))
 }
 
-func (t calls) edit(c *Call, change func(*Call)) {
-	c = copyCall(c)
-	change(c)
-	t.put(c)
+// Tombstone finds a call that ended within the tombstone time.
+func (s *State) Tombstone(id uint64) (*Tombstone, bool) { return s.data().Tombstones.Get(id) }
+
+// CallingOf is a call's calling party as clients may see it: restricted if the caller withholds
+// the number.
+func CallingOf(c *Call) *fsmpb.Party { return callmodel.CallingOf(c) }
+
+// MergeData returns base with the keys of over replaced. Neither is changed.
+func MergeData(base, over *fsmpb.CallData) *fsmpb.CallData { return callmodel.MergeData(base, over) }
+
+// Unnamed reports whether a device is an external party of a call, and the switch has not yet
+// named its connection.
+func Unnamed(s *State, c *Call, device string) bool { return callmodel.Unnamed(s.data(), c, device) }
+
+// Meant resolves a connection ID that has only a device: it returns the device's only call in one
+// of the states, or else its only call. It returns 0 if there is none or several.
+func Meant(s *State, sw, device string, states ...fsmpb.ConnectionState) uint64 {
+	return requests.Meant(s.data(), sw, device, states...)
 }
 
-// callChanged keeps by what a call is found.
-func (s *data) callChanged(old, c *Call) {
-	s.trace(old, c)
-	if old == nil {
-		s.enrol(c.Switch, "", place{list: tallyCalls}, 1)
-	} else if c == nil {
-		s.enrol(old.Switch, "", place{list: tallyCalls}, -1)
-	}
-	s.name(nameOfLive, cmp.Or(c, old).Id, old.GetNames(), c.GetNames())
+// StuckAfter is how long, in ms, a device's connection may stay in a state without an event before
+// the switch is asked about it; 0 means no limit.
+func StuckAfter(s *State, d *Device, state fsmpb.ConnectionState) int64 {
+	return callmodel.StuckAfter(s.data(), d, state)
 }
 
-func (s *data) tombstoneChanged(old, b *Tombstone) {
-	s.name(nameOfRetired, cmp.Or(b, old).Call, old.GetNames(), b.GetNames())
+// StuckAfter is StuckAfter(s, d, state).
+func (s *State) StuckAfter(d *Device, state fsmpb.ConnectionState) int64 {
+	return StuckAfter(s, d, state)
 }
 
-// entomb remembers a call that ended.
-func (t calls) entomb(b *Tombstone) {
-	t.tombstones.put(b)
-	t.setDeadline(fsmpb.DeadlineKind_TOMBSTONE, decimal(b.Call), b.DueMs)
+// RelayedCall finds a call of a relayed switch by the clients' call ID.
+func (s *State) RelayedCall(id uint64) (*fsmpb.RelayedCall, bool) {
+	return s.data().RelayedCalls.Get(id)
 }
 
-// forget drops what remains of a call.
-func (t calls) forget(id uint64) {
-	t.tombstones.delete(id)
-	t.clearDeadline(fsmpb.DeadlineKind_TOMBSTONE, decimal(id))
+// Stream yields the calls in which a device has a connection according to its relayed stream, with
+// that connection.
+func (s *State) Stream(sw, device string) iter.Seq2[*fsmpb.RelayedCall, *fsmpb.RelayedPart] {
+	return s.data().Stream(sw, device)
 }
 
-func decimal(id uint64) string { return strconv.FormatUint(id, 10) }
-
-// A name may have been of several calls. It leads to the newest live one, else to the
-// newest retired one.
-const (
-	nameOfLive    = "1"
-	nameOfRetired = "0"
-)
-
-// name gives a call other names.
-func (s *data) name(kind string, id uint64, old, names []*fsmpb.CallName) {
-	if slices.EqualFunc(old, names, func(a, b *fsmpb.CallName) bool { return a.Link == b.Link && a.Call == b.Call }) {
-		return
-	}
-	s.renames++
-	for _, n := range old {
-		s.names.delete(bearerKey(n, kind, id))
-	}
-	for _, n := range names {
-		s.names.put(bearerKey(n, kind, id), id)
-	}
+// Unmodelled yields a switch's relayed calls that may still get events although the model has no
+// live call under their ID.
+func (s *State) Unmodelled(sw string) iter.Seq[*fsmpb.RelayedCall] {
+	return streams.Unmodelled(s.data(), sw)
 }
 
-// bearerKey is what a link calls a call, and the call that bears the name.
-func bearerKey(n *fsmpb.CallName, kind string, id uint64) string {
-	var b [96]byte
-	name := append(append(append(append(b[:0], n.Link...), sep...), n.Call...), sep...)
-	return string(padded(append(name, kind...), id, idDigits))
+// SwitchCallID is the switch's ID, in the present epoch, for a client's call ID. name is empty
+// until a snapshot identifies the call; known is false if there is no such call.
+func (s *State) SwitchCallID(sw string, id uint64) (name string, known bool) {
+	return streams.SwitchCallID(s.data(), sw, id)
 }
 
-// named finds the call that a link names so, live or retired; 0 if there is none.
-func (s *data) named(link, call string) (id uint64) {
-	var b [96]byte
-	name := append(append(append(append(b[:0], link...), sep...), call...), sep...)
-	s.names.m.Descend(string(append(name, nameOfLive+":"...)), func(k string, bearer uint64) bool { // ':' sorts after the digits
-		if strings.HasPrefix(k, string(name)) {
-			id = bearer
-		}
-		return false
-	})
-	return id
-}
+// Holding yields the devices of a relayed switch whose events wait for a snapshot.
+func (s *State) Holding(sw string) iter.Seq[*Device] { return streams.Holding(s.data(), sw) }
 
-// idDigits is the length of an idKey.
-const idDigits = 20
-
-// idKey writes an ID so that texts sort as the IDs do.
-func idKey(id uint64) string { return string(padded(nil, id, idDigits)) }
-
-// padded appends a number with zeros before it, up to a width: Apply writes keys
-// for each event.
-func padded(b []byte, n uint64, width int) []byte {
-	var digits [20]byte
-	text := strconv.AppendUint(digits[:0], n, 10)
-	for range width - len(text) {
-		b = append(b, '0')
-	}
-	return append(b, text...)
-}
-
-// copyCall copies a call so that the copy can be changed; its lists are replaced,
-// never changed.
-func copyCall(c *Call) *Call {
-	return &Call{
-		Id: c.Id, Switch: c.Switch, Names: c.Names, Linkage: c.Linkage,
-		Connections: c.Connections, Calling: c.Calling, Called: c.Called, LastRedirection: c.LastRedirection,
-		Data: c.Data, BeganMs: c.BeganMs, ChangedMs: c.ChangedMs, Version: c.Version,
-		Recent: c.Recent, Followers: c.Followers, LinkedTo: c.LinkedTo, Epoch: c.Epoch,
-		Late: c.Late, NoControl: c.NoControl, Gone: c.Gone, ConsultedFrom: c.ConsultedFrom,
-		Answered: c.Answered, Joined: c.Joined, Merged: c.Merged, Sites: c.Sites, Withheld: c.Withheld,
-	}
-}
+// AwaitsNames reports whether a device is in a relayed call that the resync after a failover has
+// yet to identify.
+func AwaitsNames(s *State, sw, device string) bool { return streams.AwaitsNames(s.data(), sw, device) }

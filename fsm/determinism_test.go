@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bufio"
@@ -14,7 +14,9 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"go.uber.org/goleak"
 )
 
@@ -71,11 +73,11 @@ func readLog(in io.Reader) (log [][]byte, err error) {
 // replay applies a log to a new machine, which is replaced by one that restored
 // its snapshot after the entries that again chooses. It returns the machine and
 // a digest of every record and every result.
-func replay(log [][]byte, again func(i int) bool) (*Machine, []byte, error) {
-	m, sum := New(), sha256.New()
-	var seen Position
+func replay(log [][]byte, again func(i int) bool) (*fsm.Machine, []byte, error) {
+	m, sum := fsm.New(), sha256.New()
+	var seen fsm.Position
 	for i, data := range log {
-		results, err := m.Apply(uint64(i+1), termAt(i), data)
+		results, err := m.Apply(uint64(i+1), fsmtest.TermAt(i), data)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -85,10 +87,10 @@ func replay(log [][]byte, again func(i int) bool) (*Machine, []byte, error) {
 		}
 		v := m.View()
 		if err := v.Feed().After(seen, func(r *fsmpb.Record) bool {
-			b, _ := deterministic.Marshal(r)
+			b, _ := fsmtest.Deterministic.Marshal(r)
 			sum.Write(b)
 			return true
-		}); err != nil && err != ErrCursorTooOld {
+		}); err != nil && err != fsm.ErrCursorTooOld {
 			return nil, nil, err
 		}
 		seen = v.Feed().Last()
@@ -97,7 +99,7 @@ func replay(log [][]byte, again func(i int) bool) (*Machine, []byte, error) {
 			if err := m.Snapshot().WriteSnapshot(&b); err != nil {
 				return nil, nil, err
 			}
-			m = New()
+			m = fsm.New()
 			if err := m.Restore(&b); err != nil {
 				return nil, nil, err
 			}
@@ -139,12 +141,12 @@ func TestEqualLogsGiveEqualStates(t *testing.T) {
 		t.Skip("starts processes")
 	}
 	for n := range uint64(3) {
-		h := &history{choices: seed(n), m: New(), now: 1_700_000_000_000, relay: n == 2}
-		log, err := h.run(4000)
+		h := &fsmtest.History{Choices: fsmtest.Seed(n), M: fsm.New(), Now: 1_700_000_000_000, Relay: n == 2}
+		log, err := h.Run(4000)
 		if err != nil {
 			t.Fatalf("seed %d: %v", n, err)
 		}
-		reportCoverage(t, h.m)
+		reportCoverage(t, h.M)
 		dir := t.TempDir()
 		file := filepath.Join(dir, "log")
 		f, err := os.Create(file)
@@ -157,7 +159,7 @@ func TestEqualLogsGiveEqualStates(t *testing.T) {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		want := snapshotOf(t, h.m)
+		want := fsmtest.SnapshotOf(t, h.M)
 		var first []byte
 		for i, env := range [][]string{
 			{"GOMAXPROCS=1", "TZ=UTC", envRestore + "=0"},
@@ -188,36 +190,36 @@ func TestEqualLogsGiveEqualStates(t *testing.T) {
 }
 
 // reportCoverage fails if a history left a part of the state untouched.
-func reportCoverage(t *testing.T, m *Machine) {
+func reportCoverage(t *testing.T, m *fsm.Machine) {
 	t.Helper()
 	v := m.View()
 	c := v.Counters()
-	for what, n := range map[string]uint64{"sessions": c.Session, "attachments": c.Attachment, "records": v.Feed().Total(), "hashes": v.hashIndex} {
+	for what, n := range map[string]uint64{"sessions": c.Session, "attachments": c.Attachment, "records": v.Feed().Total(), "hashes": fsmtest.DataOf(v).HashIndex} {
 		if n == 0 {
 			t.Errorf("the history made no %s", what)
 		}
 	}
 	t.Logf("counters: %v; now %d calls, %d sessions, %d monitors, %d intents, %d routes, %d records ever",
-		c, v.CallCount(), v.sessions.len(), v.monitors.len(), v.intents.len(), v.routes.len(), v.Feed().Total())
+		c, v.CallCount(), fsmtest.DataOf(v).Sessions.Len(), fsmtest.DataOf(v).Monitors.Len(), fsmtest.DataOf(v).Intents.Len(), fsmtest.DataOf(v).Routes.Len(), v.Feed().Total())
 }
 
 // Every state on the way survives a snapshot, with all that is worked out from it.
 func TestRandomHistoriesSurviveSnapshots(t *testing.T) {
 	for n := range uint64(10) {
-		h := &history{choices: seed(1000 + n), m: New(), now: 1_700_000_000_000}
+		h := &fsmtest.History{Choices: fsmtest.Seed(1000 + n), M: fsm.New(), Now: 1_700_000_000_000}
 		for i := range 300 {
-			e := h.entry()
+			e := h.Entry()
 			if i == 0 {
-				e = h.setUp()
+				e = h.SetUp()
 			}
-			data, err := deterministic.Marshal(e)
+			data, err := fsmtest.Deterministic.Marshal(e)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := h.m.Apply(uint64(i+1), termAt(i), data); err != nil {
+			if _, err := h.M.Apply(uint64(i+1), fsmtest.TermAt(i), data); err != nil {
 				t.Fatalf("seed %d, entry %d: %v\n%v", n, i, err, e)
 			}
-			checkRestored(t, h.m)
+			fsmtest.CheckRestored(t, h.M)
 			if t.Failed() {
 				t.Fatalf("seed %d, entry %d: %v", n, i, e)
 			}

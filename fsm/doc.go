@@ -1,13 +1,26 @@
-// Package fsm is the replicated state machine: calls, devices, links, sessions
-// and their monitors, intents, routing dialogues, deadlines and the feed. Equal
-// logs give byte-equal snapshots on every node.
+// Package fsm is Holdline's replicated state machine: calls, devices, links, sessions, monitors,
+// intents, routing dialogues, deadlines and the feed. Equal logs give byte-equal Raft snapshots on
+// every node.
 //
-// Apply takes one log entry and changes the state; View gives readers an
-// immutable picture of it; the feed is the ordered stream of what changed. DESIGN.md
-// has a table of where to look for what.
+// # Reading the state
 //
-// It never opens a socket, reads a clock, a random source, the environment or a
-// node's configuration, starts a goroutine, uses floating point, depends on the
-// order of a map, or panics on input. Time comes inside the entry. It knows no
-// wire protocol.
+// [Machine.View] returns a [State], an immutable view that any goroutine may read. Its methods find
+// one object ([State.Call], [State.Device], [State.Session]) or yield all of a kind ([State.Calls],
+// [State.Devices], [State.Sessions]); "go doc fsm.State" lists them. Its [Feed] holds the recent
+// changes as records, so a reader takes the full state once and follows the feed from there:
+//
+//	s := m.View()
+//	for c := range s.Calls() { ... }
+//	cursor := s.Feed().Last()
+//	...
+//	err := m.View().Feed().After(cursor, func(r *fsm.Record) bool { ...; return true })
+//
+// # Changing the state
+//
+// Only [Machine.Apply] and [Machine.Restore] change it. The package example follows one call
+// through a transfer and a failover. DESIGN.md describes the layers under internal.
+//
+// The package never opens a socket or file, reads a clock, a random source or the environment,
+// starts a goroutine, uses floating point, depends on map order, or panics on input. Time arrives
+// in the entry. It knows no wire protocol.
 package fsm

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -9,36 +9,37 @@ import (
 	"path/filepath"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
-
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"google.golang.org/protobuf/proto"
 )
 
 var update = flag.Bool("update", false, "write the golden log and the fuzz corpus anew")
 
 // settled is a machine that has seen something of everything.
-func settled(t testing.TB) (*Machine, uint64, int64) {
+func settled(t testing.TB) (*fsm.Machine, uint64, int64) {
 	t.Helper()
-	h := &history{choices: seed(7), m: New(), now: 1_000_000}
-	if _, err := h.run(250); err != nil {
+	h := &fsmtest.History{Choices: fsmtest.Seed(7), M: fsm.New(), Now: 1_000_000}
+	if _, err := h.Run(250); err != nil {
 		t.Fatal(err)
 	}
-	return h.m, 250, h.now
+	return h.M, 250, h.Now
 }
 
 // Whatever an entry says, Apply doesn't panic, and what it left survives a
 // snapshot. An entry that stops the machine may leave anything but a panic.
 func FuzzApply(f *testing.F) {
 	m, index, _ := settled(f)
-	base := snapshotOf(f, m)
+	base := fsmtest.SnapshotOf(f, m)
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m := New()
+		m := fsm.New()
 		if err := m.Restore(bytes.NewReader(base)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := m.Apply(index+1, 2, data); err == nil {
-			checkRestored(t, m)
+			fsmtest.CheckRestored(t, m)
 		}
 	})
 }
@@ -46,20 +47,20 @@ func FuzzApply(f *testing.F) {
 // The bytes decide what a history does; see history.
 func FuzzHistory(f *testing.F) {
 	m, index, now := settled(f)
-	base := snapshotOf(f, m)
+	base := fsmtest.SnapshotOf(f, m)
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, decisions []byte) {
 		if len(decisions) > 4096 {
 			return
 		}
-		m := New()
+		m := fsm.New()
 		if err := m.Restore(bytes.NewReader(base)); err != nil {
 			t.Fatal(err)
 		}
-		s := &script{rest: decisions}
-		h := &history{choices: s, m: m, now: now}
-		for i := index + 1; len(s.rest) > 0 && i < index+100; i++ {
-			data, err := proto.Marshal(h.entry())
+		s := &fsmtest.Script{Rest: decisions}
+		h := &fsmtest.History{Choices: s, M: m, Now: now}
+		for i := index + 1; len(s.Rest) > 0 && i < index+100; i++ {
+			data, err := proto.Marshal(h.Entry())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,7 +68,7 @@ func FuzzHistory(f *testing.F) {
 				t.Fatal(err)
 			}
 		}
-		checkRestored(t, m)
+		fsmtest.CheckRestored(t, m)
 	})
 }
 
@@ -75,11 +76,11 @@ func FuzzHistory(f *testing.F) {
 // the same snapshot again.
 func FuzzRestore(f *testing.F) {
 	m, _, _ := settled(f)
-	f.Add(snapshotOf(f, m))
+	f.Add(fsmtest.SnapshotOf(f, m))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m := New()
+		m := fsm.New()
 		if err := m.Restore(bytes.NewReader(data)); err == nil {
-			checkRestored(t, m)
+			fsmtest.CheckRestored(t, m)
 		}
 	})
 }
@@ -107,17 +108,17 @@ func TestFuzzCorpus(t *testing.T) {
 		}
 	}
 	// One entry for each kind of command, and some broken ones.
-	h := &history{choices: seed(11), m: New(), now: 2_000_000}
+	h := &fsmtest.History{Choices: fsmtest.Seed(11), M: fsm.New(), Now: 2_000_000}
 	var e fsmpb.Entry
 	kinds := (*fsmpb.Command)(nil).ProtoReflect().Descriptor().Oneofs().Get(0).Fields()
 	for i := range kinds.Len() {
 		c := new(fsmpb.Command)
 		v := c.ProtoReflect().NewField(kinds.Get(i))
-		h.fill(v.Message(), 0)
+		h.Fill(v.Message(), 0)
 		c.ProtoReflect().Set(kinds.Get(i), v)
 		e.Reset()
 		e.TimeMs, e.Commands = 2_000_000, []*fsmpb.Command{c, c}
-		data, err := deterministic.Marshal(&e)
+		data, err := fsmtest.Deterministic.Marshal(&e)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
 // Commands never change meaning: the log of each feature level leads to the
@@ -16,10 +19,10 @@ import (
 //
 // and only for a level that no release has yet.
 func TestGoldenLog(t *testing.T) {
-	name := filepath.Join("testdata", "golden", fmt.Sprintf("level%d", MaxLevel))
+	name := filepath.Join("testdata", "golden", fmt.Sprintf("level%d", fsm.MaxLevel))
 	if *update {
-		h := &history{choices: seed(42), m: New(), now: 1_750_000_000_000, relay: true}
-		log, err := h.run(1500)
+		h := &fsmtest.History{Choices: fsmtest.Seed(42), M: fsm.New(), Now: 1_750_000_000_000, Relay: true}
+		log, err := h.Run(1500)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,13 +30,13 @@ func TestGoldenLog(t *testing.T) {
 		if err := writeLog(&b, log); err != nil {
 			t.Fatal(err)
 		}
-		h.m.takeHash()
+		fsmtest.LayersOf(h.M).Store.TakeHash()
 		write(t, name+".log", b.Bytes())
-		write(t, name+".hash", fmt.Appendf(nil, "%016x after %d entries\n", h.m.s.hash, len(log)))
+		write(t, name+".hash", fmt.Appendf(nil, "%016x after %d entries\n", fsmtest.Data(h.M).Hash, len(log)))
 	}
 	logs, err := filepath.Glob(filepath.Join("testdata", "golden", "*.log"))
-	if err != nil || len(logs) < MaxLevel {
-		t.Fatalf("golden logs: %v, %v; there is one for each level up to %d", logs, err, MaxLevel)
+	if err != nil || len(logs) < fsm.MaxLevel {
+		t.Fatalf("golden logs: %v, %v; there is one for each level up to %d", logs, err, fsm.MaxLevel)
 	}
 	for _, file := range logs {
 		f, err := os.Open(file)
@@ -49,12 +52,12 @@ func TestGoldenLog(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}
-		m.takeHash()
+		fsmtest.LayersOf(m).Store.TakeHash()
 		want, err := os.ReadFile(strings.TrimSuffix(file, ".log") + ".hash")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprintf("%016x after %d entries\n", m.s.hash, len(log)); got != string(want) {
+		if got := fmt.Sprintf("%016x after %d entries\n", fsmtest.Data(m).Hash, len(log)); got != string(want) {
 			t.Errorf("%s leads to %sand led to %sa command changed its meaning", file, got, want)
 		}
 	}

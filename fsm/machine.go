@@ -1,82 +1,48 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
-	"sync"
+	"io"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/machine"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // HashEvery is the number of applied entries between two state hashes.
-const HashEvery = 1024
+const HashEvery = state.HashEvery
 
-// Machine is the state machine. Apply and Restore are called by one goroutine
-// at a time; View by any.
-type Machine struct {
-	mu   sync.Mutex
-	s    *State
-	view *State // of the present state; nil after a change
-	sums sums
-}
+// Machine is the state machine. One goroutine at a time may call Apply and Restore; any may call
+// the other methods.
+type Machine machine.Machine
 
-// New makes an empty machine.
-func New() *Machine {
-	s := newState()
-	return &Machine{s: s, sums: newSums(s)}
-}
+func (m *Machine) inner() *machine.Machine { return (*machine.Machine)(m) }
 
-// Result is what became of one command of an entry.
-type Result struct {
-	// ID is what the command minted or found: a link epoch, a session or
-	// attachment, a monitor, an intent.
-	ID uint64
-	// Err is nil if the command took effect or was a repetition of one that did.
-	Err *Refusal
-	// Again tells a repeated fact.
-	Again bool
-}
+// New returns the machine of a new cluster.
+func New() *Machine { return (*Machine)(machine.New()) }
 
-// Refusal says why a command changed nothing. Category and Value are those of a
-// CSTAErrorCode (ECMA-323); Text is for operators.
-type Refusal struct{ Category, Value, Text string }
+// Result is the outcome of one command. ID is what the command created or found: an epoch, session,
+// attachment, monitor or intent. Err is nil if the command took effect, now or when it was first
+// proposed. Again marks a fact that had already been applied.
+type Result = state.Result
 
-// Gap tells that commands of the same source before this one are missing:
-// Result.ID is the last ordinal that was taken.
-func (r *Refusal) Gap() bool { return r.Category == FactGap || r.Value == "invalidMsgID" }
+// Refusal explains why a command changed nothing. Category and Value are those of a CSTAErrorCode
+// (ECMA-323); Text is for operators. Gap reports that the command skipped an ordinal, and Held that
+// OpenSession waits for a probe.
+type Refusal = state.Refusal
 
-func (r *Refusal) Error() string { return r.Category + "/" + r.Value + ": " + r.Text }
+// Categories of the refusal of a fact.
+const (
+	// FactGap means that the fact skipped an ordinal. Result.ID is the last one applied: propose
+	// again from the next.
+	FactGap = state.OrdinalSkipped
+	// FactStale means that the fact's epoch has ended.
+	FactStale = state.FactStale
+)
 
-// View is an immutable picture of the state after the last applied entry.
-func (m *Machine) View() *State {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.look()
-}
-
-func (m *Machine) look() *State {
-	if m.view == nil {
-		m.view = m.s.picture()
-	}
-	return m.view
-}
-
-// Hash is the newest state hash and the index of the entry after which it was taken.
-func (m *Machine) Hash() (hash, index uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.s.hash, m.s.hashIndex
-}
-
-// TimeMS is the log time of the last applied entry, ms since the Unix epoch.
-func (m *Machine) TimeMS() int64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.s.timeMS
-}
-
-// Apply applies the data of the log entry at index and returns one Result a
-// command. An error means that this node can't go on: the entry can't be read,
-// needs a newer build, or shows that the state differs from the other nodes'.
+// Apply applies the data of the log entry at index and returns one Result per command. After an
+// error the node must exit: the entry is unreadable or needs a newer release.
 func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 	e, err := ReadEntry(index, data)
 	if err != nil {
@@ -85,39 +51,45 @@ func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 	return m.ApplyEntry(index, term, e)
 }
 
-// ApplyEntry is Apply of an entry that was read. The state keeps parts of it:
-// nobody may change it afterwards.
+// ApplyEntry is Apply for a decoded entry. The state keeps parts of it, so it must not be changed
+// afterwards.
 func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.view = nil
-	t := m.begin(index, term, e.TimeMs)
-	results := make([]Result, len(e.Commands))
-	for i, c := range e.Commands {
-		r, err := t.apply(c)
-		if err != nil {
-			return nil, fmt.Errorf("apply command %d of log entry %d: %w", i, index, err)
-		}
-		results[i] = r
-	}
-	t.end()
-	if left := m.s.entries % HashEvery; left == 0 {
-		m.takeHash()
-	} else {
-		m.sums.keepUp(HashEvery - left)
-	}
-	return results, nil
+	return m.inner().Apply(index, term, e)
 }
 
-func (m *Machine) begin(index, term uint64, timeMS int64) *txn {
-	s := m.s
-	newTerm := term > s.term
-	s.index, s.term = index, term
-	s.timeMS = max(s.timeMS, timeMS) // log time never goes back
-	s.entries++
-	t := newTxn(s)
-	if newTerm {
-		t.sessions.newTerm()
-	}
-	return t
+// View returns the state after the last applied entry, in constant time.
+func (m *Machine) View() *State { return (*State)(m.inner().View()) }
+
+// Hash returns the newest state hash and the index of the entry after which it was taken.
+func (m *Machine) Hash() (hash, index uint64) { return m.inner().Hash() }
+
+// TimeMS is the log time of the last applied entry, in ms since the Unix epoch.
+func (m *Machine) TimeMS() int64 { return m.inner().TimeMS() }
+
+// ErrSpoilt means that an object differs from what its last entry wrote: memory is faulty, or a
+// reader has changed a shared object.
+var ErrSpoilt = errors.New("part of this node's state changed without an entry")
+
+// Snapshot is a State with a checksum of its objects as entries wrote them.
+type Snapshot struct {
+	*State
+	sum uint64
 }
+
+// Snapshot returns the state for a Raft snapshot.
+func (m *Machine) Snapshot() Snapshot {
+	view, sum := m.inner().Snapshot()
+	return Snapshot{(*State)(view), sum}
+}
+
+// WriteSnapshot is State.WriteSnapshot, but finally fails with ErrSpoilt if the checksum differs.
+func (s Snapshot) WriteSnapshot(w io.Writer) error {
+	sum, err := s.data().WriteSnapshot(w)
+	if err == nil && sum != s.sum {
+		err = fmt.Errorf("write snapshot of entry %d: %w", s.Index(), ErrSpoilt)
+	}
+	return err
+}
+
+// Restore replaces the state by that of a Raft snapshot. After an error the state is unchanged.
+func (m *Machine) Restore(r io.Reader) error { return m.inner().Restore(r) }

@@ -1,14 +1,18 @@
-package fsm
+package fsm_test
 
 import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
+	"io/fs"
+	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/fsm"
 )
 
 // pure lists what the state machine may import. Nothing in it reads a clock, a
@@ -17,29 +21,55 @@ var pure = []string{
 	"bufio", "bytes", "cmp", "encoding/binary", "errors", "fmt", "hash", "hash/fnv", "io", "iter", "maps", "slices", "sort", "strconv", "strings",
 	"sync", // Machine's mutex; goroutines and channels are looked for below
 	"unicode/utf8",
-	"github.com/holdline/holdline/fsm/fsmpb",
+	module + "/fsmpb",
 	"github.com/tidwall/btree",
 	"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/proto",
 }
 
-func TestFSMIsPure(t *testing.T) {
-	entries, err := os.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
+const module = "github.com/holdline/holdline/fsm"
+
+// layers lists the packages under internal with the layers that each may import, lowest first.
+var layers = []struct{ name, imports string }{
+	{"state", ""},
+	{"callmodel", "state"},
+	{"streams", "state callmodel"},
+	{"signon", "state callmodel"},
+	{"requests", "state callmodel streams"},
+	{"sessions", "state callmodel streams signon requests"},
+	{"links", "state callmodel streams requests sessions"},
+	{"sites", "state callmodel streams signon sessions links"},
+	{"admin", "state callmodel streams signon requests sessions sites"},
+	{"machine", "state callmodel streams signon requests sessions links sites admin"},
+}
+
+// parse returns the files of a package, without its tests.
+func parse(t *testing.T, files *token.FileSet, dir string) (all []*ast.File) {
+	t.Helper()
+	names, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no code in %s: %v", dir, err)
 	}
+	for _, name := range names {
+		if !strings.HasSuffix(name, "_test.go") {
+			f, err := parser.ParseFile(files, name, nil, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// checkPackage fails if a package is impure or imports another layer than those given.
+func checkPackage(t *testing.T, dir string, lower []string) {
+	t.Helper()
 	files := token.NewFileSet()
-	seen := 0
-	for _, e := range entries {
-		if !strings.HasSuffix(e.Name(), ".go") || strings.HasSuffix(e.Name(), "_test.go") {
-			continue
-		}
-		f, err := parser.ParseFile(files, e.Name(), nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		seen++
+	for _, f := range parse(t, files, dir) {
 		for _, i := range f.Imports {
-			if path, _ := strconv.Unquote(i.Path.Value); !slices.Contains(pure, path) {
+			path, _ := strconv.Unquote(i.Path.Value)
+			layer, internal := strings.CutPrefix(path, module+"/internal/")
+			if !slices.Contains(pure, path) && !(internal && slices.Contains(lower, layer)) {
 				t.Errorf("%s imports %s", files.Position(i.Pos()), path)
 			}
 		}
@@ -50,8 +80,61 @@ func TestFSMIsPure(t *testing.T) {
 			return true
 		})
 	}
-	if seen < 20 {
-		t.Errorf("looked at %d files only", seen)
+}
+
+func TestLayersArePureAndImportDownwards(t *testing.T) {
+	var lower []string
+	for _, l := range layers {
+		imports := strings.Fields(l.imports)
+		for _, i := range imports {
+			if !slices.Contains(lower, i) {
+				t.Errorf("layer %s may import %s, which is not below it", l.name, i)
+			}
+		}
+		checkPackage(t, filepath.Join("internal", l.name), imports)
+		lower = append(lower, l.name)
+	}
+	checkPackage(t, ".", lower)
+
+	err := filepath.WalkDir("internal", func(path string, d fs.DirEntry, err error) error {
+		if dir := filepath.Base(filepath.Dir(path)); strings.HasSuffix(path, ".go") && dir != "fsmtest" && !slices.Contains(lower, dir) {
+			t.Errorf("%s is in no layer: add its package to layers", path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A State must offer no way to the tables behind it, which other packages could then change.
+func TestStateExposesNothingInternal(t *testing.T) {
+	public := []string{"Feed", "Tally", "Census"}
+	typ := reflect.TypeFor[*fsm.State]()
+	for f := range typ.Elem().Fields() {
+		if f.IsExported() {
+			t.Errorf("State has the exported field %s", f.Name)
+		}
+	}
+	for m := range typ.Methods() {
+		if m.Type.NumOut() == 0 {
+			t.Errorf("State.%s returns nothing, so it is no reader", m.Name)
+		}
+		for out := range m.Type.Outs() {
+			if out.Kind() == reflect.Pointer {
+				out = out.Elem()
+			}
+			if strings.Contains(out.PkgPath(), "/internal/") && !slices.Contains(public, out.Name()) {
+				t.Errorf("State.%s returns a %s", m.Name, out)
+			}
+		}
+	}
+	var methods []string
+	for m := range reflect.TypeFor[*fsm.Feed]().Methods() {
+		methods = append(methods, m.Name)
+	}
+	if want := []string{"After", "At", "Behind", "Floor", "Last", "Len", "Scan", "Total"}; !slices.Equal(methods, want) {
+		t.Errorf("Feed has the methods %v, want only the readers %v", methods, want)
 	}
 }
 

@@ -1,4 +1,4 @@
-package fsm
+package fsm_test
 
 import (
 	"bytes"
@@ -8,33 +8,38 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/machine"
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
 )
 
 // busy makes a state with something in every table.
-func busy(t *testing.T) *stand {
-	r := newStand(t)
-	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c1"}}})
-	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &Node{Id: "n1", Level: 1}}}})
-	r.ok(aliasOf("1000", "+491000"))
-	a := r.call("A", part("1000", talking), part("1001", talking))
-	r.end(r.call("B", part("1000", talking)), a)
-	c := r.connect("ts1", "n")
-	c.start(&fsmpb.StartMonitor{Device: "1000"})
-	c.start(&fsmpb.StartMonitor{Device: "2000"})
-	r.monitored("1000")
-	c.request(&fsmpb.Request{Service: fsmpb.Service_ESCAPE})
-	c.register("9000")
-	r.in(func(t *txn) { t.routers.up(r.link(), &fsmpb.RouterUp{Device: "9000", Up: true}) })
-	r.in(func(t *txn) {
-		t.routes.requested(r.link(), &fsmpb.RouteRequested{SwitchRoute: "x", Device: "9000"})
+func busy(t *testing.T) *fsmtest.Stand {
+	r := fsmtest.NewStand(t)
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c1"}}})
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1", Level: 1}}}})
+	r.Ok(fsmtest.AliasOf("1000", "+491000"))
+	a := r.Call("A", fsmtest.Part("1000", fsmtest.Talking), fsmtest.Part("1001", fsmtest.Talking))
+	r.End(r.Call("B", fsmtest.Part("1000", fsmtest.Talking)), a)
+	c := r.Connect("ts1", "n")
+	c.Start(&fsmpb.StartMonitor{Device: "1000"})
+	c.Start(&fsmpb.StartMonitor{Device: "2000"})
+	r.Monitored("1000")
+	c.Request(&fsmpb.Request{Service: fsmpb.Service_ESCAPE})
+	c.Register("9000")
+	r.In(func(t *machine.Layers) {
+		t.Routers.SwitchResponded(r.Link(), &fsmpb.RouterUp{Device: "9000", Up: true})
 	})
-	v := r.m.View()
-	for what, n := range map[string]int{"switches": v.switches.len(), "links": v.links.len(), "nodes": v.nodes.len(), "devices": v.devices.len(),
-		"calls": v.calls.len(), "tombstones": v.tombstones.len(), "sessions": v.sessions.len(), "monitors": v.monitors.len(), "intents": v.intents.len(),
-		"registrations": v.registrations.len(), "routes": v.routes.len(), "deadlines": v.deadlines.len(), "records": v.feed.Len()} {
+	r.In(func(t *machine.Layers) {
+		t.Routes.Requested(r.Link(), &fsmpb.RouteRequested{SwitchRoute: "x", Device: "9000"})
+	})
+	v := r.M.View()
+	for what, n := range map[string]int{"switches": fsmtest.DataOf(v).Switches.Len(), "links": fsmtest.DataOf(v).Links.Len(), "nodes": fsmtest.DataOf(v).Nodes.Len(), "devices": fsmtest.DataOf(v).Devices.Len(),
+		"calls": fsmtest.DataOf(v).Calls.Len(), "tombstones": fsmtest.DataOf(v).Tombstones.Len(), "sessions": fsmtest.DataOf(v).Sessions.Len(), "monitors": fsmtest.DataOf(v).Monitors.Len(), "intents": fsmtest.DataOf(v).Intents.Len(),
+		"registrations": fsmtest.DataOf(v).Registrations.Len(), "routes": fsmtest.DataOf(v).Routes.Len(), "deadlines": fsmtest.DataOf(v).Deadlines.Len(), "records": fsmtest.DataOf(v).Feed.Len()} {
 		if n == 0 {
 			t.Fatalf("the busy state has no %s", what)
 		}
@@ -44,29 +49,29 @@ func busy(t *testing.T) *stand {
 
 func TestRestoredMachineGoesOn(t *testing.T) {
 	r := busy(t)
-	n := checkRestored(t, r.m)
+	n := fsmtest.CheckRestored(t, r.M)
 	// A state that held something else is replaced whole.
 	other := busy(t)
-	other.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &Switch{Name: "gone"}}}})
-	if err := other.m.Restore(bytes.NewReader(snapshotOf(t, r.m))); err != nil {
+	other.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "gone"}}}})
+	if err := other.M.Restore(bytes.NewReader(fsmtest.SnapshotOf(t, r.M))); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := other.m.View().Switch("gone"); ok {
+	if _, ok := other.M.View().Switch("gone"); ok {
 		t.Error("Restore left something of the earlier state")
 	}
 	// All go on alike, hashes included.
-	entry, _ := proto.Marshal(&fsmpb.Entry{TimeMs: r.now + 10_000, Commands: []*fsmpb.Command{
+	entry, _ := proto.Marshal(&fsmpb.Entry{TimeMs: r.Now + 10_000, Commands: []*fsmpb.Command{
 		{Kind: &fsmpb.Command_EndSession{EndSession: &fsmpb.EndSession{Session: 1, Reason: "stopped"}}}}})
-	for i := range uint64(HashEvery + 1) {
-		for _, m := range []*Machine{r.m, n, other.m} {
-			if _, err := m.Apply(r.index+1+i, 2, entry); err != nil {
+	for i := range uint64(fsm.HashEvery + 1) {
+		for _, m := range []*fsm.Machine{r.M, n, other.M} {
+			if _, err := m.Apply(r.Index+1+i, 2, entry); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	want := snapshotOf(t, r.m)
-	for _, m := range []*Machine{n, other.m} {
-		if !bytes.Equal(snapshotOf(t, m), want) {
+	want := fsmtest.SnapshotOf(t, r.M)
+	for _, m := range []*fsm.Machine{n, other.M} {
+		if !bytes.Equal(fsmtest.SnapshotOf(t, m), want) {
 			t.Error("a restored machine went on differently")
 		}
 	}
@@ -77,7 +82,7 @@ func TestRestoredMachineGoesOn(t *testing.T) {
 
 func TestRestoreRefuses(t *testing.T) {
 	r := busy(t)
-	good := snapshotOf(t, r.m)
+	good := fsmtest.SnapshotOf(t, r.M)
 	frame := func(ms ...proto.Message) []byte {
 		var b bytes.Buffer
 		for _, m := range ms {
@@ -102,27 +107,27 @@ func TestRestoreRefuses(t *testing.T) {
 		{"something else", []byte("BM\x00\x01" + strings.Repeat("no snapshot at all", 10) + ""), "damaged"},
 		{"no format", frame(&fsmpb.Header{}), "no format"},
 		{"newer format", frame(&fsmpb.Header{Format: 2}), "format is 2 and this build reads up to 1: install the newer release"},
-		{"newer level", frame(&fsmpb.Header{Format: 1, Level: MaxLevel + 1}), "feature level"},
+		{"newer level", frame(&fsmpb.Header{Format: 1, Level: fsm.MaxLevel + 1}), "feature level"},
 		{"unknown item", frame(&fsmpb.Header{Format: 1}, &fsmpb.Item{}), "newer release"},
 		{"a huge object", []byte{0xff, 0xff, 0xff, 0xff, 0x7f, 1}, "bytes, more than"},
 		{"a flipped byte", flipped, "damaged"},
 		{"another sum", swapped, "damaged"},
 		{"something behind", append(bytes.Clone(good), 0), "damaged"},
 		{"records out of order", frame(&fsmpb.Header{Format: 1},
-			&fsmpb.Item{Kind: &fsmpb.Item_Record{Record: &Record{Position: &fsmpb.Position{Index: 2}}}},
-			&fsmpb.Item{Kind: &fsmpb.Item_Record{Record: &Record{Position: &fsmpb.Position{Index: 1}}}}), "damaged"},
+			&fsmpb.Item{Kind: &fsmpb.Item_Record{Record: &fsmpb.Record{Position: &fsmpb.Position{Index: 2}}}},
+			&fsmpb.Item{Kind: &fsmpb.Item_Record{Record: &fsmpb.Record{Position: &fsmpb.Position{Index: 1}}}}), "damaged"},
 	} {
-		err := r.m.Restore(bytes.NewReader(x.in))
+		err := r.M.Restore(bytes.NewReader(x.in))
 		if err == nil || !strings.Contains(err.Error(), x.want) {
 			t.Errorf("%s: %v, want %q", x.name, err, x.want)
 		}
 	}
 	for n := 0; n < len(good); n += 7 {
-		if err := r.m.Restore(bytes.NewReader(good[:n])); !errors.Is(err, io.ErrUnexpectedEOF) {
+		if err := r.M.Restore(bytes.NewReader(good[:n])); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Fatalf("a snapshot cut after %d of %d bytes: %v", n, len(good), err)
 		}
 	}
-	if !bytes.Equal(snapshotOf(t, r.m), good) {
+	if !bytes.Equal(fsmtest.SnapshotOf(t, r.M), good) {
 		t.Error("a failed Restore changed the state")
 	}
 }
@@ -138,7 +143,7 @@ func (f *failing) Write(p []byte) (int, error) {
 
 func TestWriteSnapshotTellsErrors(t *testing.T) {
 	r := busy(t)
-	if err := r.m.View().WriteSnapshot(&failing{after: 100}); err == nil || !strings.Contains(err.Error(), "disk full") {
+	if err := r.M.View().WriteSnapshot(&failing{after: 100}); err == nil || !strings.Contains(err.Error(), "disk full") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -146,23 +151,23 @@ func TestWriteSnapshotTellsErrors(t *testing.T) {
 // A view is a picture: what is applied later doesn't show in it.
 func TestViewNeverChanges(t *testing.T) {
 	r := busy(t)
-	v := r.m.View()
-	if v != r.m.View() {
+	v := r.M.View()
+	if v != r.M.View() {
 		t.Error("two views of the same state")
 	}
 	var before, after bytes.Buffer
 	if err := v.WriteSnapshot(&before); err != nil {
 		t.Fatal(err)
 	}
-	c := r.connect("ts9", "n")
-	r.quick = true
+	c := r.Connect("ts9", "n")
+	r.Quick = true
 	for range 600 { // more than a chunk of the feed
-		c.stop(c.start(&fsmpb.StartMonitor{Device: "1000"}))
+		c.Stop(c.Start(&fsmpb.StartMonitor{Device: "1000"}))
 	}
-	r.quick = false
-	r.ok(putDevices(false, &fsmpb.DeviceSetup{Id: "1000", Aliases: []string{"other"}}))
-	r.ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{FeedRecords: 1024}}}})
-	r.wait(100_000)
+	r.Quick = false
+	r.Ok(fsmtest.PutDevices(false, &fsmpb.DeviceSetup{Id: "1000", Aliases: []string{"other"}}))
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{FeedRecords: 1024}}}})
+	r.Wait(100_000)
 	if err := v.WriteSnapshot(&after); err != nil {
 		t.Fatal(err)
 	}
@@ -175,22 +180,22 @@ func TestViewNeverChanges(t *testing.T) {
 }
 
 // many is a machine with that many live calls.
-func many(t testing.TB, calls int) *Machine {
-	m := New()
-	x := m.begin(1, 1, 1_000_000)
-	x.switches.put(&Switch{Name: "pbx", Epoch: 1, Link: "l1", LinkUp: true})
-	x.links.put(&Link{Name: "l1", Switch: "pbx", Epoch: 1, Term: 1})
+func many(t testing.TB, calls int) *fsm.Machine {
+	m := fsm.New()
+	x := fsmtest.Begin(m, 1, 1, 1_000_000)
+	x.Store.Writers().Switches.Put(&fsmpb.Switch{Name: "pbx", Epoch: 1, Link: "l1", LinkUp: true})
+	x.Store.Writers().Links.Put(&fsmpb.Link{Name: "l1", Switch: "pbx", Epoch: 1, Term: 1})
 	for i := range calls {
 		a, b := fmt.Sprint(10_000+i), fmt.Sprint(1_000_000+i)
-		x.counters.Call++
-		x.calls.put(&Call{Id: x.counters.Call, Switch: "pbx", Epoch: 1, BeganMs: 1_000_000,
+		x.Txn.Counters.Call++
+		x.Calls.Put(&fsmpb.Call{Id: x.Txn.Counters.Call, Switch: "pbx", Epoch: 1, BeganMs: 1_000_000,
 			Names:       []*fsmpb.CallName{{Link: "l1", Call: fmt.Sprintf("%032x", i), Epoch: 1}},
-			Connections: []*Connection{part(a, talking), part(b, talking)},
+			Connections: []*fsmpb.Connection{fsmtest.Part(a, fsmtest.Talking), fsmtest.Part(b, fsmtest.Talking)},
 			Calling:     &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: b}, Called: &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: a},
 			Data: &fsmpb.CallData{Correlator: bytes.Repeat([]byte{1}, 40)},
 		})
 	}
-	x.end()
+	x.Store.End()
 	return m
 }
 
@@ -220,13 +225,12 @@ func TestApplyGoesOnDuringASnapshot(t *testing.T) {
 	<-w.at
 	const entries = 5000
 	for i := range uint64(entries) {
-		x := m.begin(2+i, 1, 1_000_000)
-		c, _ := x.calls.get(1 + i*37%calls)
+		x := fsmtest.Begin(m, 2+i, 1, 1_000_000)
+		c, _ := x.Txn.Calls.Get(1 + i*37%calls)
 		c = proto.CloneOf(c)
 		c.Data = &fsmpb.CallData{UserData: []byte("changed")}
-		x.calls.put(c)
-		x.end()
-		m.view = nil
+		x.Calls.Put(c)
+		x.Store.End()
 	}
 	if got := m.View().Index(); got != entries+1 {
 		t.Fatalf("applied up to %d", got)
@@ -251,9 +255,8 @@ func TestApplyGoesOnDuringASnapshot(t *testing.T) {
 // Taking the picture for a snapshot costs the same however many calls are live.
 func TestViewDoesNotCopyCalls(t *testing.T) {
 	few, lots := many(t, 100), many(t, 100_000)
-	cost := func(m *Machine) float64 {
+	cost := func(m *fsm.Machine) float64 {
 		return testing.AllocsPerRun(10, func() {
-			m.view = nil
 			m.View()
 		})
 	}
@@ -266,7 +269,6 @@ func BenchmarkView(b *testing.B) {
 	m := many(b, 200_000)
 	b.ReportAllocs()
 	for b.Loop() {
-		m.view = nil
 		m.View()
 	}
 }

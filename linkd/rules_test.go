@@ -24,7 +24,7 @@ const module = "github.com/holdline/holdline"
 // mayImport says which of our own packages a package may import: what it is
 // under decides, and the longest entry counts. "x/..." is x and all below it.
 var mayImport = map[string][]string{
-	"fsm":           {"fsm/fsmpb"},
+	"fsm":           {"fsm/..."}, // fsm/pure_test.go orders its layers
 	"fsm/fsmpb":     {},
 	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},

@@ -17,7 +17,7 @@ import (
 // Two clients of one name may be one that comes back or two T-Servers on one host. So a
 // client gets a session that nobody holds. If all are held, their connections ask their
 // clients for a sign of life: one that is there keeps its session, and the new one gets
-// one of its own. Who holds what is decided in the state (fsm/holder.go).
+// one of its own. Who holds what is decided in the state (fsm/internal/sessions).
 
 // How long a holder is waited for. A T-Server that starts hundreds of monitors on a busy
 // machine may take more than a second to answer, and must not lose its session for it.

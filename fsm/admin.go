@@ -1,0 +1,104 @@
+package fsm
+
+import (
+	"bytes"
+	"iter"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/admin"
+	"github.com/holdline/holdline/fsm/internal/machine"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Node finds a node.
+func (s *State) Node(id string) (*Node, bool) { return s.data().Nodes.Get(id) }
+
+// Nodes yields the nodes by ID.
+func (s *State) Nodes() iter.Seq[*Node] { return s.data().Nodes.Values() }
+
+// Client finds a configured client.
+func (s *State) Client(name string) (*Client, bool) { return s.data().Clients.Get(name) }
+
+// Clients yields the configured clients by name.
+func (s *State) Clients() iter.Seq[*Client] { return s.data().Clients.Values() }
+
+// ClientsChanged is the index of the entry that last changed a configured client, or 0.
+func (s *State) ClientsChanged() uint64 { return s.data().ClientsChanged }
+
+// Identity returns what identifies a client uniquely: the first that it has of applications,
+// certificates and addresses. The others only restrict it.
+func Identity(c *Client) (what string, of []string) { return admin.Identity(c) }
+
+// CheckClient returns the refusal that a command would get, or nil. It does not check the syntax of
+// addresses and numbers: a malformed one matches nothing.
+func CheckClient(s *State, c *fsmpb.PutClient) *Refusal { return admin.CheckClient(s.data(), c).Err }
+
+// CheckDevices returns the refusal that a command would get, or nil.
+func CheckDevices(s *State, c *fsmpb.PutDevices) *Refusal {
+	_, r := admin.CheckDevices(s.data(), c)
+	return r.Err
+}
+
+// SetupOf returns the configured part of a device.
+func SetupOf(d *Device) *fsmpb.DeviceSetup { return admin.SetupOf(d) }
+
+// DefaultSettings returns the settings of a new cluster.
+func DefaultSettings() *fsmpb.Settings { return state.DefaultSettings() }
+
+// CheckSettings names a setting that is out of range, with its range. Zero selects the default.
+func CheckSettings(s *fsmpb.Settings) error {
+	_, err := state.WithDefaults(s)
+	return err
+}
+
+// Plan returns the configuration plan that is being drafted or carried out.
+func (s *State) Plan() (*Plan, bool) { return s.data().Plan() }
+
+// Steps yields the plan's remaining steps in order.
+func (s *State) Steps() iter.Seq[*Step] { return s.data().Steps.Values() }
+
+// TryPlan applies steps to a copy of the state, and returns the first refusal or nil. It must not
+// run twice at once on one State.
+func TryPlan(s *State, steps []*Step) *Refusal {
+	return machine.NewLayers(state.Trial(s.data())).Provisioning.TryPlan(steps)
+}
+
+// Token finds an operator's token by its name.
+func (s *State) Token(name string) (*Token, bool) { return s.data().Tokens.Get(name) }
+
+// Tokens yields the tokens by name, including revoked and expired ones.
+func (s *State) Tokens() iter.Seq[*Token] { return s.data().Tokens.Values() }
+
+// TokenOf finds a token by the hash of its secret. Its timing reveals nothing useful, because a
+// caller cannot choose a hash's first bytes.
+func (s *State) TokenOf(hash []byte) (*Token, bool) {
+	for t := range s.Tokens() {
+		if bytes.Equal(t.Hash, hash) {
+			return t, true
+		}
+	}
+	return nil, false
+}
+
+// Counts reports whether a token is neither revoked nor expired.
+func Counts(t *Token, nowMS int64) bool { return admin.Counts(t, nowMS) }
+
+// Action finds an entry of the audit log.
+func (s *State) Action(id uint64) (*Action, bool) { return s.data().Actions.Get(id) }
+
+// ActionsAfter yields the audit log after the entry with an ID.
+func (s *State) ActionsAfter(id uint64) iter.Seq[*Action] {
+	return state.Values(s.data().Actions.From(id + 1))
+}
+
+// StuckCallsCleared is the alarm for calls that were cleared because the switch no longer had them.
+const StuckCallsCleared = admin.StuckCallsCleared
+
+// The values of Alarm.Told: which notifications have been sent.
+const (
+	RaiseTold = admin.RaiseTold
+	ClearTold = admin.ClearTold // implies RaiseTold
+)
+
+// Alarms yields the active and recently cleared alarms, oldest first.
+func (s *State) Alarms() iter.Seq[*Alarm] { return s.data().Alarms.Values() }

@@ -1,0 +1,82 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Device finds a device by its ID or an alias.
+func (s *State) Device(sw, id string) (*Device, bool) { return s.data().Device(sw, id) }
+
+// DeviceID resolves an alias, and returns any other ID unchanged.
+func (s *State) DeviceID(sw, id string) string { return s.data().DeviceID(sw, id) }
+
+// Devices yields a switch's devices by ID, or those of all switches if sw is empty.
+func (s *State) Devices(sw string) iter.Seq[*Device] { return s.data().DevicesOf(sw) }
+
+// DevicesAfter is Devices, starting after device after of switch afterSwitch.
+func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
+	return func(yield func(*Device) bool) {
+		for _, d := range s.data().Devices.From(state.DeviceKey(afterSwitch, after) + state.Sep) {
+			if (sw == "" || d.Switch == sw) && !yield(d) {
+				return
+			}
+		}
+	}
+}
+
+// AgentAt is the device at which an agent is logged on, or empty.
+func (s *State) AgentAt(sw, agent string) string { return s.data().AgentAt(sw, agent) }
+
+// Wanted reports whether a device needs a monitor at the switch: a client monitors it, or the whole
+// switch is monitored.
+func (s *State) Wanted(d *Device) bool { return s.data().Wanted(d) }
+
+// Reported reports whether the switch sends the events of a device, which may be nil.
+func (s *State) Reported(d *Device) bool { return d != nil && s.data().Reported(d) }
+
+// Unwatched yields a switch's devices whose monitor must be started or stopped.
+func (s *State) Unwatched(sw string) iter.Seq[*Device] { return s.data().Unwatched(sw) }
+
+// Unverified yields a switch's monitored devices that wait for a snapshot.
+func (s *State) Unverified(sw string) iter.Seq[*Device] { return s.data().Unverified(sw) }
+
+// UnverifiedCount is the number of devices that wait for a snapshot, on all switches.
+func (s *State) UnverifiedCount() (n int) { return s.data().UnverifiedCount() }
+
+// Refused yields the wanted devices that a switch refused to monitor in its present epoch.
+func (s *State) Refused(sw string) iter.Seq[*Device] { return s.data().Refused(sw) }
+
+// DefaultRouted yields a switch's route points that have a default route.
+func (s *State) DefaultRouted(sw string) iter.Seq[*Device] { return s.data().DefaultRouted(sw) }
+
+// MonitoredIn yields a switch's devices with a given MonitoredEpoch.
+func (s *State) MonitoredIn(sw string, epoch uint64) iter.Seq[*Device] {
+	return s.data().MonitoredIn(sw, epoch)
+}
+
+// Tally is the Count and an order-independent checksum, Sum, of a set of monitors. Add and Remove
+// change a caller's own tally, for comparison with the state's.
+type Tally = state.Tally
+
+// MonitorsIn is the tally of the devices that MonitoredIn yields.
+func (s *State) MonitorsIn(sw string, epoch uint64) Tally { return s.data().MonitorsIn(sw, epoch) }
+
+// Demand changes whenever a device of the switch becomes wanted, unwanted or released, or its
+// clients want other private data in its MonitorStart.
+func (s *State) Demand(sw string) Tally { return s.data().Demand(sw) }
+
+// Census counts a switch's Devices, those that are Monitored and Unverified, and its Calls.
+type Census = state.Census
+
+// Census counts a switch's objects in constant time.
+func (s *State) Census(sw string) Census { return s.data().Census(sw) }
+
+// Routable reports whether a device can take calls, as far as the cluster knows.
+func Routable(s *State, d *Device) bool { return requests.Routable(s.data(), d) }
+
+// DialledAs is the number by which a site calls a device: number, unless the device has another one
+// for that site.
+func DialledAs(d *Device, site, number string) string { return requests.DialledAs(d, site, number) }

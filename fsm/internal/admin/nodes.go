@@ -1,0 +1,110 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// RecoveryIDStep is by how much IDs jump in a new generation. The nodes that were lost may have
+// given some that nobody here has heard of, and clients know them.
+const RecoveryIDStep = 1 << 24
+
+// Recover begins the cluster anew with the one node that is left. Clients may have been
+// told what it never heard: whoever comes back is told that messages were lost, and takes
+// snapshots.
+func (t *Provisioning) Recover(c *fsmpb.Recover) state.Result {
+	t.Generation++
+	n := t.Counters
+	for _, id := range []*uint64{&n.Call, &n.Xref, &n.Session, &n.Attachment, &n.Epoch, &n.Intent, &n.Registration, &n.Route} {
+		*id += RecoveryIDStep
+	}
+	for _, node := range slices.Collect(t.Nodes.Values()) {
+		if node.Id != c.Node {
+			t.DeleteNode(node.Id)
+		}
+	}
+	t.ResetFeed()
+	return state.Result{ID: t.Generation}
+}
+
+func (t *Provisioning) PutNode(n *fsmpb.Node) state.Result {
+	if !state.ValidName(n.GetId()) {
+		return state.BadName("node", n.GetId())
+	}
+	was, _ := t.Nodes.Get(n.Id)
+	n = proto.CloneOf(n)
+	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // the first is the operators' to say
+	n.CutOff, n.IslandTakenIn = was.GetCutOff() && t.Level >= state.LevelSites, was.GetIslandTakenIn()
+	if t.Level >= state.LevelCuts {
+		n.Cuts = was.GetCuts()
+	}
+	if t.Level >= state.LevelMembers && was.GetBootId() != n.BootId {
+		n.SinceMs = t.TimeMS
+	}
+	before, site := t.sites.Partitioned(), t.SiteOfNode(n.Id)
+	t.tables.Nodes.Put(n)
+	t.signOns.SiteRenamed(site, t.SiteOfNode(n.Id), was != nil)
+	t.sites.Changed(before)
+	if was.GetBootId() != n.BootId {
+		t.islands.DropParts(n.Id)
+	}
+	if t.Level >= state.LevelNodeRestart && was.GetBootId() != "" && was.GetBootId() != n.BootId {
+		t.sessions.NodeRestarted(n.Id)
+	}
+	return state.Result{}
+}
+
+func (t *Provisioning) DeleteNode(id string) state.Result {
+	before := t.sites.Partitioned()
+	t.tables.Nodes.Delete(id)
+	t.islands.DropParts(id)
+	t.sites.Changed(before)
+	if t.Level >= state.LevelMembers {
+		t.sessions.NodeRestarted(id)
+	}
+	return state.Result{}
+}
+
+func (t *Provisioning) DrainNode(c *fsmpb.DrainNode) state.Result {
+	n, ok := t.Nodes.Get(c.Id)
+	if !ok {
+		return state.Refuse("operation", "objectNotKnown", "drain node %.40q: it is no member", c.Id)
+	}
+	n = proto.CloneOf(n)
+	if !c.Drained {
+		n.DrainedMs = 0
+	} else if !n.Drained && t.Level >= state.LevelDrainTime {
+		n.DrainedMs = t.TimeMS
+	}
+	n.Drained = c.Drained
+	t.tables.Nodes.Put(n)
+	return state.Result{}
+}
+
+// RaiseLevel commits a feature level that every node supports. It never falls. A
+// build that doesn't know the level can't go on.
+func (t *Provisioning) RaiseLevel(c *fsmpb.RaiseLevel) (state.Result, error) {
+	if c.Level <= t.Level {
+		return state.Result{}, nil
+	}
+	if t.Nodes.Len() == 0 {
+		return state.Refuse("operation", "invalidParameterValue", "raise the feature level to %d: no node has reported what it supports", c.Level), nil
+	}
+	for n := range t.Nodes.Values() {
+		if n.Level < c.Level {
+			return state.Refuse("operation", "invalidParameterValue", "raise the feature level to %d: node %s supports %d; install the newer release there first", c.Level, n.Id, n.Level), nil
+		}
+	}
+	if err := state.CheckLevel(c.Level); err != nil {
+		return state.Result{}, err
+	}
+	t.Level = c.Level
+	for _, sw := range slices.Collect(t.Switches.Values()) {
+		t.devices.ApplyMonitorAll(nil, sw)
+		t.relay.Configure(t.Switches.At(sw.Name))
+	}
+	return state.Result{}, nil
+}

@@ -1,0 +1,127 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Operators changes the operators' tokens and the audit log.
+type Operators struct {
+	*state.Txn
+	tokenTable  state.Writer[string, *fsmpb.Token]
+	actionTable state.Writer[uint64, *fsmpb.Action]
+}
+
+// NewOperators returns the owner of the two tables.
+func NewOperators(txn *state.Txn, tokens state.Writer[string, *fsmpb.Token], actions state.Writer[uint64, *fsmpb.Action]) *Operators {
+	return &Operators{Txn: txn, tokenTable: tokens, actionTable: actions}
+}
+
+const (
+	maxTokens       = 1000
+	MaxActions      = 5000    // the oldest are forgotten
+	MaxAuditText    = 1 << 10 // bytes of each text of an action
+	tokenHash       = 32      // bytes
+	duplicateWindow = 100     // an action that is proposed again is looked for among so many
+)
+
+// Counts tells whether a token lets anybody in.
+func Counts(t *fsmpb.Token, nowMS int64) bool { return !t.Revoked && nowMS < t.EndsMs }
+
+// PutToken keeps a new token. Those whose time is over make room.
+func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
+	switch old, ok := t.Tokens.Get(in.GetName()); {
+	case !state.ValidName(in.GetName()):
+		return state.BadName("token", in.GetName())
+	case len(in.Hash) != tokenHash || in.Role < fsmpb.Role_READER || in.Role > fsmpb.Role_ADMIN || in.EndsMs <= t.TimeMS:
+		return state.Refuse("operation", "invalidParameterValue", "token %s needs a hash, a role and an end that is to come", in.Name)
+	case ok && bytes.Equal(old.Hash, in.Hash): // proposed again
+		return state.Result{}
+	case ok && Counts(old, t.TimeMS):
+		return state.Refuse("operation", "requestIncompatibleWithObject", "there is a token %s already: revoke it first, or choose another name", in.Name)
+	}
+	for _, old := range slices.Collect(t.Tokens.Values()) {
+		if old.EndsMs <= t.TimeMS {
+			t.tokenTable.Delete(old.Name)
+		}
+	}
+	if t.Tokens.Len() >= maxTokens {
+		return state.Refuse("operation", "resourceLimitExceeded", "there are %d tokens: no more are kept", maxTokens)
+	}
+	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs})
+	return state.Result{}
+}
+
+func (t *Operators) RevokeToken(name string) state.Result {
+	old, ok := t.Tokens.Get(name)
+	if !ok {
+		return state.Refuse("operation", "objectNotKnown", "there is no token %.40q", name)
+	}
+	t.tokenTable.Edit(old, func(n *fsmpb.Token) { n.Revoked = true })
+	return state.Result{}
+}
+
+// Note keeps what an operator did, and later how that ended.
+func (t *Operators) Note(in *fsmpb.Action) state.Result {
+	if in.GetId() != 0 {
+		if old, ok := t.Actions.Get(in.Id); ok {
+			t.actionTable.Edit(old, func(a *fsmpb.Action) { a.Outcome = truncateAuditText(in.Outcome) })
+		}
+		return state.Result{ID: in.Id}
+	}
+	for id := t.Counters.Action; in.GetKey() != 0 && id > 0 && id+duplicateWindow > t.Counters.Action; id-- {
+		if old, ok := t.Actions.Get(id); ok && old.Key == in.Key {
+			return state.Result{ID: id}
+		}
+	}
+	t.Counters.Action++
+	a := &fsmpb.Action{Id: t.Counters.Action, TimeMs: t.TimeMS, Key: in.GetKey()}
+	if in != nil {
+		a.TimeMs = cmp.Or(in.TimeMs, a.TimeMs) // of the host's clock: the log's stands still while nobody leads
+		a.Who, a.From, a.Node, a.What, a.Outcome = truncateAuditText(in.Who), truncateAuditText(in.From), truncateAuditText(in.Node), truncateAuditText(in.What), truncateAuditText(in.Outcome)
+	}
+	t.actionTable.Put(a)
+	if t.Level >= state.LevelControl {
+		t.trimActions()
+	} else if a.Id > MaxActions {
+		t.actionTable.Delete(a.Id - MaxActions)
+	}
+	return state.Result{ID: a.Id}
+}
+
+// truncateAuditText is a text as an action keeps it.
+func truncateAuditText(s string) string {
+	if len(s) <= MaxAuditText {
+		return s
+	}
+	cut := MaxAuditText
+	for cut > 0 && s[cut]&0xC0 == 0x80 { // not within a character
+		cut--
+	}
+	return s[:cut]
+}
+
+// trimActions drops the oldest entry of a full audit log. Clients' entries displace operators' only
+// until they fill half of it.
+func (t *Operators) trimActions() {
+	if t.Actions.Len() <= MaxActions {
+		return
+	}
+	var oldest, oldestOfClient uint64
+	clients := 0
+	for a := range t.Actions.Values() {
+		if oldest = cmp.Or(oldest, a.Id); strings.HasPrefix(a.Who, requests.ClientPrefix) {
+			oldestOfClient, clients = cmp.Or(oldestOfClient, a.Id), clients+1
+		}
+	}
+	if clients > MaxActions/2 {
+		oldest = oldestOfClient
+	}
+	t.actionTable.Delete(oldest)
+}

@@ -1,0 +1,83 @@
+package callmodel
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// touchedSince tells whether a fact of this epoch later than ordinal touched a
+// connection.
+func touchedSince(src *Source, x *fsmpb.Connection, ordinal uint64) bool {
+	return x != nil && x.Epoch == src.Epoch && x.Ordinal > ordinal
+}
+
+// legalTransition tells whether ECMA-269's connection state model (6.1.5) has a
+// transition. What a switch says counts all the same: an illegal one shows that
+// something was lost before it.
+func legalTransition(from, to fsmpb.ConnectionState) bool {
+	if to == fsmpb.ConnectionState_NULL || from == fsmpb.ConnectionState_STATE_UNKNOWN || to == fsmpb.ConnectionState_STATE_UNKNOWN {
+		return true
+	}
+	switch from {
+	case fsmpb.ConnectionState_NULL, fsmpb.ConnectionState_FAIL:
+		return to != fsmpb.ConnectionState_HOLD
+	case fsmpb.ConnectionState_INITIATED, fsmpb.ConnectionState_ALERTING, fsmpb.ConnectionState_CONNECTED,
+		fsmpb.ConnectionState_HOLD, fsmpb.ConnectionState_QUEUED_STATE:
+		switch to {
+		case fsmpb.ConnectionState_HOLD:
+			return from == fsmpb.ConnectionState_CONNECTED || from == fsmpb.ConnectionState_QUEUED_STATE
+		case fsmpb.ConnectionState_CONNECTED, fsmpb.ConnectionState_ALERTING, // a network interface alerts after it is connected
+			fsmpb.ConnectionState_QUEUED_STATE, fsmpb.ConnectionState_FAIL:
+			return from != to
+		}
+	}
+	return false
+}
+
+// HasWatchedParty tells whether a call has a part that the switch reports on.
+func (t *Calls) HasWatchedParty(c *fsmpb.Call) bool {
+	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return t.Watched(c.Switch, x.Device) })
+}
+
+// IndexConnections keeps the devices' lists of calls in step with a call's connections.
+func (t *Calls) IndexConnections(sw string, call uint64, was, is []*fsmpb.Connection, seen bool) {
+	for _, x := range is {
+		if !state.HasDevice(was, x.Device) {
+			t.devices.indexCall(sw, x.Device, call, true, nil)
+		}
+	}
+	for _, x := range was {
+		if x.State == fsmpb.ConnectionState_QUEUED_STATE && state.ConnIn(is, x.Device).GetState() != x.State {
+			t.notify.Routes.Dequeued()
+		}
+		if !state.HasDevice(is, x.Device) {
+			if !seen {
+				x = &fsmpb.Connection{Device: x.Device}
+			}
+			t.devices.indexCall(sw, x.Device, call, false, x)
+		}
+	}
+}
+
+func (t *Devices) indexCall(sw, device string, call uint64, has bool, left *fsmpb.Connection) {
+	d, ok := t.DeviceByID(sw, device)
+	if !ok {
+		return
+	}
+	i, had := slices.BinarySearch(d.Calls, call)
+	if had == has {
+		return
+	}
+	d = state.CopyDevice(d)
+	if has {
+		d.Calls = slices.Insert(slices.Clone(d.Calls), i, call)
+		t.Put(d)
+		return
+	}
+	d.Calls = slices.Delete(slices.Clone(d.Calls), i, i+1)
+	t.recordDurations(d, left)
+	t.Put(d)
+	t.Reap(d)
+}

@@ -1,0 +1,156 @@
+package callmodel
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// A switch sends one copy of an event for each monitored device of the call. The
+// first copy changes the call; the others are its twins. Each device hears the
+// events of its call in their order, so a copy is the twin of the oldest
+// transition of its kind that its device hasn't heard yet, and everything older
+// than that won't come any more.
+
+// MaxRecent bounds the transitions that a call remembers.
+const MaxRecent = 24
+
+// recordTransition remembers a transition. It came for the device via, if seen.
+func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen bool) {
+	recent := make([]*fsmpb.Transition, 0, len(d.c.Recent)+1)
+	for _, tr := range d.c.Recent {
+		if d.expectsCopies(tr) {
+			if seen {
+				tr = withSeen(tr, via)
+			}
+			recent = append(recent, tr)
+		}
+	}
+	if len(recent) >= MaxRecent {
+		recent = recent[len(recent)-MaxRecent+1:]
+	}
+	tr := new(newTransition)
+	tr.Type, tr.Device, tr.TimeMs, tr.Epoch = typ, device, d.TimeMS, d.Epoch
+	tr.Relayed = d.Level >= state.LevelRelay && d.Relayed(d.Switch)
+	if seen {
+		tr.by[0] = via
+		tr.Seen = tr.by[:]
+	}
+	d.c.Recent = append(recent, &tr.Transition)
+}
+
+// newTransition is a transition with who saw it first, made at once.
+type newTransition struct {
+	fsmpb.Transition
+	by [1]string
+}
+
+// expectsCopies tells whether copies of a transition may still come. After a leader's death a hot standby brings those
+// that weren't in the log yet; of what a snapshot let us assume before it, none come.
+func (src *Source) expectsCopies(tr *fsmpb.Transition) bool {
+	joined := src.Level >= state.LevelSites && (tr.Type == fsmpb.EventType_TRANSFERRED || tr.Type == fsmpb.EventType_CONFERENCED)
+	return tr.TimeMs >= src.TimeMS-src.Settings.TwinMs && (tr.Epoch == src.Epoch || joined || src.Level >= state.LevelLateCopies && !src.HasEventID && len(tr.Seen) > 0)
+}
+
+// skipEarlierTransitions notes that a device that joins now hears nothing of what was before.
+func (d *draft) skipEarlierTransitions(device string) {
+	recent := slices.Clone(d.c.Recent)
+	for i, tr := range recent {
+		recent[i] = withSeen(tr, device)
+	}
+	d.c.Recent = recent
+}
+
+func withSeen(tr *fsmpb.Transition, device string) *fsmpb.Transition {
+	if slices.Contains(tr.Seen, device) || len(tr.Seen) > state.MaxParties {
+		return tr
+	}
+	seen := append(make([]string, 0, len(tr.Seen)+1), tr.Seen...)
+	return &fsmpb.Transition{Type: tr.Type, Device: tr.Device, Seen: append(seen, device), TimeMs: tr.TimeMs, Epoch: tr.Epoch, Relayed: tr.Relayed}
+}
+
+// absorbCopy recognises a copy of an event that is applied already, and takes from
+// it what the first copy lacked.
+func (src *Source) absorbCopy(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
+	i := src.findTransition(c, e.Type, dev, e.Via)
+	if i < 0 {
+		return false
+	}
+	src.Counters.Twins++
+	src.verdict.CopyOf = c.Recent[i]
+	d := src.edit(c)
+	d.c.Recent = slices.Clone(d.c.Recent)
+	for j := 0; j <= i; j++ {
+		d.c.Recent[j] = withSeen(d.c.Recent[j], e.Via)
+	}
+	left := func(tr *fsmpb.Transition) bool { // it has left again since, and has yet to hear so
+		return tr.Device == dev && removesSubject(tr.Type) && !slices.Contains(tr.Seen, dev)
+	}
+	if reportsOwnExit(e, dev) && !slices.ContainsFunc(d.c.Recent, left) {
+		d.c.Gone = src.confirmExit(d.c.Gone, dev)
+	}
+	d.completeFromCopy(e)
+	d.put()
+	return true
+}
+
+// reportsOwnExit tells whether an event was told by the monitor of the device that it takes out of the call.
+func reportsOwnExit(e *fsmpb.CallEvent, dev string) bool {
+	return dev == e.Via && removesSubject(e.Type)
+}
+
+// removesSubject tells whether the device that an event is about has no part in the call after it.
+func removesSubject(typ fsmpb.EventType) bool {
+	return Clears(typ) || typ == fsmpb.EventType_TRANSFERRED
+}
+
+// confirmExit notes of a call's former party that its own monitor told so. Each device hears the events of its call
+// in order: what that monitor tells under the call's name from then on is news, however soon it comes.
+func (src *Source) confirmExit(gone []*fsmpb.Connection, device string) []*fsmpb.Connection {
+	i := slices.IndexFunc(gone, func(x *fsmpb.Connection) bool { return x.Device == device })
+	if src.Level < state.LevelCallIDReuse || i < 0 || gone[i].EndHeard {
+		return gone
+	}
+	gone = slices.Clone(gone)
+	gone[i] = proto.CloneOf(gone[i])
+	gone[i].EndHeard = true
+	return gone
+}
+
+// confirmExitOfEnded notes it of a call that is over.
+func (src *Source) confirmExitOfEnded(b *fsmpb.Tombstone, device string) {
+	if gone := src.confirmExit(b.GetGone(), device); !slices.Equal(gone, b.GetGone()) {
+		src.calls.tombstoneTable.Edit(b, func(b *fsmpb.Tombstone) { b.Gone = gone })
+	}
+}
+
+func (src *Source) findTransition(c *fsmpb.Call, typ fsmpb.EventType, dev, via string) int {
+	// A party outside is connected as soon as the network is reached, and may ring
+	// after that: no copy of a ringing that a snapshot let us assume before.
+	rings := typ == fsmpb.EventType_DELIVERED && !src.Watched(c.Switch, dev) && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_CONNECTED
+	// Hold and retrieve take turns. If a snapshot let us assume one, and it isn't so any more, this is the next one.
+	next := src.Level >= state.LevelHoldAlternates && (typ == fsmpb.EventType_HELD && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_CONNECTED ||
+		typ == fsmpb.EventType_RETRIEVED && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_HOLD)
+	return slices.IndexFunc(c.Recent, func(tr *fsmpb.Transition) bool {
+		return !((rings || next) && len(tr.Seen) == 0) && tr.Type == typ && tr.Device == dev && src.expectsCopies(tr) && !slices.Contains(tr.Seen, via)
+	})
+}
+
+// reportedSinceMerger tells whether an event of this kind told of the device since the
+// call last became another: what Transferred or Conferenced lists comes again
+// as an event of its own, unless the device's own Delivered overtook it.
+func (src *Source) reportedSinceMerger(c *fsmpb.Call, typ fsmpb.EventType, dev string) bool {
+	for i := len(c.Recent) - 1; i >= 0; i-- {
+		switch tr := c.Recent[i]; {
+		case tr.Device == dev && tr.Type == typ:
+			return true
+		case tr.Type == fsmpb.EventType_TRANSFERRED || tr.Type == fsmpb.EventType_CONFERENCED:
+			return src.Level >= state.LevelOvertaken && typ == fsmpb.EventType_DELIVERED && slices.ContainsFunc(c.Recent[:i], func(o *fsmpb.Transition) bool {
+				return o.Type == typ && o.Device == dev && slices.Index(o.Seen, dev) == 0
+			})
+		}
+	}
+	return true
+}

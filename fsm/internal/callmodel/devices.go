@@ -1,0 +1,146 @@
+package callmodel
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Devices changes the devices: their agents and features, and whether they need a monitor.
+type Devices struct {
+	*state.Txn
+	table       state.Writer[string, *fsmpb.Device]
+	switchTable state.Writer[string, *fsmpb.Switch]
+	calls       *Calls
+	notify      *Observers
+}
+
+func (t *Devices) Put(d *fsmpb.Device) {
+	d.Version = t.Index
+	t.table.Put(d)
+}
+
+func (t *Devices) Edit(d *fsmpb.Device, change func(*fsmpb.Device)) *fsmpb.Device {
+	d = state.CopyDevice(d)
+	change(d)
+	t.Put(d)
+	return d
+}
+
+// Watch counts one more client that wants a device watched. A device that isn't
+// known comes with it; one that the switch refused is tried again.
+func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
+	d, ok := t.DeviceByID(sw, id)
+	if !ok {
+		d = &fsmpb.Device{Switch: sw, Id: id, Kind: kind, Calls: t.CallsWith(sw, id)}
+	}
+	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(sw, id))
+	return t.Edit(d, func(d *fsmpb.Device) {
+		d.Monitors++
+		d.Refused, d.RefusedEpoch, d.ReleaseMs = false, 0, 0
+	})
+}
+
+// Unwatch counts one client less. The upstream monitor outlives the last one by
+// the release time.
+func (t *Devices) Unwatch(sw, id string) {
+	d, ok := t.DeviceByID(sw, id)
+	if !ok || d.Monitors == 0 {
+		return
+	}
+	t.Edit(d, func(d *fsmpb.Device) {
+		if d.Monitors--; d.Monitors == 0 && t.Reported(d) {
+			d.ReleaseMs = t.TimeMS + t.Settings.MonitorReleaseMs
+			t.SetDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(sw, id), d.ReleaseMs)
+		}
+	})
+	t.CleanUp(sw, id)
+}
+
+// Release lets go of an upstream monitor whose release time is over: the
+// device is then listed as unwatched until the link says that it is down. The key of
+// a switch is for all of its devices.
+func (t *Devices) Release(key string) {
+	if s, ok := t.Switches.Get(key); ok {
+		t.releaseAll(s)
+	} else if d, ok := t.Devices.Get(key); ok {
+		t.Edit(d, func(d *fsmpb.Device) { d.ReleaseMs = 0 })
+		t.CleanUp(d.Switch, d.Id)
+	}
+}
+
+// WatchAll has all provisioned devices of a switch watched, and tells whether they were.
+func (t *Devices) WatchAll(sw string) bool {
+	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, sw)
+	s, ok := t.Switches.Get(sw)
+	if ok && !s.Watched {
+		t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Watched = true })
+	}
+	return s.GetWatched()
+}
+
+// releaseAll lets go of the devices of a switch that nobody monitors by itself. Calls that
+// are there no more reason to follow end soon, a few at a time.
+func (t *Devices) releaseAll(s *fsmpb.Switch) {
+	t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Watched = false })
+	for _, c := range state.OfSwitch(t.Calls.Values(), s.Name) {
+		if !t.calls.HasWatchedParty(c) {
+			t.calls.ExpireIn(c.Id, 0)
+		}
+	}
+}
+
+// MarkForResync has a device compared with the switch again.
+func MarkForResync(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries, d.Resync = 0, 0, d.Resync+1 }
+
+// CleanUp ends what only the watching of a device kept alive, if it is over.
+func (t *Devices) CleanUp(sw, id string) {
+	t.EndUnwatchedCalls(sw, id)
+	if d, ok := t.DeviceByID(sw, id); ok {
+		t.Reap(d)
+	}
+}
+
+// SetService changes a device's service without the switch's word.
+func (t *Devices) SetService(d *fsmpb.Device, in bool) {
+	typ, to := fsmpb.EventType_OUT_OF_SERVICE, fsmpb.ServiceState_SERVICE_OUT
+	if in {
+		typ, to = fsmpb.EventType_BACK_IN_SERVICE, fsmpb.ServiceState_IN_SERVICE
+	}
+	var changed bool
+	if d.Service, changed = serviceOf(d, to); changed {
+		t.EmitFeature(d.Switch, &fsmpb.FeatureChange{Type: typ, Device: d.Id, Reconstructed: true})
+	}
+}
+
+// Reap drops a device that came with a monitor and that nothing holds any
+// more: no client, no upstream monitor, no call.
+func (t *Devices) Reap(d *fsmpb.Device) {
+	if !d.Provisioned && d.Monitors == 0 && !t.Reported(d) && len(d.Calls) == 0 {
+		t.Delete(d)
+	}
+}
+
+// Delete removes a device.
+func (t *Devices) Delete(d *fsmpb.Device) {
+	key := state.DeviceKey(d.Switch, d.Id)
+	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, key)
+	t.table.Delete(key)
+}
+
+// EditEach changes the devices of a switch that want it.
+func (t *Devices) EditEach(sw string, want func(*fsmpb.Device) bool, change func(*fsmpb.Device)) {
+	for _, d := range slices.Collect(t.DevicesOf(sw)) {
+		if want(d) {
+			t.Edit(d, change)
+		}
+	}
+}
+
+// EmitDeviceRecord emits an agent, feature or private event. Relayed streams skip it if they get
+// the switch's own message instead.
+func (t *Devices) EmitDeviceRecord(r *fsmpb.Record) {
+	r.ModelOnly = t.notify.Streams.Relaying()
+	t.Emit(r)
+}

@@ -1,0 +1,125 @@
+package callmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// maxForwards bounds the forwarding settings of one device.
+const maxForwards = 32
+
+// FeatureEvent applies an event about do not disturb, forwarding or service. One
+// that changes nothing is a copy and is not told again.
+func (src *Source) FeatureEvent(e *fsmpb.FeatureEvent) {
+	d, ok := src.Device(src.Switch, cmp.Or(e.Device, e.Via))
+	if !ok {
+		return // nobody watches it
+	}
+	d = touchFeatures(src, d)
+	changed := false
+	var report FeatureReport
+	switch e.Type {
+	case fsmpb.EventType_DO_NOT_DISTURB:
+		changed = d.Dnd != e.On
+		d.Dnd, report.DND = e.On, true
+	case fsmpb.EventType_FORWARDING:
+		if e.Forward == nil || len(e.Forward.Type) > state.MaxName || len(e.Forward.Destination) > state.MaxName {
+			src.Counters.Illegal++
+			return
+		}
+		d.Forwarding, changed = setForward(d.Forwarding, e.Forward)
+		report.Forwarding = e.Forward
+	case fsmpb.EventType_BACK_IN_SERVICE:
+		d.Service, changed = serviceOf(d, fsmpb.ServiceState_IN_SERVICE)
+	case fsmpb.EventType_OUT_OF_SERVICE:
+		d.Service, changed = serviceOf(d, fsmpb.ServiceState_SERVICE_OUT)
+	case fsmpb.EventType_PARTIALLY_IN_SERVICE:
+		d.Service, changed = serviceOf(d, fsmpb.ServiceState_PARTIAL)
+	default:
+		src.Counters.Illegal++
+		return
+	}
+	src.devices.Put(d)
+	src.calls.notify.Intents.FeaturesReported(d, report)
+	if !changed {
+		src.Counters.Twins++
+		return
+	}
+	src.devices.EmitFeature(src.Switch, &fsmpb.FeatureChange{Type: e.Type, Device: d.Id, On: e.On, Forward: e.Forward, Cause: e.Cause})
+}
+
+func (t *Devices) EmitFeature(sw string, ch *fsmpb.FeatureChange) {
+	ch.Site = t.SiteAt(sw, ch.Device)
+	t.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Feature{Feature: ch}})
+}
+
+// serviceOf follows the switch for devices whose service it decides. Out of
+// service makes a device unroutable and changes nothing else.
+func serviceOf(d *fsmpb.Device, told fsmpb.ServiceState) (fsmpb.ServiceState, bool) {
+	if d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH {
+		return d.Service, false
+	}
+	return told, d.Service != told
+}
+
+func byForwardType(a, b *fsmpb.Forward) int { return cmp.Compare(a.Type, b.Type) }
+
+// setForward sets one kind of forwarding in a list that is sorted by type and
+// holds only what is on. It returns a new list, and whether it differs.
+func setForward(list []*fsmpb.Forward, f *fsmpb.Forward) ([]*fsmpb.Forward, bool) {
+	i, had := slices.BinarySearchFunc(list, f, byForwardType)
+	switch {
+	case !f.On && !had:
+		return list, false
+	case !f.On:
+		return slices.Delete(slices.Clone(list), i, i+1), true
+	case had && proto.Equal(list[i], f):
+		return list, false
+	case had:
+		list = slices.Clone(list)
+		list[i] = f
+		return list, true
+	case len(list) >= maxForwards:
+		return list, false
+	}
+	return slices.Insert(slices.Clone(list), i, f), true
+}
+
+// dnd makes a device's do not disturb that of a snapshot.
+func (r *resync) dnd(on bool) {
+	d := r.current()
+	if d.Dnd != on && r.editFeatures(d, func(d *fsmpb.Device) { d.Dnd = on }) {
+		r.devices.EmitFeature(r.Switch, &fsmpb.FeatureChange{Type: fsmpb.EventType_DO_NOT_DISTURB, Device: d.Id, On: on, Reconstructed: true})
+	}
+}
+
+// forwarding makes a device's forwarding that of a snapshot.
+func (r *resync) forwarding(told []*fsmpb.Forward) {
+	var want, changes []*fsmpb.Forward
+	for _, f := range told {
+		if f.GetOn() && len(f.Type) <= state.MaxName && len(f.Destination) <= state.MaxName {
+			want, _ = setForward(want, f)
+		}
+	}
+	d := r.current()
+	for _, f := range d.Forwarding {
+		if _, ok := slices.BinarySearchFunc(want, f, byForwardType); !ok {
+			changes = append(changes, &fsmpb.Forward{Type: f.Type, Destination: f.Destination})
+		}
+	}
+	for _, f := range want {
+		if i, ok := slices.BinarySearchFunc(d.Forwarding, f, byForwardType); !ok || !proto.Equal(d.Forwarding[i], f) {
+			changes = append(changes, f)
+		}
+	}
+	if len(changes) == 0 || !r.editFeatures(d, func(d *fsmpb.Device) { d.Forwarding = want }) {
+		return
+	}
+	for _, f := range changes {
+		r.devices.EmitFeature(r.Switch, &fsmpb.FeatureChange{Type: fsmpb.EventType_FORWARDING, Device: d.Id, On: f.On, Forward: f, Reconstructed: true})
+	}
+}

@@ -1,0 +1,282 @@
+package callmodel
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Which call is this: a switch's name for a call is good on one link in one
+// epoch, and in those that inherit it. What another epoch of the link left is a
+// hint, and other links' names say nothing.
+
+// callIDsPerLink bounds the names that a call keeps on one link.
+const callIDsPerLink = 2
+
+// Resolve finds the call that a link names so: a live one, or one that ended
+// lately; 0 if there is none. A call that became another by transfer or
+// conference leads to that one.
+func (t *Calls) Resolve(link, switchCall string) uint64 {
+	return t.Successor(t.CallFor(link, switchCall))
+}
+
+// Successor follows a retired call to the one that it became.
+func (t *Calls) Successor(id uint64) uint64 {
+	for range 16 {
+		b, ok := t.Tombstones.Get(id)
+		if !ok || b.Into == 0 {
+			return id
+		}
+		id = b.Into
+	}
+	return id
+}
+
+// Expect finds the call that a link names so, and mints one without parties
+// if there is none: a switch may answer a request before the call's first event.
+// The call ends by itself if no event follows.
+func (t *Calls) Expect(l *fsmpb.Link, switchCall, caller, called string) uint64 {
+	if id := t.Resolve(l.Name, switchCall); id != 0 || !state.ValidName(switchCall) {
+		return id
+	}
+	src := t.Source(l.Switch, l, l.Epoch, l.LastOrdinal)
+	d := src.newCall(switchCall)
+	if t.Level >= state.LevelExpectedCall {
+		d.c.Calling, d.c.Called = state.DeviceParty(caller), state.DeviceParty(called)
+	}
+	d.put()
+	t.ExpireIn(d.c.Id, t.Settings.TombstoneMs)
+	return d.c.Id
+}
+
+// findCallID finds the entry of a name on a link; nil if it isn't among the names.
+func findCallID(names []*fsmpb.CallName, link, name string) *fsmpb.CallName {
+	for _, n := range names {
+		if n.Link == link && n.Call == name {
+			return n
+		}
+	}
+	return nil
+}
+
+// hasCurrentID tells whether a link named a call in this epoch.
+func hasCurrentID(c *fsmpb.Call, src *Source) bool {
+	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool {
+		return n.Link == src.Link.Name && n.Epoch == src.NameEpoch()
+	})
+}
+
+// setCallID makes name the newest of the call on the fact's link, takes it from
+// whatever call had it, and tells of the change.
+func (d *draft) setCallID(name string) {
+	link, epoch, was := d.Link.Name, d.NameEpoch(), d.c.Names
+	if len(was) > 0 && was[0].Link == link && was[0].Call == name && was[0].Epoch == epoch {
+		return
+	}
+	d.takeCallID(name)
+	d.c.Names = []*fsmpb.CallName{{Link: link, Call: name, Epoch: epoch}}
+	from, onLink := "", 1
+	for _, n := range was {
+		switch {
+		case n.Link != link:
+			d.c.Names = append(d.c.Names, n)
+		case n.Call != name:
+			from = cmp.Or(from, n.Call)
+			// After a reconnect the switch may give the old name to another call.
+			if n.Epoch == epoch && onLink < callIDsPerLink {
+				d.c.Names = append(d.c.Names, n)
+				onLink++
+			}
+		}
+	}
+	if d.existed && findCallID(was, link, name) == nil {
+		if from == "" && len(was) > 0 {
+			from = was[0].Call // on another link
+		}
+		d.Counters.Renamed++
+		d.Emit(&fsmpb.Record{Switch: d.Switch, Kind: &fsmpb.Record_Renamed{Renamed: &fsmpb.CallsRenamed{
+			Call: d.c.Id, Link: link, From: from, To: name,
+		}}})
+	}
+}
+
+// takeCallID takes a name from another live call.
+func (d *draft) takeCallID(name string) {
+	if c, ok := d.Calls.Get(d.CallFor(d.Link.Name, name)); ok && c.Id != d.c.Id {
+		d.calls.Edit(c, func(c *fsmpb.Call) {
+			c.Names = slices.DeleteFunc(slices.Clone(c.Names), func(n *fsmpb.CallName) bool { return n.Link == d.Link.Name && n.Call == name })
+		})
+	}
+}
+
+// callIDConfirmed tells whether the name under which an event came means this call. In
+// the epoch that gave the name it does. A name from before the link was
+// connected again must be borne out by the linkage ID, or by the device if no
+// other call of that device could be meant.
+func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
+	n, linked := findCallID(c.Names, src.Link.Name, e.Subject.Call), matchLinkage(c, e.Linkage)
+	switch {
+	case n == nil || n.Epoch == src.NameEpoch() || len(c.Connections) == 0:
+		return true
+	case linked != 0:
+		return linked > 0
+	case state.BothKnown(c.Calling, e.Calling) && c.Calling.Id == e.Calling.Id:
+		return true
+	case state.ConnOf(c, dev) == nil && state.ConnIn(c.Gone, dev) == nil, state.BothKnown(c.Calling, e.Calling) && !c.Merged:
+		return false
+	}
+	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
+}
+
+// unidentifiedCalls lists the calls with a part of one of the devices that have no name
+// in this epoch yet, so that a name not seen before may mean them; by ID.
+func (src *Source) unidentifiedCalls(devices ...string) []*fsmpb.Call {
+	var ids []uint64
+	for _, id := range devices {
+		if d, ok := src.DeviceByID(src.Switch, id); ok {
+			ids = append(ids, d.Calls...)
+		}
+	}
+	return src.unidentified(ids, func(*fsmpb.Call) bool { return true })
+}
+
+// unidentified lists those of some calls that an unknown name may mean, by ID.
+func (src *Source) unidentified(ids []uint64, also func(*fsmpb.Call) bool) (out []*fsmpb.Call) {
+	slices.Sort(ids)
+	for _, id := range slices.Compact(ids) {
+		if c, ok := src.Calls.Get(id); ok && isUnidentified(src, c) && also(c) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// soleCandidate finds the call that an event can only mean that goes on with one, under a name not
+// seen before: the device has no other call without a name in this epoch, and that one is
+// where the event takes it from. A call that was on hold when the link came up is first
+// named by what ends that.
+func (src *Source) soleCandidate(dev string, e *fsmpb.CallEvent) *fsmpb.Call {
+	if src.Level < state.LevelHoldIdentifiesCall || e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED {
+		return nil
+	}
+	from := fsmpb.ConnectionState_HOLD
+	if e.Type == fsmpb.EventType_HELD {
+		from = fsmpb.ConnectionState_CONNECTED
+	}
+	list := src.unidentifiedCalls(dev)
+	if len(list) != 1 || state.ConnOf(list[0], dev).GetState() != from || matchLinkage(list[0], e.Linkage) < 0 {
+		return nil
+	}
+	return list[0]
+}
+
+// findContinued looks for the unverified call that the beginning of a call under a name
+// not seen before goes on with. The second result tells that there may be one,
+// but only a snapshot can say which.
+func (src *Source) findContinued(e *fsmpb.CallEvent, dev string) (*fsmpb.Call, bool) {
+	var others []string
+	for _, p := range []*fsmpb.Party{e.Calling, e.LastRedirection} {
+		if state.IsDevice(p) {
+			others = append(others, p.Id)
+		}
+	}
+	var sure, maybe []*fsmpb.Call
+	list := src.unidentifiedCalls(append(others, dev, e.Via)...)
+	for _, c := range src.callsElsewhere(dev, &fsmpb.Call{Switch: src.Switch, Calling: e.Calling, Linkage: e.Linkage}) {
+		if !slices.ContainsFunc(list, func(o *fsmpb.Call) bool { return o.Id == c.Id }) {
+			list = append(list, c)
+		}
+	}
+	for _, c := range list {
+		switch src.continuesCall(c, e, dev) {
+		case 1:
+			sure = append(sure, c)
+		case 0:
+			maybe = append(maybe, c)
+		}
+	}
+	if len(sure) == 1 {
+		return sure[0], false
+	}
+	return nil, len(sure)+len(maybe) > 0
+}
+
+// continuesCall tells whether a beginning goes on with a call: 1 yes, -1 no, 0 perhaps.
+func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) int {
+	if a := matchLinkage(c, e.Linkage); a != 0 {
+		return a
+	}
+	x := state.ConnOf(c, dev)
+	if Originates(e.Type) {
+		if x.GetState() == fsmpb.ConnectionState_INITIATED {
+			return 1
+		}
+		return -1
+	}
+	sameCaller := src.calls.mayBeCalling(c, e.Calling)
+	sure := sameCaller && state.IsParty(c.Calling, e.Calling.Id) // who transferred the call may call again
+	if state.BothKnown(c.Calling, e.Calling) && !sameCaller && state.ConnOf(c, e.Calling.Id) == nil {
+		return -1
+	}
+	passedOn := state.IsDevice(e.LastRedirection) && (state.ConnOf(c, e.LastRedirection.Id) != nil || state.ConnIn(c.Gone, e.LastRedirection.Id) != nil)
+	switch {
+	case x != nil && x.State != fsmpb.ConnectionState_ALERTING && x.State != fsmpb.ConnectionState_QUEUED_STATE:
+		return -1
+	case (x != nil || passedOn) && sure:
+		return 1
+	case x != nil, passedOn:
+		return 0
+	case sameCaller && (src.calls.transferredBy(c, e.Calling) || state.ConnOf(c, e.Calling.Id) != nil) && (!state.BothKnown(c.Called, e.Called) || c.Called.Id == e.Called.Id):
+		return 0 // it may have gone on more than once
+	}
+	return -1
+}
+
+// mayBeCalling tells whether a party is whom a switch may name as a call's caller: who
+// called, or who transferred the call.
+func (t *Calls) mayBeCalling(c *fsmpb.Call, p *fsmpb.Party) bool {
+	return state.IsDevice(p) && state.IsParty(c.Calling, p.Id) || t.transferredBy(c, p)
+}
+
+// transferredBy tells whether a party transferred a call to where it is.
+func (t *Calls) transferredBy(c *fsmpb.Call, p *fsmpb.Party) bool {
+	return t.Level >= state.LevelTransferrerAsCaller && c.Merged && state.IsDevice(p) && state.IsParty(c.LastRedirection, p.Id)
+}
+
+// formatCallIDs is how log record 37205 names a call: each link's newest name.
+func formatCallIDs(c *fsmpb.Call) string {
+	var list []string
+	seen := ""
+	for _, n := range c.Names {
+		if n.Link != seen {
+			list = append(list, n.Link+":"+strconv.Quote(n.Call))
+			seen = n.Link
+		}
+	}
+	return strings.Join(list, " ")
+}
+
+// KeepCallIDs takes the link's names of calls that were learnt before its epoch began:
+// a hot standby heard the same of them as the connection before.
+func (src *Source) KeepCallIDs(known []*fsmpb.KnownCall) {
+	for _, k := range known {
+		if c, ok := src.Calls.Get(src.calls.Successor(k.Call)); ok && state.ValidName(k.Name) {
+			d := src.edit(c)
+			d.setCallID(k.Name)
+			d.put()
+		}
+	}
+}
+
+// StartEmptyCall creates a call without parties, which takes a switch's call ID from an ended call.
+// It expires unless an event follows.
+func (src *Source) StartEmptyCall(callID string) uint64 {
+	d := src.newCall(callID)
+	d.put()
+	src.calls.ExpireIn(d.c.Id, src.Settings.TombstoneMs)
+	return d.c.Id
+}

@@ -1,0 +1,363 @@
+package callmodel
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Transfer and conference: two calls become one, or one gets other parties. The
+// event lists every old and new connection. The call that goes on is the one
+// whose name the switch keeps, or a new one if the name is new; the others are
+// retired into it.
+
+// merger is a Transferred or Conferenced event while it is applied.
+type merger struct {
+	*Source
+	e             *fsmpb.CallEvent
+	controller    string      // transferring or conferencing device
+	primary       *fsmpb.Call // live, or nil
+	secondary     *fsmpb.Call // live, or nil
+	third         *fsmpb.Call // the live call whose name the result has, if it is neither
+	d             *draft      // the call that goes on
+	before        []*fsmpb.Connection
+	list          []*fsmpb.NewConnection
+	stays         map[string]bool // devices in the result; looked up, never ranged over
+	reconstructed bool            // the switch sent no event of it
+}
+
+func (src *Source) applyMerger(e *fsmpb.CallEvent) {
+	j := &merger{Source: src, e: e, controller: e.Device.GetId()}
+	if !state.IsDevice(e.Device) {
+		j.controller = src.deviceOf(nil, e.Subject.Device, nil)
+	}
+	if !state.ValidName(j.controller) {
+		src.Counters.Illegal++
+		src.RequestSnapshots(e.Via)
+		return
+	}
+	names := []string{e.Subject.Call, e.GetSecondaryOld().GetCall(), ResultCallID(j.e)}
+	defer func() {
+		for _, n := range names[:2] {
+			src.confirmExitOfEnded(src.Tombstones.At(src.CallFor(src.Link.Name, n)), e.Via)
+		}
+	}()
+	for _, n := range names {
+		if c, ok := src.Calls.Get(src.calls.Resolve(src.Link.Name, n)); ok && src.absorbCopy(c, e, j.controller) {
+			src.applyRenaming(e.RenamedFrom, ResultCallID(j.e), e.Linkage)
+			if !j.hasUnmergedCall(c, names[:2]) {
+				return
+			}
+			break
+		}
+	}
+	j.identifyOldCall(names[0])
+	j.identifyOldCall(names[1])
+	j.primary = j.oldCall(names[0])
+	j.secondary = j.oldCall(names[1])
+	if j.secondary != nil && j.primary != nil && j.secondary.Id == j.primary.Id {
+		src.Counters.LateFacts++ // they are one already
+		return
+	}
+	if j.primary == nil && j.secondary == nil {
+		if src.CallFor(src.Link.Name, e.Subject.Call) != 0 {
+			src.Counters.LateFacts++
+		} else {
+			src.Counters.Illegal++
+		}
+		if b, ok := src.Tombstones.Get(src.calls.Resolve(src.Link.Name, e.Subject.Call)); !ok || b.DueMs-src.Settings.TombstoneMs <= src.TimeMS-src.Settings.TwinMs {
+			src.RequestSnapshots(append(j.listed(), j.controller, e.Via)...)
+		}
+		return
+	}
+	j.apply()
+}
+
+// hasUnmergedCall tells whether a copy of an event names a call that the first copy didn't
+// know of: the controller still has a part there. A switch may tell the other parties
+// only of the call that they were in.
+func (j *merger) hasUnmergedCall(c *fsmpb.Call, names []string) bool {
+	return j.Level >= state.LevelPartialMergers && slices.ContainsFunc(names, func(n string) bool {
+		o := j.oldCall(n)
+		return o != nil && o.Id != c.Id && state.ConnOf(o, j.controller) != nil
+	})
+}
+
+// ResultCallID is the switch's ID of the call that results from a transfer or conference.
+func ResultCallID(e *fsmpb.CallEvent) string {
+	for _, i := range e.Connections {
+		if n := i.GetNewConnection().GetCall(); state.ValidName(n) {
+			return n
+		}
+	}
+	return e.Subject.Call
+}
+
+// oldCall finds a live call that the event says is joined. A retired name leads
+// on to the call that it became only if the controller has a part there: two
+// transfers may cross, and the second one still names what the first retired.
+func (j *merger) oldCall(name string) *fsmpb.Call {
+	id := j.CallFor(j.Link.Name, name)
+	if id == 0 || name == "" {
+		return j.calls.ByLinkage(j.Switch, name)
+	}
+	if c, ok := j.Calls.Get(id); ok {
+		n, linked := findCallID(c.Names, j.Link.Name, name), j.Level >= state.LevelMergerByLinkage && matchLinkage(c, name) > 0
+		if n != nil && n.Epoch != j.NameEpoch() && state.ConnOf(c, j.controller) == nil && !linked {
+			return nil
+		}
+		return c
+	}
+	if c, ok := j.Calls.Get(j.calls.Successor(id)); ok && state.ConnOf(c, j.controller) != nil {
+		return c
+	}
+	return j.calls.ByLinkage(j.Switch, name) // some switches name calls by their linkage IDs
+}
+
+// identifyOldCall finds the call that a name not seen in this epoch means: the one call of
+// the controller that has all the parties listed under that name.
+func (j *merger) identifyOldCall(name string) {
+	if id := j.CallFor(j.Link.Name, name); !state.ValidName(name) || id != 0 && j.CallIDCurrent(id, name) {
+		return
+	}
+	var devices []string
+	for _, i := range j.e.Connections {
+		if id := j.cameFrom(i, name); id != "" && id != j.controller {
+			devices = append(devices, id)
+		}
+	}
+	if len(devices) == 0 {
+		return
+	}
+	found := slices.DeleteFunc(j.unidentifiedCalls(j.controller), func(c *fsmpb.Call) bool {
+		return slices.ContainsFunc(devices, func(id string) bool { return state.ConnOf(c, id) == nil })
+	})
+	if len(found) == 1 {
+		d := j.edit(found[0])
+		d.setCallID(name)
+		d.put()
+	}
+}
+
+// cameFrom is the device of an item's connection in the old call of that name;
+// empty if it is another call's. An item without an old name kept its name, or is
+// the party that comes anew.
+func (j *merger) cameFrom(i *fsmpb.ListItem, name string) string {
+	o := i.GetOldConnection()
+	if o.GetCall() == "" && o.GetDevice() == "" {
+		o = i.GetNewConnection()
+		if j.e.GetSecondaryOld().GetCall() == "" && state.IsDevice(j.e.Other) && state.IsParty(i.GetEndpoint(), j.e.Other.Id) {
+			return ""
+		}
+	}
+	if o.GetCall() != name {
+		return ""
+	}
+	return j.deviceOf(nil, o.GetDevice(), i.GetEndpoint())
+}
+
+// CallIDCurrent tells whether a name of a call was given in this epoch.
+func (src *Source) CallIDCurrent(id uint64, name string) bool {
+	if c, ok := src.Calls.Get(id); ok {
+		if n := findCallID(c.Names, src.Link.Name, name); n != nil {
+			return n.Epoch == src.NameEpoch()
+		}
+	}
+	return src.endedAs(src.Tombstones.At(id), name)
+}
+
+// listed are the devices that the event names.
+func (j *merger) listed() []string {
+	var ids []string
+	for _, i := range j.e.Connections {
+		if id := j.deviceOf(nil, i.GetNewConnection().GetDevice(), i.GetEndpoint()); id != "" && len(ids) < state.MaxParties {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// old are the calls that go into the result, the primary one first.
+func (j *merger) old() []*fsmpb.Call {
+	return slices.DeleteFunc([]*fsmpb.Call{j.primary, j.secondary, j.third}, func(c *fsmpb.Call) bool { return c == nil })
+}
+
+func (j *merger) apply() {
+	j.resolveExternalParties()
+	j.clearUnlisted()
+	j.beginResult()
+	j.before = nil
+	for _, c := range j.old() {
+		for _, x := range c.Connections {
+			if !state.HasDevice(j.before, x.Device) {
+				j.before = append(j.before, x)
+			}
+		}
+	}
+	if j.primary != nil && state.ConnOf(j.primary, j.controller) == nil {
+		j.Counters.Illegal++
+	}
+	j.parties()
+	j.completeList()
+	j.mergeAttributes()
+	j.store()
+}
+
+// beginResult finds or mints the call that goes on.
+func (j *merger) beginResult() {
+	name := ResultCallID(j.e)
+	id := j.CallFor(j.Link.Name, name)
+	for _, c := range j.old() {
+		// A retired name that crossed may still be the result's.
+		if c.Id == id || c.Id == j.calls.Successor(id) {
+			j.d = j.edit(c)
+			j.d.setCallID(name)
+			return
+		}
+	}
+	if c, ok := j.Calls.Get(id); ok {
+		if n := findCallID(c.Names, j.Link.Name, name); n == nil || n.Epoch == j.NameEpoch() {
+			j.third = c
+			j.d = j.edit(c)
+			return
+		}
+	}
+	base := j.old()[0]
+	j.d = j.newCall(name)
+	j.d.c.BeganMs = base.BeganMs
+	j.d.c.Epoch = base.Epoch
+}
+
+// mergeAttributes carries over what the calls know, the primary call's first.
+func (j *merger) mergeAttributes() {
+	r := j.d.c
+	var data *fsmpb.CallData
+	for _, c := range slices.Backward(j.old()) {
+		data = MergeData(data, c.Data)
+		r.Answered, r.Epoch = r.Answered || c.Answered, min(r.Epoch, c.Epoch)
+	}
+	r.Data = j.d.limitData(MergeData(data, j.e.Data))
+	p := j.old()[0]
+	r.Calling, r.Called, r.LastRedirection = p.Calling, p.Called, p.LastRedirection
+	r.Merged = j.Level >= state.LevelTransferrerAsCaller
+	if state.IsParty(r.Calling, j.controller) && !j.stays[j.controller] {
+		r.Calling = j.newCaller()
+	}
+	r.Withheld = slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return c.Withheld && c.Calling.GetId() == r.Calling.GetId() })
+	keeps := j.Level >= state.LevelConferenceKeepsCalled && j.e.Type == fsmpb.EventType_CONFERENCED && state.IsDevice(r.Called) && (j.stays[j.controller] || !state.IsParty(r.Called, j.controller))
+	switch {
+	case keeps: // a conference changes nothing of whom the caller dialled
+	case j.secondary != nil && state.IsDevice(j.secondary.Called) && j.stays[j.secondary.Called.Id]:
+		r.Called = j.secondary.Called
+	case state.IsParty(r.Called, j.controller) && !j.stays[j.controller] && state.IsDevice(j.e.Other):
+		r.Called = j.e.Other
+	}
+	if j.e.Type == fsmpb.EventType_TRANSFERRED {
+		r.LastRedirection = state.DeviceParty(j.controller)
+	}
+	if r.Linkage == "" {
+		r.Linkage = p.Linkage
+	}
+	for _, c := range j.old() {
+		j.d.joinLinkages(c)
+		r.NoControl = r.NoControl || c.NoControl
+	}
+	j.d.setLinkage(j.e.Linkage)
+}
+
+// newCaller is who takes the place of a caller that transferred: the primary
+// call's other party. Nil if it isn't known.
+func (j *merger) newCaller() *fsmpb.Party {
+	for _, x := range j.primary.GetConnections() {
+		if j.stays[x.Device] {
+			return state.DeviceParty(x.Device)
+		}
+	}
+	if j.primary == nil {
+		for _, i := range j.e.Connections {
+			if id := j.cameFrom(i, j.e.Subject.Call); j.stays[id] {
+				return state.DeviceParty(id)
+			}
+		}
+	}
+	return nil
+}
+
+// store stores the result, retires the other calls into it and tells.
+func (j *merger) store() {
+	r := j.d.c
+	ch := j.recordOf(j.e, j.controller, true)
+	ch.Call, ch.Reconstructed = r.Id, j.reconstructed
+	if j.primary != nil {
+		ch.Call = j.primary.Id
+	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 {
+		ch.Call = id
+	}
+	if j.secondary != nil {
+		ch.SecondaryCall, ch.SecondaryDevice = j.secondary.Id, j.controller
+	}
+	ch.ResultCall, ch.Connections = r.Id, j.list
+	ch.State = state.ConnOf(r, j.controller).GetState()
+	ch.Heard, ch.Followers = observers(j.before, r.Connections, ch), r.Followers
+	if j.Level >= state.LevelCisco {
+		ch.Data = withVariables(ch.Data, r.Data)
+	}
+	for _, c := range j.old() {
+		r.Sites = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Sites, c.Sites))))
+	}
+	j.noteSites(r, &ch.CallChange)
+	j.repeatAttached(r, &ch.CallChange)
+	withhold(r, &ch.CallChange)
+	j.d.recordTransition(j.e.Type, j.controller, j.e.Via, true)
+	if reportsOwnExit(j.e, j.controller) {
+		r.Gone = j.confirmExit(r.Gone, j.controller)
+	}
+	retired := slices.DeleteFunc(j.old(), func(c *fsmpb.Call) bool { return c.Id == r.Id })
+	for _, c := range retired {
+		j.calls.table.Delete(c.Id) // its names are free for the result
+	}
+	j.d.put()
+	j.d.emitCall(ch)
+	for _, c := range retired {
+		j.edit(c).retire(r.Id)
+	}
+	unknown := func(x *fsmpb.Connection) bool { return x.State == fsmpb.ConnectionState_STATE_UNKNOWN }
+	if j.incomplete() || j.Level >= state.LevelPartialMergers && slices.ContainsFunc(r.Connections, unknown) {
+		j.RequestSnapshots(append(j.listed(), j.e.Via)...)
+	}
+	switch {
+	case j.calls.HasWatchedParty(r):
+	case j.mayReachDevice(r):
+		// On its way to the next device, of which only Delivered will tell.
+		j.calls.ExpireIn(r.Id, j.Settings.TombstoneMs)
+	default:
+		j.edit(r).end(j.e.Cause)
+	}
+}
+
+// inProgress tells whether a connection may still lead to another device.
+func inProgress(x *fsmpb.Connection) bool {
+	return x.State != fsmpb.ConnectionState_CONNECTED && x.State != fsmpb.ConnectionState_HOLD
+}
+
+// mayReachDevice tells whether a call that nobody watched has a part in can still come
+// to a device of this switch: the one that it was transferred to in one step, or
+// one where it rings or waits. Outside parties bring it back to nobody.
+func (j *merger) mayReachDevice(r *fsmpb.Call) bool {
+	ours := func(device string) bool {
+		_, ok := j.DeviceByID(r.Switch, j.DeviceID(r.Switch, device))
+		return ok
+	}
+	if j.e.GetSecondaryOld().GetCall() == "" && state.IsDevice(j.e.Other) && ours(j.e.Other.Id) {
+		return true
+	}
+	return slices.ContainsFunc(r.Connections, func(x *fsmpb.Connection) bool { return inProgress(x) && ours(x.Device) })
+}
+
+// incomplete tells whether one of the joined calls was not known, so that
+// snapshots must say more of the parties.
+func (j *merger) incomplete() bool {
+	return j.primary == nil || j.secondary == nil && j.e.GetSecondaryOld().GetCall() != "" &&
+		j.e.SecondaryOld.Call != j.e.Subject.Call && j.calls.Resolve(j.Link.Name, j.e.SecondaryOld.Call) != j.primary.Id
+}

@@ -1,0 +1,254 @@
+package callmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// The connection list of a transfer or conference: reading the switch's, and writing the one that
+// clients receive.
+
+// parties works out who has which part in the result.
+func (j *merger) parties() {
+	var told []partyState
+	j.stays = make(map[string]bool)
+	stay := func(device, written string, st fsmpb.ConnectionState) {
+		if !j.stays[device] {
+			j.stays[device] = true
+			told = append(told, partyState{device, written, st})
+		}
+	}
+	renamed := make(map[string]string) // old device → new device; it leaves under this name, unless it stays
+	items := 0
+	for _, i := range j.e.Connections {
+		if len(j.list) >= state.MaxParties {
+			break
+		}
+		oldCall, oldDevice, device := j.ends(i)
+		if device == "" {
+			continue
+		}
+		if oldDevice == "" {
+			// A switch may leave out the old connection where the name stays.
+			oldCall, oldDevice = j.unchangedEnd(i, device)
+		}
+		if oldDevice != "" {
+			renamed[oldDevice] = device
+		}
+		if becameNothing(i) {
+			continue
+		}
+		items++
+		st, ok := j.stateOf(i, device, oldDevice)
+		j.list = append(j.list, &fsmpb.NewConnection{
+			Call: j.d.c.Id, Device: device, OldCall: oldCall.GetId(), OldDevice: oldDevice, Endpoint: i.GetEndpoint(), State: st})
+		if ok {
+			stay(device, i.GetNewConnection().GetDevice(), st)
+		}
+	}
+	if j.e.Type == fsmpb.EventType_CONFERENCED && renamed[j.controller] == "" {
+		stay(j.controller, "", fsmpb.ConnectionState_CONNECTED)
+	}
+	// A list of fewer than two says nothing of the others.
+	for _, x := range j.before {
+		if items < 2 && x.Device != j.controller && renamed[x.Device] == "" {
+			stay(x.Device, "", x.State)
+		}
+	}
+	joined := func(p partyState) uint { // the last are those who come anew, for whom it is -1
+		return uint(slices.IndexFunc(j.before, func(x *fsmpb.Connection) bool { return cmp.Or(renamed[x.Device], x.Device) == p.device }))
+	}
+	slices.SortStableFunc(told, func(a, b partyState) int { return cmp.Compare(joined(a), joined(b)) })
+	was := j.d.c.Connections
+	var added []string
+	j.d.c.Connections = nil
+	for _, p := range told {
+		next := &fsmpb.Connection{Device: p.device, State: p.state, Epoch: j.Epoch, Ordinal: j.Ordinal, SinceMs: j.TimeMS,
+			SwitchDevice: j.d.switchDevice(p.written, p.device)}
+		if o := state.ConnIn(j.before, p.device); o != nil {
+			if o.State == p.state {
+				next.SinceMs = o.SinceMs
+			}
+			if p.written == "" {
+				next.SwitchDevice = o.SwitchDevice
+			}
+		}
+		j.d.c.Connections = append(j.d.c.Connections, next)
+		if !state.HasDevice(was, p.device) {
+			added = append(added, p.device)
+		}
+	}
+	for _, x := range j.before {
+		if !j.stays[x.Device] {
+			j.d.recordExit(&fsmpb.Connection{Device: x.Device, Epoch: j.Epoch, Ordinal: j.Ordinal, SinceMs: j.TimeMS, SwitchDevice: x.SwitchDevice})
+		}
+	}
+	j.d.c.Gone = slices.DeleteFunc(slices.Clone(j.d.c.Gone), func(x *fsmpb.Connection) bool { return j.stays[x.Device] })
+	for _, c := range j.old() {
+		j.d.c.Followers = state.MergeFollowers(j.d.c.Followers, c.Followers)
+	}
+	j.d.c.Followers = j.Followers(j.d.c, added)
+	for _, device := range added {
+		j.d.skipEarlierTransitions(device)
+	}
+}
+
+// becameNothing tells whether an item lists an old connection only.
+func becameNothing(i *fsmpb.ListItem) bool {
+	return i.GetNewConnection().GetCall() == "" && i.GetNewConnection().GetDevice() == ""
+}
+
+// ends finds the connection that an item of the list continues, and whose the new one is.
+func (j *merger) ends(i *fsmpb.ListItem) (oldCall *fsmpb.Call, oldDevice, device string) {
+	oldCall, oldDevice = j.oldEnd(i)
+	beside := i.GetEndpoint()
+	if !state.IsDevice(beside) && oldDevice != "" {
+		beside = state.DeviceParty(oldDevice)
+	}
+	return oldCall, oldDevice, j.deviceOf(oldCall, i.GetNewConnection().GetDevice(), beside)
+}
+
+// oldEnd finds the connection that an item of the list continues.
+func (j *merger) oldEnd(i *fsmpb.ListItem) (*fsmpb.Call, string) {
+	o := i.GetOldConnection()
+	if o.GetCall() == "" && o.GetDevice() == "" {
+		return nil, ""
+	}
+	find := func(c *fsmpb.Call) string {
+		id := j.DeviceID(j.Switch, o.GetDevice())
+		for _, x := range c.GetConnections() {
+			if x.Device == id || x.SwitchDevice != "" && x.SwitchDevice == o.GetDevice() ||
+				state.IsDevice(i.GetEndpoint()) && x.Device == i.Endpoint.Id {
+				return x.Device
+			}
+		}
+		return ""
+	}
+	if c := j.oldCall(o.GetCall()); c != nil {
+		return c, find(c)
+	}
+	for _, c := range j.old() {
+		if dev := find(c); dev != "" {
+			return c, dev
+		}
+	}
+	return nil, ""
+}
+
+// unchangedEnd finds the connection of a device that an item lists without its
+// old name.
+func (j *merger) unchangedEnd(i *fsmpb.ListItem, device string) (*fsmpb.Call, string) {
+	if c := j.oldCall(i.GetNewConnection().GetCall()); state.ConnOf(c, device) != nil {
+		return c, device
+	}
+	for _, c := range j.old() {
+		if state.ConnOf(c, device) != nil {
+			return c, device
+		}
+	}
+	return nil, ""
+}
+
+// stateOf is a party's state in the result; false if it has no part there yet.
+func (j *merger) stateOf(i *fsmpb.ListItem, device, oldDevice string) (fsmpb.ConnectionState, bool) {
+	if i.GetHasState() && i.State != fsmpb.ConnectionState_STATE_UNKNOWN {
+		return i.State, i.State != fsmpb.ConnectionState_NULL
+	}
+	if device == j.controller {
+		return fsmpb.ConnectionState_CONNECTED, j.e.Type == fsmpb.EventType_CONFERENCED
+	}
+	st := fsmpb.ConnectionState_NULL
+	for _, c := range j.old() {
+		for _, id := range []string{oldDevice, device} {
+			if x := state.ConnOf(c, id); x != nil && (st == fsmpb.ConnectionState_NULL || x.State == fsmpb.ConnectionState_CONNECTED) {
+				st = x.State
+			}
+		}
+	}
+	if st != fsmpb.ConnectionState_NULL {
+		return st, true
+	}
+	if j.e.Type == fsmpb.EventType_TRANSFERRED && j.e.GetSecondaryOld().GetCall() == "" {
+		// A single-step transfer's new party: Delivered or Established brings it.
+		return fsmpb.ConnectionState_NULL, false
+	}
+	told := j.Level >= state.LevelPartialMergers && i.GetHasState() // that nobody told of it yet
+	if (j.incomplete() || told) && j.Watched(j.Switch, device) {
+		// Its call began while nobody listened: it may be alerting still. The
+		// snapshot that follows tells, and then clients hear of it.
+		return fsmpb.ConnectionState_STATE_UNKNOWN, true
+	}
+	return fsmpb.ConnectionState_CONNECTED, true
+}
+
+// clearUnlisted clears the parties of the joined calls that the event doesn't name. The
+// event lists every connection of the result (ECMA-269, Transferred and
+// Conferenced), so they left while nobody listened; and as the event doesn't say
+// so, their clients have to be told before it. A list of fewer than two says
+// nothing of the others.
+func (j *merger) clearUnlisted() {
+	named := map[string]bool{j.controller: true} // looked up, never ranged over
+	if state.IsDevice(j.e.Other) {
+		named[j.e.Other.Id] = true
+	}
+	items := 0
+	for _, i := range j.e.Connections {
+		_, oldDevice, device := j.ends(i)
+		named[oldDevice] = true
+		if !becameNothing(i) {
+			items++
+			named[device] = true
+		}
+	}
+	if items < 2 {
+		return
+	}
+	for _, c := range j.old() {
+		var gone []string
+		for _, x := range c.Connections {
+			if !named[x.Device] && j.Watched(j.Switch, x.Device) {
+				gone = append(gone, x.Device)
+			}
+		}
+		if len(gone) == 0 {
+			continue
+		}
+		d := j.edit(c)
+		for _, device := range gone {
+			d.clearStuck(device)
+		}
+		d.put()
+	}
+	j.primary, j.secondary = j.Calls.At(j.primary.GetId()), j.Calls.At(j.secondary.GetId())
+}
+
+// completeList adds the connections that the switch's list omits, if one of them moves from a
+// retired call into the result: its client would keep the retired call for ever. The event names the
+// controller's old connections outside the list, so one item is enough for the controller. A
+// withheld caller is not added, because every party receives the list.
+func (j *merger) completeList() {
+	if j.Level < state.LevelMoves {
+		return
+	}
+	list, moves := j.list, false
+	for _, c := range j.old() {
+		for _, x := range c.Connections {
+			listed := func(n *fsmpb.NewConnection) bool {
+				return n.OldCall == c.Id && n.OldDevice == x.Device || n.Device == x.Device && x.Device == j.controller
+			}
+			if !j.stays[x.Device] || IsWithheld(c, x.Device) || slices.ContainsFunc(list, listed) {
+				continue
+			}
+			list = append(list, &fsmpb.NewConnection{
+				Call: j.d.c.Id, Device: x.Device, OldCall: c.Id, OldDevice: x.Device, Endpoint: state.DeviceParty(x.Device), State: state.ConnOf(j.d.c, x.Device).GetState(),
+			})
+			moves = moves || c.Id != j.d.c.Id
+		}
+	}
+	if moves {
+		j.list = list
+	}
+}

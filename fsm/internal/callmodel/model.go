@@ -1,0 +1,77 @@
+package callmodel
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Tables are the tables that the model changes. Of a switch it changes only Watched and Lingered.
+type Tables struct {
+	Calls      state.Writer[uint64, *fsmpb.Call]
+	Tombstones state.Writer[uint64, *fsmpb.Tombstone]
+	Devices    state.Writer[string, *fsmpb.Device]
+	Switches   state.Writer[string, *fsmpb.Switch]
+}
+
+// New returns the model's two halves. The caller fills in notify before it applies a command.
+func New(txn *state.Txn, w Tables, notify *Observers) (*Calls, *Devices) {
+	calls := &Calls{Txn: txn, table: w.Calls, tombstoneTable: w.Tombstones, switchTable: w.Switches, notify: notify}
+	calls.devices = &Devices{Txn: txn, table: w.Devices, switchTable: w.Switches, calls: calls, notify: notify}
+	return calls, calls.devices
+}
+
+// Observers are the model's only calls into higher layers. They are synchronous, because the order
+// of the records that an observer emits is part of the state hash.
+type Observers struct {
+	Streams interface {
+		// Relaying reports whether the fact being applied carries a message for relayed streams.
+		Relaying() bool
+		// ReservedID returns the ID under which clients already know a new call, or 0.
+		ReservedID(src *Source, callID string) uint64
+		// AgentChanged precedes an agent's record.
+		AgentChanged(sw string, ch *fsmpb.AgentChange)
+		// Unwatched reports that the switch sends no more events for a device.
+		Unwatched(*fsmpb.Device)
+		// Repair follows the comparison of a device's calls with a snapshot, on a relayed switch.
+		Repair(Comparison)
+	}
+	Monitors interface {
+		// CallEnded reports that a call was cleared, or retired into another if that is not 0.
+		CallEnded(c *fsmpb.Call, into uint64)
+		// AnswerPending follows a device's resync.
+		AnswerPending(d *fsmpb.Device, timedOut bool)
+	}
+	Intents interface {
+		// FeaturesReported follows the switch's report of a device's agents or features.
+		FeaturesReported(*fsmpb.Device, FeatureReport)
+		// SettleAll follows the resync of one of a switch's devices.
+		SettleAll(sw string)
+	}
+	Routes interface {
+		// TreatmentChanged reports that an announcement or music started or stopped at a device.
+		TreatmentChanged(c *fsmpb.Call, device string, playing bool)
+		// Dequeued reports that some connection left the queued state.
+		Dequeued()
+	}
+	Alarms interface {
+		// StuckCallCleared reports a call that ended because the switch no longer had it.
+		StuckCallCleared(sw string)
+	}
+}
+
+// Comparison is the result of comparing a device's calls with a snapshot.
+type Comparison struct {
+	Device    string
+	Snapshot  *fsmpb.DeviceSnapshot
+	Conflict  bool            // the snapshot could not settle everything
+	Ambiguous map[uint64]bool // the model's calls that match several of the snapshot's; never ranged over
+}
+
+// FeatureReport names the features of a device whose state the switch has reported.
+type FeatureReport struct {
+	Agents         bool
+	AgentID, Group string // if not empty, only this agent or group
+	DND            bool
+	AllForwarding  bool
+	Forwarding     *fsmpb.Forward // only this type of forwarding
+}

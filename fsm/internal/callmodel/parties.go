@@ -1,0 +1,130 @@
+package callmodel
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// resolveParty gives a party the ID of its device, if it came with an alias.
+func (src *Source) resolveParty(sw string, p *fsmpb.Party) {
+	if p.GetKind() == fsmpb.Party_DEVICE {
+		p.Id = src.DeviceID(sw, p.Id)
+	}
+}
+
+// resolveEvent gives a call event with the IDs of its devices instead of their
+// aliases; false if it doesn't say which call it is about, or says it in too many
+// bytes. The event itself stays as it was: a hot standby compares it with its own.
+func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
+	if !state.ValidName(e.GetSubject().GetCall()) || len(e.Subject.Device) > state.MaxName || len(e.Via) > state.MaxName ||
+		len(e.GetSecondaryOld().GetCall()) > state.MaxName || len(e.GetSecondaryOld().GetDevice()) > state.MaxName || len(e.Linkage) > state.MaxName {
+		return e, false
+	}
+	alias := func(p *fsmpb.Party) bool {
+		return p.GetKind() == fsmpb.Party_DEVICE && src.DeviceID(src.Switch, p.Id) != p.Id
+	}
+	if src.Aliases.Len() > 0 && (src.DeviceID(src.Switch, e.Via) != e.Via || slices.ContainsFunc(partiesOf(e), alias)) {
+		e = proto.CloneOf(e)
+		e.Via = src.DeviceID(src.Switch, e.Via)
+		for _, p := range partiesOf(e) {
+			src.resolveParty(src.Switch, p)
+		}
+	}
+	if src.Level >= state.LevelCallerAsSubject && (e.Type == fsmpb.EventType_DELIVERED || e.Type == fsmpb.EventType_ESTABLISHED) && state.IsDevice(e.Device) {
+		// Some switches name the caller's connection, though another device alerts or
+		// answers.
+		if caller := src.DeviceID(src.Switch, e.Subject.Device); e.Device.Id != caller && state.IsParty(e.Calling, caller) {
+			e = proto.CloneOf(e)
+			e.Subject.Device = e.Device.Id
+		}
+	}
+	return e, true
+}
+
+// correctSubject is resolveEvent for a caller who gives no number: the call knows his connection.
+func (src *Source) correctSubject(c *fsmpb.Call, e *fsmpb.CallEvent) *fsmpb.CallEvent {
+	if src.Level < state.LevelAnonymousSubject || e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_ESTABLISHED || !state.IsDevice(e.Device) || e.Device.Id == e.Subject.Device || src.External(src.Switch, e.Device.Id) {
+		return e
+	}
+	if id := src.deviceOf(c, e.Subject.Device, e.Device); id != e.Device.Id && src.External(src.Switch, id) {
+		e = proto.CloneOf(e)
+		e.Subject.Device = e.Device.Id
+	}
+	return e
+}
+
+// partiesOf lists the devices that an event names as parties.
+func partiesOf(e *fsmpb.CallEvent) []*fsmpb.Party {
+	list := []*fsmpb.Party{e.Device, e.Calling, e.Called, e.LastRedirection, e.NewDestination, e.Other,
+		e.NetworkCalling, e.NetworkCalled, e.Originating, e.GetData().GetOriginalCalled()}
+	for _, i := range e.Connections {
+		list = append(list, i.GetEndpoint())
+	}
+	return list
+}
+
+// deviceOf finds out whose connection a switch means. The device of a
+// connection identifier may be written otherwise than the device's own ID
+// (ECMA-269 allows identifiers that live only as long as the call), so the party
+// that stands beside it in the message helps if there is one.
+func (src *Source) deviceOf(c *fsmpb.Call, written string, beside *fsmpb.Party) string {
+	id := src.DeviceID(src.Switch, written)
+	if written != "" {
+		for _, x := range c.GetConnections() {
+			if x.SwitchDevice == written {
+				return x.Device
+			}
+		}
+		if state.ConnOf(c, id) != nil {
+			return id
+		}
+		if _, ok := src.DeviceByID(src.Switch, id); ok {
+			return id
+		}
+	}
+	if state.IsDevice(beside) {
+		return beside.Id
+	}
+	if !state.ValidName(id) {
+		return ""
+	}
+	return id
+}
+
+// subjectDevice is the device of the connection that an event is about; empty
+// if it can't be known.
+func (src *Source) subjectDevice(c *fsmpb.Call, e *fsmpb.CallEvent) string {
+	switch {
+	case e.Type == fsmpb.EventType_CALL_CLEARED:
+		return ""
+	case e.Type == fsmpb.EventType_CONNECTION_CLEARED && e.Subject.Device != "":
+		return src.deviceOf(c, e.Subject.Device, nil) // the releasing device need not be the one that is dropped
+	}
+	return src.deviceOf(c, e.Subject.Device, e.Device)
+}
+
+// switchDevice is what to remember of the way in which the switch wrote a device of the
+// call. Of parties outside, that it wrote it at all (unnamed).
+func (d *draft) switchDevice(written, device string) string {
+	if written == device && (d.Level < state.LevelExternalParties || !d.External(d.c.Switch, device)) {
+		return ""
+	}
+	return written
+}
+
+// SubjectOf is the model's name for the device that an event is about.
+func (src *Source) SubjectOf(e *fsmpb.CallEvent) string {
+	e, ok := src.resolveEvent(e)
+	if !ok {
+		return ""
+	}
+	c, ok := src.Calls.Get(src.CallFor(src.Link.Name, e.Subject.Call))
+	if !ok {
+		return src.subjectDevice(nil, e)
+	}
+	e = src.correctSubject(c, e)
+	return src.resolveExternal(c, e, src.subjectDevice(c, e))
+}

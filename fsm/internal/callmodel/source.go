@@ -1,0 +1,87 @@
+package callmodel
+
+import (
+	"cmp"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Source applies one fact to the model. It holds the fact's place in its link's stream.
+type Source struct {
+	*state.Txn
+	calls   *Calls
+	devices *Devices
+
+	Link      *fsmpb.Link
+	Switch    string
+	Epoch     uint64
+	Ordinal   uint64
+	Inherited uint64 // Switch.NameEpoch
+
+	HasEventID bool // the switch sends the event once, for all its devices
+	Sequenced  bool // the event is ordered only within one device's subscription
+
+	audit   bool // the fact is a snapshot that stuck-call detection requested
+	verdict Verdict
+}
+
+// Verdict is the model's conclusion about a call event. The zero Verdict means that the event was
+// applied or discarded.
+type Verdict struct {
+	CopyOf    *fsmpb.Transition // another monitor's copy of the event has caused this transition
+	Deferred  bool              // snapshots were requested to settle the event's effect
+	Ambiguous bool              // the event may continue one of several calls
+}
+
+// Source returns the source of a fact of switch sw.
+func (t *Calls) Source(sw string, l *fsmpb.Link, epoch, ordinal uint64) Source {
+	return Source{
+		Txn: t.Txn, calls: t, devices: t.devices,
+		Link: l, Switch: sw, Epoch: epoch, Ordinal: ordinal, Inherited: t.Switches.At(sw).GetNameEpoch(),
+	}
+}
+
+// internal returns the source of a change that no fact causes, in the switch's present epoch.
+func (t *Calls) internal(sw string) *Source {
+	l := cmp.Or(t.Links.At(t.Switches.At(sw).GetLink()), new(fsmpb.Link))
+	src := t.Source(sw, l, t.EpochOf(sw), l.LastOrdinal)
+	return &src
+}
+
+// NameEpoch is the stamp of the call IDs in the present fact.
+func (src *Source) NameEpoch() uint64 {
+	if src.Inherited != 0 && src.Inherited < src.Epoch {
+		return src.Inherited
+	}
+	return src.Epoch
+}
+
+// endedAs reports whether a call ended in this epoch under a valid name. After a takeover, the
+// name of one that ended earlier may have been reused unseen.
+func (src *Source) endedAs(b *fsmpb.Tombstone, name string) bool {
+	return findCallID(b.GetNames(), src.Link.Name, name).GetEpoch() == src.NameEpoch() && (src.NameEpoch() == src.Epoch || b.Epoch == src.Epoch)
+}
+
+// PrivateEvent passes on what no standard describes.
+func (src *Source) PrivateEvent(e *fsmpb.PrivateEvent) {
+	told := &fsmpb.PrivateEvent{Via: src.DeviceID(src.Switch, e.Via), Private: e.Private}
+	told.Site = src.SiteAt(src.Switch, told.Via)
+	src.devices.EmitDeviceRecord(&fsmpb.Record{Switch: src.Switch, Kind: &fsmpb.Record_Private{Private: told}})
+}
+
+// RequestSnapshots leaves it to snapshots of the devices to say what an event did that
+// can't be applied. A snapshot that was asked for before it settles nothing.
+func (src *Source) RequestSnapshots(devices ...string) {
+	src.verdict.Deferred = true
+	for _, id := range devices {
+		if d, ok := src.DeviceByID(src.Switch, id); ok {
+			src.devices.Edit(d, func(d *fsmpb.Device) {
+				if d.VerifiedEpoch == src.Epoch {
+					d.Tries = 0
+				}
+				d.VerifiedEpoch, d.DeferredEpoch, d.DeferredOrdinal = 0, src.Epoch, src.Ordinal
+			})
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package fsmtest
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/internal/machine"
+)
+
+// envHighest makes scenarios start at the highest feature level instead of the first.
+const envHighest = "HOLDLINE_TEST_HIGHEST_LEVEL"
+
+// newMachine is the machine of a scenario. A scenario about one level sets that itself.
+func newMachine() *fsm.Machine {
+	m := fsm.New()
+	if AtHighest() {
+		Data(m).Level = fsm.MaxLevel
+	}
+	return m
+}
+
+func AtHighest() bool { return os.Getenv(envHighest) != "" }
+
+// SingleRun marks a scenario that depends on starting at the first level.
+func SingleRun(t *testing.T, why string) {
+	if AtHighest() {
+		t.Skip(why)
+	}
+}
+
+// SinceLevel returns records that a scenario expects only from a feature level on.
+func (r *Rig) SinceLevel(level uint32, records string) string {
+	if Data(r.M).Level < level {
+		return ""
+	}
+	return records + "\n"
+}
+
+// skipComparison answers the monitors that wait for their device's snapshot, as their
+// deadline would. They do not wait at the first level, for which most scenarios are written.
+func (r *Stand) skipComparison() {
+	if !AtHighest() || Data(r.M).Level != fsm.MaxLevel {
+		return
+	}
+	r.In(func(t *machine.Layers) {
+		for _, d := range slices.Collect(t.Txn.DevicesOf("pbx")) {
+			t.Monitors.AnswerPending(d, true)
+		}
+	})
+}
+
+// RunAtHighestLevel runs the package's tests again at the highest feature level. Scenarios must
+// hold at the first level, whose logs still replay, and at the highest, which clusters run.
+func RunAtHighestLevel(t *testing.T) {
+	if AtHighest() {
+		t.Skip("this is the second run")
+	}
+	again := exec.Command(os.Args[0], "-test.short="+flag.Lookup("test.short").Value.String(), "-test.skip=^Fuzz|^Example|Golden|RandomHistories|EqualLogs")
+	again.Env = append(os.Environ(), envHighest+"=1")
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("with %s=1: %v\n%s", envHighest, err, out)
+	}
+}

@@ -1,0 +1,180 @@
+package links_test
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// An event that is delivered again changes nothing, whatever link and epoch it
+// comes in; what was not yet applied of it is.
+func TestEventDeliveredAgain(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "B")
+	r.Deliver("e1", 1, `B: Delivered x/B calling=555 called=B`)
+	r.Deliver("e2", 1, `B: Established x/B`)
+	r.Want(`1 delivered B | 555=connected B=alerting
+		1 established B | 555=connected B=connected`)
+	r.Claim("two")
+	r.Seen()
+	r.Deliver("e1", 1, `B: Delivered x/B calling=555 called=B`)
+	r.Deliver("e2", 1, `B: Established x/B`)
+	r.Deliver("e2", 2, `B: Held x/B linkage=`)
+	if n := fsmtest.Data(r.M).Counters.RepeatedFacts; n != 2 {
+		t.Errorf("%d repeated facts were counted, want 2", n)
+	}
+	if n, _ := fsmtest.Live(r.M).Heard("pbx", "e2"); n != 2 {
+		t.Errorf("%d parts of e2 were heard, want 2", n)
+	}
+	for _, rec := range r.Seen() {
+		if ch := rec.GetCall(); ch != nil && ch.Type != fsmpb.EventType_HELD {
+			t.Errorf("told again: %v", ch)
+		}
+	}
+}
+
+// A node that restores a snapshot knows what was heard.
+func TestHeardSurvivesSnapshot(t *testing.T) {
+	r := fsmtest.NewRig(t, "B")
+	r.Raise(state.LevelWholeEvents)
+	r.Fact(&fsmpb.Fact{Event: "e1", Part: 1, Last: true, Body: &fsmpb.Fact_Call{Call: r.Parse(`B: Delivered x/B calling=555 called=B`)}})
+	var b bytes.Buffer
+	if err := r.M.View().WriteSnapshot(&b); err != nil {
+		t.Fatal(err)
+	}
+	m := fsm.New()
+	if err := m.Restore(&b); err != nil {
+		t.Fatal(err)
+	}
+	if n, whole := m.View().Heard("pbx", "e1"); n != 1 || !whole {
+		t.Errorf("%d parts of e1 after the restore, want 1; whole: %v", n, whole)
+	}
+	fsmtest.LayersOf(m).Store.TakeHash()
+	fsmtest.LayersOf(r.M).Store.TakeHash()
+	if fsmtest.Data(m).Hash != fsmtest.Data(r.M).Hash {
+		t.Errorf("hash %x after the restore, %x before", fsmtest.Data(m).Hash, fsmtest.Data(r.M).Hash)
+	}
+}
+
+// An event is whole once its last part is applied, as far as all nodes know of last parts.
+func TestHeardWhole(t *testing.T) {
+	for level, want := range map[uint32]bool{state.LevelWholeEvents - 1: false, state.LevelWholeEvents: true} {
+		r := fsmtest.NewRig(t, "B")
+		r.Raise(level)
+		r.Deliver("e1", 1, `B: Delivered x/B calling=555 called=B`)
+		if parts, whole := fsmtest.Live(r.M).Heard("pbx", "e1"); parts != 1 || whole {
+			t.Errorf("level %d: %d parts were heard, all: %v; the last one is missing", level, parts, whole)
+		}
+		r.Fact(&fsmpb.Fact{Event: "e1", Part: 2, Last: true, Body: &fsmpb.Fact_Call{Call: r.Parse(`B: Established x/B`)}})
+		if parts, whole := fsmtest.Live(r.M).Heard("pbx", "e1"); parts != 2 || whole != want {
+			t.Errorf("level %d: %d parts were heard, all: %v, want %v", level, parts, whole, want)
+		}
+	}
+}
+
+func TestHeardIsBounded(t *testing.T) {
+	r := fsmtest.NewRig(t, "B")
+	x := r.Txn()
+	for n := range links.MaxSeenEvents + 10 {
+		x.Links.Obsolete("pbx", &fsmpb.Fact{Event: fmt.Sprint("e", n), Part: 1})
+	}
+	x.Store.End()
+	if n, m := fsmtest.Data(r.M).SeenEvents.Len(), fsmtest.Data(r.M).SeenByID.Len(); n != links.MaxSeenEvents || m != links.MaxSeenEvents {
+		t.Errorf("%d events and %d keys are remembered, want %d", n, m, links.MaxSeenEvents)
+	}
+	old, _ := fsmtest.Live(r.M).Heard("pbx", "e9")
+	if next, _ := fsmtest.Live(r.M).Heard("pbx", "e10"); old != 0 || next != 1 {
+		t.Error("not the oldest ones were forgotten")
+	}
+}
+
+// Entries with an event's ID need the level that brought it.
+func TestNeeds(t *testing.T) {
+	fact := func(f *fsmpb.Fact) *fsmpb.Command { return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}} }
+	call := &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{RenamedFrom: "x"}}
+	snapshot := &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Calls: []*fsmpb.SnapshotCall{{NoControl: true}}}}
+	joined := &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Calls: []*fsmpb.SnapshotCall{{Joined: []string{"y"}}}}}
+	for i, c := range []struct {
+		command *fsmpb.Command
+		want    uint32
+	}{
+		{fact(&fsmpb.Fact{}), 1},
+		{fact(&fsmpb.Fact{Event: "e"}), 2},
+		{fact(&fsmpb.Fact{Body: call}), 2},
+		{fact(&fsmpb.Fact{Body: snapshot}), 2},
+		{fact(&fsmpb.Fact{Body: joined}), 2},
+		{fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{}}}), 1},
+		{fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A"}}}), 2},
+		{&fsmpb.Command{}, 1},
+	} {
+		if got := fsm.Needs(c.command); got != c.want {
+			t.Errorf("%d: needs level %d, want %d", i, got, c.want)
+		}
+	}
+}
+
+// What comes after later events of its subscription is over; where the switch counts
+// anew it is not.
+func TestEventsOutOfOrder(t *testing.T) {
+	r := fsmtest.NewRig(t, "B")
+	say := func(event string, sequence uint32, restarted bool, line string) {
+		r.Fact(&fsmpb.Fact{Event: event, Part: 1, Target: "B", Subscription: "s", Sequence: sequence, Restarted: restarted,
+			Body: &fsmpb.Fact_Call{Call: r.Parse(line)}})
+	}
+	say("e7", 7, false, `B: Delivered x/B calling=555 called=B`)
+	say("e9", 9, false, `B: Held x/B`)
+	say("e8", 8, false, `B: Established x/B`)
+	r.WantCalls("1 555=connected B=hold")
+	d, _ := fsmtest.Live(r.M).Device("pbx", "B")
+	if d.Subscription != "s" || d.Sequence != 9 || fsmtest.Data(r.M).Counters.LateFacts != 1 {
+		t.Errorf("subscription %q at %d, %d facts came late", d.Subscription, d.Sequence, fsmtest.Data(r.M).Counters.LateFacts)
+	}
+	say("f1", 1, true, `B: Retrieved x/B`)
+	say("f2", 2, false, `B: ConnectionCleared x/B`)
+	r.WantCalls("")
+}
+
+func TestAhead(t *testing.T) {
+	for _, c := range []struct {
+		a, b uint32
+		want int
+	}{{1, 2, 1}, {2, 1, -1}, {5, 5, 0}, {links.MaxSequence, 1, 1}, {1, links.MaxSequence, -1}, {links.MaxSequence - 1, 3, 4}} {
+		if got := fsm.Ahead(c.a, c.b); got != c.want {
+			t.Errorf("Ahead(%d, %d) = %d, want %d", c.a, c.b, got, c.want)
+		}
+	}
+}
+
+// Events of one device were lost: that one is asked for.
+func TestLostEventsOfADevice(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "B")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A"}}})
+	r.WantVerified("A", false).WantVerified("B", true)
+	r.Snapshot("A", r.Ordinal-1) // asked for before
+	r.WantVerified("A", false)
+	r.Snapshot("A", r.Ordinal)
+	r.WantVerified("A", true)
+}
+
+// A consulted C and transferred a call to it, and C's events came before any of A's.
+func TestLaggingSubscriptionDoesNotRestartAConnection(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "C")
+	fsmtest.Data(r.M).Level = state.LevelLagging
+	r.Say(`C: Delivered x/C calling=A called=C
+		C: ConnectionCleared x/C`)
+	r.Seen()
+	own := func(event string) {
+		r.Fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: uint32(r.Ordinal), Body: &fsmpb.Fact_Call{Call: r.Parse(event)}})
+	}
+	own("A: Delivered x/A called=A")
+	own("A: Held x/A")
+	own("A: Originated x/A calling=A called=C")
+	r.Want(`1 held A | A=hold`)
+	own("A: Delivered x/A called=A") // a hold recall
+	r.Want(`1 delivered A | A=alerting`)
+}

@@ -1,0 +1,286 @@
+package links
+
+import (
+	"cmp"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/sessions"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+	"google.golang.org/protobuf/proto"
+)
+
+// Links changes the links, and the epoch and status of their switches.
+type Links struct {
+	*state.Txn
+	table       state.Writer[string, *fsmpb.Link]
+	switchTable state.Writer[string, *fsmpb.Switch]
+	eventTable  state.Writer[uint64, *fsmpb.Heard]
+	calls       *callmodel.Calls
+	devices     *callmodel.Devices
+	relay       *streams.Relay
+	intents     *requests.Intents
+	routes      *requests.Routes
+	monitors    *sessions.Monitors
+
+	copied *fsmpb.Link // made by this entry, so no view has it and facts may change it in place
+}
+
+// Tables are the tables that this package changes.
+type Tables struct {
+	Links      state.Writer[string, *fsmpb.Link]
+	Switches   state.Writer[string, *fsmpb.Switch]
+	SeenEvents state.Writer[uint64, *fsmpb.Heard]
+}
+
+// Deps are the lower layers that this package calls.
+type Deps struct {
+	Calls    *callmodel.Calls
+	Devices  *callmodel.Devices
+	Relay    *streams.Relay
+	Intents  *requests.Intents
+	Routes   *requests.Routes
+	Monitors *sessions.Monitors
+}
+
+// New returns the link layer.
+func New(txn *state.Txn, w Tables, d Deps) *Links {
+	return &Links{
+		Txn: txn, table: w.Links, switchTable: w.Switches, eventTable: w.SeenEvents,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, intents: d.Intents, routes: d.Routes, monitors: d.Monitors,
+	}
+}
+
+// Claim starts a new epoch of a link for the leader of a term. Nothing that
+// an earlier epoch said counts from here on, and everything of the switch is
+// unverified. Result.ID is the epoch.
+func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
+	l, ok := t.Links.Get(c.Link)
+	s, found := t.Switches.Get(c.Switch)
+	switch {
+	case !ok || !found || l.Switch != c.Switch:
+		return state.Refuse("operation", "objectNotKnown", "claim link %.40q of switch %.40q: there is no such link", c.Link, c.Switch)
+	case l.Disabled:
+		return state.Refuse("systemResourceAvailibility", "resourceOutOfService", "claim link %s: it is disabled; enable it first", c.Link)
+	}
+	if t.IslandArriving(s.Island) {
+		return state.Refuse("operation", "requestIncompatibleWithObject", "claim link %s: what the island of node %s had is still being taken in", c.Link, s.Island)
+	}
+	others := state.OfSwitch(t.Links.Values(), c.Switch)
+	for _, o := range others {
+		if c.Term < o.Term {
+			return state.Refuse(state.FactStale, "term", "claim link %s for term %d: term %d claimed link %s", c.Link, c.Term, o.Term, o.Name)
+		}
+	}
+	t.Counters.Epoch++
+	epoch := t.Counters.Epoch
+	for _, o := range others {
+		if o.Name != c.Link && o.Up {
+			t.SetUp(o, false, "link "+c.Link+" was claimed")
+		}
+	}
+	l = t.table.Edit(t.SetUp(l, true, ""), func(l *fsmpb.Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
+	s = proto.CloneOf(s)
+	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
+	s.MonitorEpoch, s.NameEpoch = 0, 0
+	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
+	for _, i := range t.intents.OfSwitch(s.Name) {
+		if i.Term < c.Term {
+			t.intents.Expedite(i)
+		}
+	}
+	t.emit(l)
+	t.setStatus(s, state.StatusInitializing, "link claimed")
+	if t.Level >= state.LevelClaimEndsRoutes {
+		t.routes.EpochChanged(s.Name) // a router that selects now would do so on another association
+	}
+	return state.Result{ID: epoch}
+}
+
+// SetUp notes that a link is up, or why it is down.
+func (t *Links) SetUp(l *fsmpb.Link, up bool, reason string) *fsmpb.Link {
+	return t.table.Edit(l, func(l *fsmpb.Link) { l.Up, l.SinceMs, l.Reason = up, t.TimeMS, reason })
+}
+
+// setStatus stores a switch with another status and tells its clients.
+func (t *Links) setStatus(s *fsmpb.Switch, status, reason string) {
+	t.PutStatus(s, status)
+	t.EmitStatus(s, status, reason, "")
+}
+
+func (t *Links) PutStatus(s *fsmpb.Switch, status string) {
+	if s.Status != status {
+		s.Status, s.SinceMs = status, t.TimeMS
+	}
+	t.switchTable.Put(s)
+}
+
+// Report applies what the leader saw of its link. An epoch whose link went
+// down is over: the link must be claimed again.
+func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
+	l, ok := t.Links.Get(c.Link)
+	if !ok {
+		return state.Refuse("operation", "objectNotKnown", "report on link %.40q: there is no such link", c.Link)
+	}
+	if c.OldEpoch != 0 || c.Closed {
+		t.intents.EpochClosed(l.Switch, cmp.Or(c.OldEpoch, c.Epoch))
+	}
+	if c.OldEpoch != 0 {
+		return state.Result{ID: c.OldEpoch}
+	}
+	s := t.Switches.At(l.Switch)
+	switch {
+	case c.Epoch == 0 || l.Epoch != c.Epoch || s.GetEpoch() != c.Epoch:
+		return state.Refuse(state.FactStale, "epoch", "report on link %s: epoch %d is over", c.Link, c.Epoch)
+	case c.Up && !l.Up:
+		return state.Refuse(state.FactStale, "epoch", "report on link %s: it went down in epoch %d; claim it again", c.Link, c.Epoch)
+	case c.Up && l.Reason != c.Reason:
+		t.table.Edit(l, func(l *fsmpb.Link) { l.Reason = c.Reason })
+		return state.Result{ID: c.Epoch}
+	case c.Up || !l.Up:
+		return state.Result{ID: c.Epoch}
+	}
+	l = t.SetUp(l, false, c.Reason)
+	s = proto.CloneOf(s)
+	s.LinkUp, s.Ready, s.DownReason = false, false, c.Reason
+	// Not disabled, which would tell clients that their monitors are gone: they
+	// live on and report nothing while the switch can't be reached.
+	t.emit(l)
+	t.setStatus(s, state.StatusPartiallyDisabled, c.Reason)
+	t.StartLinger(s)
+	t.monitors.LinkDown(s.Name)
+	return state.Result{ID: c.Epoch}
+}
+
+// emit tells readers of the feed what became of a link.
+func (t *Links) emit(l *fsmpb.Link) {
+	t.Emit(&fsmpb.Record{Switch: l.Switch, Kind: &fsmpb.Record_Link{Link: &fsmpb.LinkChange{
+		Link: l.Name, Up: l.Up, Node: l.Node, Epoch: l.Epoch, Priority: l.Priority, Reason: l.Reason,
+	}}})
+}
+
+// Ready tells the switch's clients that monitors are up and live calls
+// are verified or marked.
+func (t *Links) Ready(c *fsmpb.SwitchReady) state.Result {
+	s, ok := t.Switches.Get(c.Switch)
+	if !ok || c.Epoch == 0 || s.Epoch != c.Epoch || !s.LinkUp {
+		return state.Refuse(state.FactStale, "epoch", "switch %.40q ready: epoch %d is over", c.Switch, c.Epoch)
+	}
+	if s.Ready {
+		return state.Result{ID: c.Epoch}
+	}
+	s = proto.CloneOf(s)
+	s.Ready = true
+	t.setStatus(s, clientStatus(s.LinkStatus), "")
+	return state.Result{ID: c.Epoch}
+}
+
+// clientStatus is what clients are told while the link says status. Enabled is
+// the switch's own restart: it concerns the link's monitors, not the clients'.
+// overloadRelieved is about the moment: from then on all is normal.
+func clientStatus(status string) string {
+	switch status {
+	case "", state.StatusEnabled, state.StatusOverloadRelieved:
+		return state.StatusNormal
+	}
+	return status
+}
+
+// SystemStatus applies a SystemStatus of the switch.
+func (t *Links) SystemStatus(src *callmodel.Source, status string) {
+	switch status {
+	case state.StatusMessagesLost:
+		t.eventsLost(src.Switch)
+		return
+	case state.StatusDisabled, state.StatusPartiallyDisabled, state.StatusEnabled, state.StatusInitializing, state.StatusNormal,
+		state.StatusOverloadImminent, state.StatusOverloadReached, state.StatusOverloadRelieved:
+	default:
+		t.Counters.Illegal++
+		return
+	}
+	s := t.Switches.At(src.Switch)
+	was := s.LinkStatus
+	if was == status {
+		return // a heartbeat
+	}
+	s = proto.CloneOf(s)
+	s.LinkStatus = status
+	if status == state.StatusEnabled || status == state.StatusDisabled {
+		t.monitorsLost(src.Switch)
+	}
+	// What ends an overload is told in the switch's own words, and both of them
+	// if it says so twice.
+	lifted := was == state.StatusOverloadRelieved && status == state.StatusNormal || status == state.StatusOverloadRelieved
+	reason := "the switch says " + status
+	switch heard := clientStatus(status); {
+	case !s.Ready || heard == s.Status && !lifted:
+		t.switchTable.Put(s)
+	case status == state.StatusOverloadRelieved:
+		t.PutStatus(s, heard)
+		t.EmitStatus(s, status, reason, "")
+	default:
+		t.setStatus(s, heard, reason)
+	}
+}
+
+// monitorsLost takes the link's monitors for gone: enabled after a restart says
+// that none is outstanding, disabled that those that are report nothing more.
+func (t *Links) monitorsLost(sw string) {
+	t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return d.MonitoredEpoch != 0 }, func(d *fsmpb.Device) {
+		d.MonitoredEpoch, d.VerifiedEpoch, d.Tries = 0, 0, 0
+	})
+	t.unverifyCalls(sw)
+}
+
+// eventsLost makes everything of a switch unverified. Clients hear of it only
+// if the snapshots that follow can't prove the state right.
+func (t *Links) eventsLost(sw string) {
+	if t.Relayed(sw) {
+		t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return !d.Gap && t.Reported(d) }, func(d *fsmpb.Device) { d.Gap = true })
+	}
+	t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return d.VerifiedEpoch != 0 || d.Tries != 0 }, func(d *fsmpb.Device) {
+		d.VerifiedEpoch, d.Tries = 0, 0
+	})
+	t.unverifyCalls(sw)
+}
+
+func (t *Links) unverifyCalls(sw string) {
+	for _, c := range state.OfSwitch(t.Calls.Values(), sw) {
+		if c.Epoch != 0 {
+			t.calls.Edit(c, func(c *fsmpb.Call) { c.Epoch = 0 })
+		}
+	}
+}
+
+// Resync asks for new snapshots of one device, or of every watched
+// device of a switch.
+func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
+	if _, ok := t.Switches.Get(c.Switch); !ok {
+		return state.Refuse("operation", "objectNotKnown", "resync switch %.40q: there is no such switch", c.Switch)
+	}
+	again := func(d *fsmpb.Device) {
+		callmodel.MarkForResync(d)
+		d.Gap = t.Relayed(c.Switch)
+		if t.Level >= state.LevelResyncRetriesMonitor {
+			d.Refused, d.RefusedEpoch = false, 0 // its monitor is tried again
+		}
+	}
+	if c.Device == "" {
+		t.devices.EditEach(c.Switch, func(d *fsmpb.Device) bool { return t.Watched(c.Switch, d.Id) }, again)
+		return state.Result{}
+	}
+	d, ok := t.Device(c.Switch, c.Device)
+	if !ok {
+		return state.Refuse("operation", "invalidDeviceID", "resync device %.40q of switch %s: there is no such device", c.Device, c.Switch)
+	}
+	d = t.devices.Edit(d, func(d *fsmpb.Device) {
+		again(d)
+		d.Audit = d.Audit || c.Audit
+	})
+	if c.Audit {
+		t.Counters.Audits++
+	}
+	return state.Result{ID: d.Resync}
+}

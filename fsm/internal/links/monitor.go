@@ -1,0 +1,69 @@
+package links
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// MonitorChanged takes in what became of the link's monitor on a device.
+func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) {
+	l := src.Link
+	epoch, id := t.EpochOf(l.Switch), t.DeviceID(l.Switch, m.Device)
+	d, known := t.DeviceByID(l.Switch, id)
+	switch {
+	case epoch == 0 || epoch != l.Epoch || !state.ValidName(id), !known && !m.Up:
+		return
+	case known:
+		d = state.CopyDevice(d)
+	default: // its clients went while it was being started: known again until it is released
+		d = &fsmpb.Device{Switch: l.Switch, Id: id, Calls: t.CallsWith(l.Switch, id)}
+	}
+	if m.Unanswered && t.Level >= state.LevelUnansweredMonitor {
+		t.monitorUnanswered(d)
+		return
+	}
+	if m.Up {
+		if !t.relay.MonitorStarted(d, m) {
+			return
+		}
+		d.MonitoredEpoch, d.Refused, d.RefusedEpoch = state.MonitorEpoch(t.Switches.At(l.Switch)), false, 0
+		if d.Silent > 1 {
+			t.devices.SetService(d, true)
+		}
+		d.Silent = 0
+		t.devices.Put(d)
+		if t.Level >= state.LevelStandbyCallIDs {
+			src.KeepCallIDs(m.Calls)
+			t.relay.KeepCallIDs(m.Calls)
+		}
+		t.monitors.AnswerPending(d, false)
+		return
+	}
+	d.MonitoredEpoch, d.VerifiedEpoch, d.Compared, d.ReleaseMs = 0, 0, false, 0
+	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id))
+	refused := m.Category != "" && !m.Ended
+	if refused {
+		d.Refused, d.RefusedEpoch = true, epoch
+	}
+	t.devices.Put(d)
+	if refused {
+		t.monitors.RejectPending(d, m.Category, m.Value)
+	}
+	t.devices.CleanUp(d.Switch, d.Id)
+}
+
+// monitorUnanswered notes that the switch was asked to monitor a device and says nothing.
+// Clients don't wait for it: their monitors bring events once the switch answers.
+// If it leaves a second request unanswered, the device is out of service to them.
+func (t *Links) monitorUnanswered(d *fsmpb.Device) {
+	for _, w := range t.monitors.PendingOn(d) {
+		t.monitors.Confirm(w, false)
+	}
+	told := d.Silent > 1
+	d.Silent = min(d.Silent+1, 2)
+	if !told && d.Silent > 1 {
+		t.devices.SetService(d, false)
+	}
+	t.devices.Put(d)
+}

@@ -1,0 +1,106 @@
+package machine
+
+import (
+	"fmt"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/admin"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Apply applies one command. An error means that this build cannot apply the log.
+func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
+	defer t.Routes.EndDequeued()
+	if r := t.Provisioning.RefuseOnIsland(c); r.Err != nil {
+		return r, nil
+	}
+	if admin.IsConfiguration(c) {
+		return t.Provisioning.Configure(c), nil
+	}
+	switch k := c.Kind.(type) {
+	case *fsmpb.Command_Fact:
+		return t.fact(k.Fact), nil
+	case *fsmpb.Command_Client:
+		return t.Sessions.Command(k.Client), nil
+	case *fsmpb.Command_Expire:
+		return t.expire(k.Expire), nil
+	case *fsmpb.Command_AdvanceClock:
+		return t.Txn.AdvanceClock(k.AdvanceClock), nil
+	case *fsmpb.Command_AgentReport:
+		return t.Devices.AgentReport(k.AgentReport), nil
+	case *fsmpb.Command_SignOns:
+		return t.SignOns.Apply(k.SignOns), nil
+	case *fsmpb.Command_IntentResolved:
+		return t.Intents.Resolved(k.IntentResolved), nil
+	case *fsmpb.Command_IntentSent:
+		return t.Intents.Sent(k.IntentSent), nil
+	case *fsmpb.Command_OpenSession:
+		return t.Sessions.Open(k.OpenSession), nil
+	case *fsmpb.Command_AttachSession:
+		return t.Sessions.Attach(k.AttachSession), nil
+	case *fsmpb.Command_DetachSession:
+		return t.Sessions.Detach(k.DetachSession), nil
+	case *fsmpb.Command_SessionProgress:
+		return t.Sessions.Progress(k.SessionProgress), nil
+	case *fsmpb.Command_EndSession:
+		return t.Sessions.End(k.EndSession.Session, k.EndSession.Reason), nil
+	case *fsmpb.Command_ClaimLink:
+		return t.Links.Claim(k.ClaimLink), nil
+	case *fsmpb.Command_LinkReport:
+		return t.Links.Report(k.LinkReport), nil
+	case *fsmpb.Command_SwitchReady:
+		return t.Links.Ready(k.SwitchReady), nil
+	case *fsmpb.Command_RequestResync:
+		return t.Links.Resync(k.RequestResync), nil
+	case *fsmpb.Command_NodesReached:
+		return t.Sites.NodesReached(k.NodesReached), nil
+	case *fsmpb.Command_BeginIsland:
+		return t.beginIsland(k.BeginIsland), nil
+	case *fsmpb.Command_IslandPart:
+		return t.Islands.Part(k.IslandPart), nil
+	case *fsmpb.Command_EndIsland:
+		return t.Islands.End(k.EndIsland), nil
+	case *fsmpb.Command_RaiseLevel:
+		return t.Provisioning.RaiseLevel(k.RaiseLevel)
+	case *fsmpb.Command_Bootstrap:
+		return t.Provisioning.Bootstrap(k.Bootstrap)
+	case *fsmpb.Command_PutNode:
+		return t.Provisioning.PutNode(k.PutNode.Node), nil
+	case *fsmpb.Command_DeleteNode:
+		return t.Provisioning.DeleteNode(k.DeleteNode.Id), nil
+	case *fsmpb.Command_DrainNode:
+		return t.Provisioning.DrainNode(k.DrainNode), nil
+	case *fsmpb.Command_Recover:
+		return t.Provisioning.Recover(k.Recover), nil
+	case *fsmpb.Command_DraftPlan:
+		return t.Provisioning.DraftPlan(k.DraftPlan), nil
+	case *fsmpb.Command_AcceptPlan:
+		return t.Provisioning.AcceptPlan(k.AcceptPlan), nil
+	case *fsmpb.Command_TakeStep:
+		return t.Provisioning.TakeStep(k.TakeStep), nil
+	case *fsmpb.Command_PutToken:
+		return t.Operators.PutToken(k.PutToken.Token), nil
+	case *fsmpb.Command_RevokeToken:
+		return t.Operators.RevokeToken(k.RevokeToken.Name), nil
+	case *fsmpb.Command_NoteAction:
+		return t.Operators.Note(k.NoteAction.Action), nil
+	case *fsmpb.Command_ChangeAlarms:
+		return t.Alarms.Change(k.ChangeAlarms), nil
+	case *fsmpb.Command_HashCheck: // only in old logs, and ignored: the proposer's hash may be the wrong one
+		return state.Result{}, nil
+	}
+	unknown := c.ProtoReflect().GetUnknown()
+	if len(unknown) == 0 {
+		return state.Refuse("operation", "invalidParameterValue", "the command is empty"), nil
+	}
+	return state.Result{}, fmt.Errorf("unknown command (field %d): install the newer release on this node", unknown[0]>>3)
+}
+
+// beginIsland also drops the plan, because an island cannot change the configuration.
+func (t *Layers) beginIsland(c *fsmpb.BeginIsland) state.Result {
+	r := t.Islands.Begin(c)
+	if r.Err == nil {
+		t.Provisioning.DropPlan()
+	}
+	return r
+}

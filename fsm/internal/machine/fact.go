@@ -1,0 +1,63 @@
+package machine
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// fact takes a fact through its stages: links accepts it, its owner applies it, and the relay
+// forwards its message.
+func (t *Layers) fact(f *fsmpb.Fact) state.Result {
+	l, result := t.Links.Accept(f)
+	if l == nil {
+		return result
+	}
+	t.src = t.Calls.Source(l.Switch, l, l.Epoch, f.Ordinal)
+	t.src.HasEventID, t.src.Sequenced = f.Event != "", f.Subscription != ""
+	t.Relay.SetSource(&t.src)
+	switch {
+	case t.Links.Obsolete(l.Switch, f):
+	case t.Txn.Level >= state.LevelRelay:
+		subject := t.Relay.Receive(f)
+		verdict := t.dispatchFact(&t.src, f)
+		t.Relay.Forward(f, subject, verdict)
+	default:
+		t.dispatchFact(&t.src, f)
+	}
+	return result
+}
+
+// dispatchFact gives a fact to its owner. Only a call event has a verdict.
+func (t *Layers) dispatchFact(src *callmodel.Source, f *fsmpb.Fact) callmodel.Verdict {
+	switch k := f.Body.(type) {
+	case *fsmpb.Fact_Call:
+		return src.CallEvent(k.Call)
+	case *fsmpb.Fact_Agent:
+		src.AgentEvent(k.Agent)
+	case *fsmpb.Fact_Feature:
+		src.FeatureEvent(k.Feature)
+	case *fsmpb.Fact_Private:
+		src.PrivateEvent(k.Private)
+	case *fsmpb.Fact_DeviceSnapshot:
+		src.DeviceSnapshot(k.DeviceSnapshot)
+	case *fsmpb.Fact_Monitor:
+		t.Links.MonitorChanged(src, k.Monitor)
+		t.Devices.EndUnwatchedCalls(src.Switch, src.DeviceID(src.Switch, k.Monitor.Device))
+	case *fsmpb.Fact_Inheritance:
+		t.Links.Inherit(src, k.Inheritance)
+	case *fsmpb.Fact_Status:
+		t.Links.SystemStatus(src, k.Status.Status)
+	case *fsmpb.Fact_Lost:
+		t.Links.Lost(src, k.Lost)
+	case *fsmpb.Fact_Outcome:
+		t.Intents.Outcome(src.Link, k.Outcome)
+	case *fsmpb.Fact_RouteRequested:
+		t.Routes.Requested(src.Link, k.RouteRequested)
+	case *fsmpb.Fact_RouteEnded:
+		t.Routes.Ended(src.Link, k.RouteEnded)
+	case *fsmpb.Fact_RouterUp:
+		t.Routers.SwitchResponded(src.Link, k.RouterUp)
+	}
+	return callmodel.Verdict{}
+}

@@ -1,0 +1,84 @@
+package machine
+
+import (
+	"github.com/holdline/holdline/fsm/internal/admin"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/sessions"
+	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/sites"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+)
+
+// Layers are the owners of one store's tables. No layer knows this type: each gets its own tables
+// and the lower layers that it calls.
+type Layers struct {
+	Store *state.Store
+	Txn   *state.Txn
+
+	Calls        *callmodel.Calls
+	Devices      *callmodel.Devices
+	Relay        *streams.Relay
+	SignOns      *signon.SignOns
+	Intents      *requests.Intents
+	Routes       *requests.Routes
+	Routers      *requests.Routers
+	Sessions     *sessions.Sessions
+	Monitors     *sessions.Monitors
+	Links        *links.Links
+	Sites        *sites.Sites
+	Islands      *sites.Islands
+	Operators    *admin.Operators
+	Alarms       *admin.Alarms
+	Provisioning *admin.Provisioning
+
+	src callmodel.Source // of the fact being applied; kept here so that a fact allocates none
+}
+
+// NewLayers connects the layers, lowest first.
+func NewLayers(store *state.Store) *Layers {
+	txn, w := store.Txn(), store.Writers()
+	t := &Layers{Store: store, Txn: txn}
+	t.Operators = admin.NewOperators(txn, w.Tokens, w.Actions)
+	t.Alarms = admin.NewAlarms(txn, w.Alarms)
+
+	notify := new(callmodel.Observers)
+	t.Calls, t.Devices = callmodel.New(txn, callmodel.Tables{Calls: w.Calls, Tombstones: w.Tombstones, Devices: w.Devices, Switches: w.Switches}, notify)
+	t.Relay = streams.New(txn, streams.Tables{RelayedCalls: w.RelayedCalls, Switches: w.Switches}, t.Calls, t.Devices)
+	t.SignOns = signon.New(txn, w.SignOns, t.Devices)
+	t.Intents, t.Routes, t.Routers = requests.New(txn,
+		requests.Tables{Intents: w.Intents, Routes: w.Routes, Registrations: w.Registrations},
+		t.Calls, t.Devices, t.Relay, t.Operators)
+	t.Sessions, t.Monitors = sessions.New(txn,
+		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors},
+		sessions.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes, Routers: t.Routers})
+	t.Links = links.New(txn,
+		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents},
+		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors})
+	t.Sites, t.Islands = sites.New(txn,
+		sites.Tables{
+			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,
+			OfClients: []interface{ Clear() }{w.Sessions, w.Monitors, w.Intents, w.Registrations, w.Routes},
+		},
+		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Sessions: t.Sessions, Links: t.Links})
+	t.Provisioning = admin.NewProvisioning(txn,
+		admin.Tables{Switches: w.Switches, Links: w.Links, Nodes: w.Nodes, Clients: w.Clients, Plans: w.Plans, Steps: w.Steps},
+		admin.Deps{
+			Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes,
+			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,
+		})
+
+	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms}
+	return t
+}
+
+// Begin starts an entry. Store.End finishes it.
+func (t *Layers) Begin(index, term uint64, timeMS int64) {
+	t.Links.BeginEntry()
+	t.Relay.SetSource(nil)
+	if newTerm := t.Store.Begin(index, term, timeMS); newTerm {
+		t.Sessions.NewTerm()
+	}
+}

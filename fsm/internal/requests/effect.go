@@ -1,0 +1,411 @@
+package requests
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// An intent that nobody may send any more, or that got no answer in time, is
+// settled from what the switch shows since: done if its effect is there, else
+// unknown. A link that is closed proves nothing: what was written on it may be on
+// its way still. Not done is what the leader says that never wrote it.
+
+// What only logs of older releases hold: no node of this one writes it. It goes when the
+// first level that a cluster can have is levelMended.
+
+// VerifyMS is how long after its deadline an intent waits for the snapshots of
+// its devices before its outcome counts as unknown.
+const VerifyMS = 5 * state.Second
+
+// EffectWaitMS is how long the effect of an intent that nobody can send any more may take
+// to show.
+const EffectWaitMS = state.Second
+
+// effect is what the state says about a request.
+type effect int
+
+const (
+	unclear effect = iota
+	visible
+	absent
+)
+
+// effects looks for the effects of requests in the state.
+type effects struct{ *state.Data }
+
+// SettleAll settles what the present state shows of a switch's intents. It
+// is to be called when a device was verified and when the link said something
+// about itself.
+func (t *Intents) SettleAll(sw string) {
+	t.routes.EpochChanged(sw)
+	for _, i := range t.OfSwitch(sw) {
+		i, _ = t.Intents.Get(i.Id) // the one before may have taken a call from it
+		if i.Overdue || t.orphaned(i) {
+			t.settleByState(i, false)
+		}
+	}
+}
+
+// orphaned tells whether nobody may send an intent any more: its term or its
+// epoch is over.
+func (t *Intents) orphaned(i *fsmpb.Intent) bool {
+	s := t.Switches.At(i.Switch)
+	return i.Term < t.Links.At(s.GetLink()).GetTerm() || i.Epoch < s.GetEpoch()
+}
+
+// settleByState settles an intent if its effect decides it, or if this is its
+// last chance.
+func (t *Intents) settleByState(i *fsmpb.Intent, last bool) {
+	what := unclear
+	if t.effects.verified(i) {
+		what = t.effects.of(i)
+	}
+	switch {
+	case what == visible:
+		t.settle(i, fsmpb.OutcomeResult_DONE, "", "", &fsmpb.RequestDone{Connection: t.effects.madeConn(i)})
+	case what == absent && t.provedByClosing(i):
+		t.settle(i, fsmpb.OutcomeResult_NOT_DONE, "systemResourceAvailibility", "networkOutOfService", nil)
+	case last, i.Overdue && t.effects.verified(i):
+		t.settle(i, fsmpb.OutcomeResult_OUTCOME_UNKNOWN, "", "", nil)
+	}
+}
+
+// Expedite moves an intent's deadline up, as nobody can send it any more, or answer it.
+func (t *Intents) Expedite(i *fsmpb.Intent) {
+	if due := t.TimeMS + EffectWaitMS; t.Level >= state.LevelEarlyEffect && !i.Overdue && due < i.DueMs {
+		t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(i.Id), due)
+	}
+}
+
+// Expire is what happens when an intent got no answer. Until its deadline its effect
+// is the answer, if the state shows it. At the deadline its devices are asked for a
+// snapshot, and what that shows decides. At the second deadline it is unknown.
+func (t *Intents) Expire(id uint64) {
+	i, ok := t.Intents.Get(id)
+	if !ok {
+		return
+	}
+	if i.Overdue || i.Request.GetService() == fsmpb.Service_RELAYED && !t.mayGetResponse(i) { // no snapshot shows its effect
+		t.settleByState(i, true)
+		return
+	}
+	if t.Level >= state.LevelEarlyEffect && t.mayGetResponse(i) {
+		if t.effects.changedSince(i) {
+			t.settleByState(i, false)
+		}
+		if _, open := t.Intents.Get(id); open {
+			t.scheduleCheck(i)
+		}
+		return
+	}
+	fresh := t.orphaned(i) // then the devices were verified since, or are being verified
+	i = t.table.Edit(i, func(i *fsmpb.Intent) { i.Overdue = true })
+	t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(id), t.TimeMS+VerifyMS)
+	if !clientService(i.Request.GetService()) {
+		t.settle(i, fsmpb.OutcomeResult_OUTCOME_UNKNOWN, "", "", nil) // nobody waits for it
+		return
+	}
+	if !fresh && t.effects.of(i) != visible {
+		t.unverify(i)
+	}
+	t.settleByState(i, len(t.effects.devices(i)) == 0)
+}
+
+// changedSince tells whether what an intent's effect shows at has changed since it was asked
+// for: a call that is connected as before is no sign that it was taken back from hold.
+func (t effects) changedSince(i *fsmpb.Intent) bool {
+	switch i.Request.GetService() {
+	case fsmpb.Service_ANSWER_CALL, fsmpb.Service_RETRIEVE_CALL, fsmpb.Service_HOLD_CALL, fsmpb.Service_ALTERNATE_CALL:
+		return t.conn(i.Request.GetFirst()).GetSinceMs() >= i.DueMs-t.Settings.IntentMs
+	}
+	return true
+}
+
+// unverify asks for snapshots of an intent's devices.
+func (t *Intents) unverify(i *fsmpb.Intent) {
+	for _, id := range t.effects.devices(i) {
+		if d, ok := t.DeviceByID(i.Switch, id); ok && t.Verified(d) {
+			t.devices.Edit(d, callmodel.MarkForResync)
+		}
+	}
+}
+
+// devices lists the devices that an intent's effect shows at.
+func (t effects) devices(i *fsmpb.Intent) []string {
+	r := i.Request
+	var ids []string
+	for _, id := range []string{r.GetFirst().GetDevice(), r.GetSecond().GetDevice(), r.GetDevice()} {
+		if id != "" && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	if r.GetService() == fsmpb.Service_CLEAR_CALL {
+		for _, x := range t.Calls.At(r.GetFirst().GetCall()).GetConnections() {
+			ids = append(ids, x.Device)
+		}
+	}
+	return ids
+}
+
+// verified tells whether a snapshot of this epoch settled each device that an
+// intent concerns.
+func (t effects) verified(i *fsmpb.Intent) bool {
+	return !slices.ContainsFunc(t.devices(i), func(id string) bool {
+		d, ok := t.DeviceByID(i.Switch, id)
+		return !ok || !t.Verified(d)
+	})
+}
+
+// conn finds a connection; nil if it isn't there.
+func (t effects) conn(x *fsmpb.Conn) *fsmpb.Connection {
+	return state.ConnOf(t.Calls.At(x.GetCall()), x.GetDevice())
+}
+
+// of looks for a request's effect in the state.
+func (t effects) of(i *fsmpb.Intent) effect {
+	r := i.Request
+	first, second := t.conn(r.GetFirst()).GetState(), t.conn(r.GetSecond()).GetState()
+	switch r.GetService() {
+	case fsmpb.Service_ANSWER_CALL, fsmpb.Service_RETRIEVE_CALL:
+		return visibleIf(first == fsmpb.ConnectionState_CONNECTED)
+	case fsmpb.Service_HOLD_CALL:
+		return visibleIf(first == fsmpb.ConnectionState_HOLD)
+	case fsmpb.Service_ALTERNATE_CALL:
+		return visibleIf(first == fsmpb.ConnectionState_HOLD && second == fsmpb.ConnectionState_CONNECTED)
+	case fsmpb.Service_RECONNECT_CALL:
+		return visibleIf(first == fsmpb.ConnectionState_NULL && second == fsmpb.ConnectionState_CONNECTED)
+	case fsmpb.Service_CLEAR_CONNECTION:
+		return visibleIf(first == fsmpb.ConnectionState_NULL && !t.merged(r.First))
+	case fsmpb.Service_CLEAR_CALL:
+		return visibleIf(t.Calls.At(r.First.GetCall()) == nil && !t.merged(r.First))
+	case fsmpb.Service_DEFLECT_CALL:
+		return t.leftCall(r.First)
+	case fsmpb.Service_MAKE_CALL, fsmpb.Service_CONSULTATION_CALL:
+		what, _ := t.callMade(i)
+		return what
+	case fsmpb.Service_TRANSFER_CALL, fsmpb.Service_CONFERENCE_CALL:
+		return t.joined(r)
+	case fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_SINGLE_STEP_CONFERENCE:
+		switch {
+		case t.isInCall(i.Switch, r.First, r.Destination) && r.Service == fsmpb.Service_SINGLE_STEP_TRANSFER:
+			return t.leftCall(r.First)
+		case t.isInCall(i.Switch, r.First, r.Destination):
+			return visible
+		case first != fsmpb.ConnectionState_NULL: // nothing happened to who is where he was
+			return absent
+		}
+	case fsmpb.Service_SET_AGENT_STATE, fsmpb.Service_SET_DO_NOT_DISTURB, fsmpb.Service_SET_FORWARDING:
+		if t.Level >= state.LevelReportedFeatures {
+			return visibleIf(i.Shown)
+		}
+		return t.feature(i)
+	}
+	return unclear // digits and private requests leave no trace
+}
+
+func visibleIf(is bool) effect {
+	if is {
+		return visible
+	}
+	return absent
+}
+
+// merged tells whether a call became another one.
+func (t effects) merged(x *fsmpb.Conn) bool {
+	return t.Tombstones.At(x.GetCall()).GetInto() != 0
+}
+
+// leftCall: the device is gone and the call goes on.
+func (t effects) leftCall(x *fsmpb.Conn) effect {
+	if t.Calls.At(x.GetCall()) == nil {
+		return unclear // the caller may have hung up
+	}
+	return visibleIf(t.conn(x) == nil)
+}
+
+// isInCall tells whether a dialled device has a part in a call.
+func (t effects) isInCall(sw string, x *fsmpb.Conn, dialled string) bool {
+	return dialled != "" && state.ConnOf(t.Calls.At(x.GetCall()), t.DeviceID(sw, dialled)) != nil
+}
+
+// joined looks at the two calls of a transfer or a conference: did one become
+// the other (or both a third), with the device in it or not?
+func (t effects) joined(r *fsmpb.Request) effect {
+	for _, x := range []*fsmpb.Conn{r.First, r.Second} {
+		if !t.merged(x) {
+			continue
+		}
+		c, live := t.Calls.Get(t.Tombstones.At(x.GetCall()).Into)
+		if in := state.ConnOf(c, x.GetDevice()) != nil; live && in == (r.Service == fsmpb.Service_CONFERENCE_CALL) {
+			return visible
+		}
+		return unclear
+	}
+	if t.Calls.At(r.First.GetCall()) != nil && t.Calls.At(r.Second.GetCall()) != nil {
+		return absent
+	}
+	return unclear
+}
+
+// callingDevice is the device that a request lets make a call; empty for requests that
+// make none.
+func callingDevice(r *fsmpb.Request) string {
+	switch r.GetService() {
+	case fsmpb.Service_MAKE_CALL:
+		return r.Device
+	case fsmpb.Service_CONSULTATION_CALL:
+		return r.GetFirst().GetDevice()
+	}
+	return ""
+}
+
+// callMade looks for a call that began after the intent at the calling device,
+// to the device that was dialled.
+func (t effects) callMade(i *fsmpb.Intent) (effect, uint64) {
+	d, ok := t.DeviceByID(i.Switch, callingDevice(i.Request))
+	if !ok {
+		return unclear, 0
+	}
+	dialled := t.DeviceID(i.Switch, i.Request.Destination)
+	found := absent
+	for _, id := range d.Calls {
+		if !beganAfter(id, i) || slices.Contains(i.Taken, id) {
+			continue
+		}
+		c := t.Calls.At(id)
+		if p := c.GetCalled(); t.DeviceID(i.Switch, p.GetId()) == dialled || state.ConnOf(c, dialled) != nil {
+			return visible, id
+		}
+		found = unclear
+	}
+	for id, b := range t.Tombstones.From(i.LastCall + 1) {
+		if beganAfter(id, i) && b.Switch == i.Switch {
+			found = unclear // it may have come and gone
+		}
+	}
+	return found, 0
+}
+
+// madeConn is the calling device's connection in the call that a request made.
+func (t effects) madeConn(i *fsmpb.Intent) *fsmpb.Conn {
+	if device := callingDevice(i.Request); device != "" {
+		_, call := t.callMade(i)
+		return &fsmpb.Conn{Call: call, Device: device}
+	}
+	return nil
+}
+
+// claimCall keeps the call that a request made from being taken for another one's.
+func (t *Intents) claimCall(by *fsmpb.Intent, call uint64) {
+	if device := callingDevice(by.Request); t.Level >= state.LevelOneRequestPerCall && device != "" && call != 0 {
+		for _, i := range t.OfSwitch(by.Switch) {
+			if callingDevice(i.Request) == device && beganAfter(call, i) {
+				t.table.Edit(i, func(i *fsmpb.Intent) { i.Taken = append(i.Taken, call) })
+			}
+		}
+	}
+}
+
+// FeaturesReported is for when the switch has told an agent's state or a feature of a device:
+// the requests that are about it learn whether it is as they want it. What the switch
+// doesn't tell is not off, but unknown.
+func (t *Intents) FeaturesReported(d *fsmpb.Device, report callmodel.FeatureReport) {
+	if t.Level < state.LevelReportedFeatures {
+		return
+	}
+	for _, i := range t.OfSwitch(d.Switch) {
+		if i.Request.GetDevice() != d.Id || !covers(report, i.Request) {
+			continue
+		}
+		if is := t.effects.feature(i) == visible; is != i.Shown {
+			t.table.Edit(i, func(i *fsmpb.Intent) { i.Shown = is })
+		}
+	}
+}
+
+// covers reports whether the switch has reported the feature that a request sets.
+func covers(r callmodel.FeatureReport, q *fsmpb.Request) bool {
+	matches := func(a, b string) bool { return a == "" || b == "" || a == b }
+	switch q.Service {
+	case fsmpb.Service_SET_AGENT_STATE:
+		return r.Agents && matches(r.AgentID, q.AgentId) && matches(r.Group, q.Group)
+	case fsmpb.Service_SET_DO_NOT_DISTURB:
+		return r.DND
+	case fsmpb.Service_SET_FORWARDING:
+		return r.AllForwarding || r.Forwarding != nil && r.Forwarding.Type == q.Option
+	}
+	return false
+}
+
+// feature compares a device's agent, do not disturb or forwarding with what
+// was asked for.
+func (t effects) feature(i *fsmpb.Intent) effect {
+	r := i.Request
+	d, ok := t.DeviceByID(i.Switch, r.Device)
+	if !ok {
+		return unclear
+	}
+	switch r.Service {
+	case fsmpb.Service_SET_DO_NOT_DISTURB:
+		return visibleIf(d.Dnd == r.On)
+	case fsmpb.Service_SET_FORWARDING:
+		for _, f := range d.Forwarding {
+			if f.Type == r.Option {
+				return visibleIf(f.On == r.On && (!r.On || f.Destination == r.Destination))
+			}
+		}
+		return visibleIf(!r.On)
+	}
+	on := r.Option != "loggedOff"
+	wanted, known := callmodel.RequestedState(r)
+	if !known && r.Option != "loggedOn" && on {
+		return unclear
+	}
+	for _, a := range d.Agents {
+		if r.AgentId != "" && a.AgentId != r.AgentId || r.Group != "" && a.Group != r.Group {
+			continue
+		}
+		return visibleIf(a.LoggedOn == on && (!known || a.State == wanted || a.Pending == wanted))
+	}
+	return visibleIf(!on)
+}
+
+// provedByClosing tells whether an intent without an effect counts as not done, because
+// its connection is closed.
+func (t *Intents) provedByClosing(i *fsmpb.Intent) bool {
+	return t.Level < state.LevelCloseProvesNothing && i.OldLinkClosed && t.TimeMS >= i.DueMs
+}
+
+// beganAfter tells whether a call began after an intent, which it may be the effect of. The IDs of calls that
+// came from an island are higher than those that the cluster gives later.
+func beganAfter(call uint64, after *fsmpb.Intent) bool {
+	return call > after.LastCall && state.OfIsland(call) == state.OfIsland(after.Id)
+}
+
+// relayedWaitMS is how long a relayed request waits for its response before a visible effect stands in
+// for it. It is longer than lateMS, because only the switch's response is complete, and shorter
+// than the 5 s that T-Servers wait.
+const relayedWaitMS = 3 * state.Second
+
+// checkInterval is the time between two looks for an intent's effect.
+func checkInterval(i *fsmpb.Intent) int64 {
+	if i.Request.GetRelay() != nil {
+		return relayedWaitMS
+	}
+	return EffectWaitMS
+}
+
+// EpochClosed notes that an epoch's connection was seen closed. Below levelMended that
+// proved that nothing more could be executed through it; in truth what was written on it
+// may be on its way still.
+func (t *Intents) EpochClosed(sw string, epoch uint64) {
+	for _, i := range t.OfSwitch(sw) {
+		if i.Epoch == epoch && !i.OldLinkClosed {
+			t.table.Edit(i, func(i *fsmpb.Intent) { i.OldLinkClosed = true })
+		}
+	}
+	t.SettleAll(sw)
+}

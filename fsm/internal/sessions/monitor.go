@@ -1,0 +1,243 @@
+package sessions
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+)
+
+// A client's monitor is ours; the upstream monitor of its device at the switch
+// is shared by all clients and re-created in each link epoch.
+
+// Monitors changes the clients' monitors.
+type Monitors struct {
+	*state.Txn
+	table   state.Writer[uint64, *fsmpb.Monitor]
+	calls   *callmodel.Calls
+	devices *callmodel.Devices
+	relay   *streams.Relay
+	signOns *signon.SignOns
+	routers *requests.Routers
+}
+
+// start claims an equal monitor that the client's earlier connection
+// left, or makes a new one.
+func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result {
+	sw := a.Session.Switch
+	m := &fsmpb.Monitor{
+		Session: a.Session.Id, Switch: sw, Type: c.Type, Filter: c.Filter, RawFilter: c.RawFilter,
+		Claimed: true, Ordinal: a.Ordinal, Invoke: a.Invoke,
+	}
+	everything := t.Level >= state.LevelCisco && c.Type == fsmpb.MonitorType_EVERYTHING
+	switch {
+	case everything == (c.Device != "" || c.Call != 0):
+		return t.Fail(a, "operation", "invalidMonitorObject")
+	case c.Device != "":
+		m.Device = t.DeviceID(sw, c.Device)
+		if !state.ValidName(m.Device) {
+			return t.Fail(a, "operation", "invalidDeviceID")
+		}
+	case c.Call != 0:
+		if call, ok := t.Calls.Get(c.Call); !ok || call.Switch != sw {
+			return t.Fail(a, "operation", "invalidCallID")
+		}
+		m.Call = c.Call
+	}
+	if !t.relay.CanShareMonitor(m, c.Data) {
+		return t.Fail(a, "operation", "requestIncompatibleWithObject")
+	}
+	if old, ok := t.unclaimed(m); ok {
+		return t.claim(a, old, c.Filter)
+	}
+	if t.MonitorCounts.At(a.Session.Id) >= t.Settings.MonitorsPerSession || t.Level >= state.LevelDeviceMonitorLimit && t.objectAtLimit(m) || t.clientAtLimit(a.Session) {
+		return t.Fail(a, "systemResourceAvailibility", "overallMonitorLimitExceeded")
+	}
+	if !everything && !t.LinkUp(sw) {
+		return t.Fail(a, "systemResourceAvailibility", "networkOutOfService")
+	}
+	t.Counters.Xref++
+	m.Xref = t.Counters.Xref
+	if m.Device == "" {
+		t.Confirm(m, !everything || t.devices.WatchAll(sw) && t.Switches.At(sw).Ready)
+		return state.Result{ID: m.Xref}
+	}
+	d := t.devices.Watch(sw, m.Device, fsmpb.DeviceKind_STATION)
+	d = t.relay.SetMonitorData(d, c.Data)
+	m.Pending = true
+	t.table.Put(m)
+	if d.Silent == 0 {
+		t.AnswerPending(d, false)
+		return state.Result{ID: m.Xref}
+	}
+	t.Confirm(m, false)
+	if d.Silent > 1 { // the others hear it again, which changes nothing for them
+		t.devices.EmitFeature(sw, &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: d.Id, Reconstructed: true})
+	}
+	return state.Result{ID: m.Xref}
+}
+
+// Bounds of the monitors on one device or call, each of which is looked at when another one
+// comes: of all clients, and of one, so that none keeps the others out.
+const (
+	MonitorsPerDevice          = 2048
+	monitorsPerDeviceAndClient = MonitorsPerDevice / 2
+)
+
+// clientAtLimit tells whether a client has as many monitors in all its sessions as four of them may have. That
+// takes a look at all sessions, and so is asked for a session's first monitor and each 256th.
+func (t *Monitors) clientAtLimit(s *fsmpb.Session) bool {
+	if t.Level < state.LevelClientMonitorLimit || t.MonitorCounts.At(s.Id)%256 != 0 {
+		return false
+	}
+	all, client := uint32(0), t.ClientOf(s.Identity)
+	for o := range t.Sessions.Values() {
+		if o.Switch == s.Switch && t.ClientOf(o.Identity) == client {
+			all += t.MonitorCounts.At(o.Id)
+		}
+	}
+	return all >= SessionsFull*t.Settings.MonitorsPerSession
+}
+
+// SessionsFull is how many of a client's sessions may have as many monitors as there may be.
+const SessionsFull = 4
+
+// objectAtLimit tells whether a device or a call has as many monitors as it may have. Since feature
+// level 6 calls are bounded, too, and a client is one however many sessions it has.
+func (t *Monitors) objectAtLimit(m *fsmpb.Monitor) bool {
+	all, own, client := 0, 0, t.ClientOf(t.Sessions.At(m.Session).GetIdentity())
+	count := func(o *fsmpb.Monitor) {
+		if all++; o.Session == m.Session || t.Level >= state.LevelOperators && t.ClientOf(t.Sessions.At(o.Session).GetIdentity()) == client {
+			own++
+		}
+	}
+	if m.Call == 0 {
+		for o := range t.MonitorsOn(m.Switch, m.Device) {
+			count(o)
+		}
+	} else if t.Level >= state.LevelOperators {
+		for _, x := range t.Calls.At(m.Call).GetFollowers() {
+			if o, ok := t.Monitors.Get(x); ok && o.Device == "" {
+				count(o)
+			}
+		}
+	}
+	return all >= MonitorsPerDevice || own >= monitorsPerDeviceAndClient
+}
+
+// unclaimed finds the oldest unclaimed monitor of the session that equals m.
+func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
+	equal := func(o *fsmpb.Monitor) bool {
+		return o != nil && o.Session == m.Session && !o.Claimed && !o.Pending &&
+			o.Device == m.Device && o.Call == m.Call && o.Type == m.Type && o.RawFilter == m.RawFilter
+	}
+	if m.Call != 0 {
+		for _, x := range t.Calls.At(m.Call).GetFollowers() {
+			if o := t.Monitors.At(x); equal(o) {
+				return o, true
+			}
+		}
+		return nil, false
+	}
+	for o := range t.MonitorsOn(m.Switch, m.Device) {
+		if equal(o) {
+			return o, true
+		}
+	}
+	return nil, false
+}
+
+// claim gives an unclaimed monitor to the session's present attachment. The
+// events of the gap follow the answer: the session replays the feed from
+// resume_from up to the answer's position.
+func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) state.Result {
+	from := state.PositionOf(m.ResumeFrom)
+	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true}
+	if a.Session.SnapshotResume {
+		from = t.Feed.Last() // the client asks for snapshots instead
+	} else if from.Before(t.Feed.Floor()) {
+		from, started.GapLost = t.Feed.Floor(), true
+	}
+	started.ResumeFrom = from.Proto()
+	started.Monitor = t.table.Edit(m, func(m *fsmpb.Monitor) {
+		m.Claimed, m.Filter, m.ResumeFrom, m.Started = true, filter, from.Proto(), t.NextPosition()
+	})
+	t.noteService(started)
+	t.Reply(a, &fsmpb.Reply{Body: &fsmpb.Reply_Monitor{Monitor: started}})
+	t.signOns.MonitorStarted(m)
+	return state.Result{ID: m.Xref}
+}
+
+// Confirm answers a MonitorStart. existing tells whether we know all calls
+// that the object had before.
+func (t *Monitors) Confirm(m *fsmpb.Monitor, existing bool) {
+	m = t.table.Edit(m, func(m *fsmpb.Monitor) {
+		m.Pending, m.Started = false, t.NextPosition()
+		m.ResumeFrom = m.Started
+	})
+	started := &fsmpb.MonitorStarted{Xref: m.Xref, Existing: existing, Monitor: m}
+	t.noteService(started)
+	t.Reply(t.RequesterOf(m), &fsmpb.Reply{Body: &fsmpb.Reply_Monitor{Monitor: started}})
+	t.followExisting(m)
+	t.signOns.MonitorStarted(m)
+}
+
+// noteService says with a monitor where its device is in service, if somebody has to sign on for
+// it: that was told long before.
+func (t *Monitors) noteService(started *fsmpb.MonitorStarted) {
+	d, ok := t.DeviceByID(started.Monitor.Switch, started.Monitor.Device)
+	started.Private = d.GetMonitorPrivate()
+	if ok && t.Level >= state.LevelSites && d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH {
+		started.OutOfService, started.Site = d.Service != fsmpb.ServiceState_IN_SERVICE, d.SignedOnAt
+	}
+}
+
+// stop ends a monitor on its client's demand.
+func (t *Monitors) stop(a state.Requester, xref uint64) state.Result {
+	m, ok := t.own(a, xref)
+	if !ok {
+		return t.Fail(a, "operation", "invalidMonitorCrossRefID")
+	}
+	t.emitEnd(m, "stopped by its client", true)
+	t.end(m)
+	return t.Succeed(a, xref)
+}
+
+func (t *Monitors) changeFilter(a state.Requester, c *fsmpb.ChangeFilter) state.Result {
+	m, ok := t.own(a, c.Xref)
+	if !ok {
+		return t.Fail(a, "operation", "invalidMonitorCrossRefID")
+	}
+	t.table.Edit(m, func(m *fsmpb.Monitor) { m.Filter, m.RawFilter = c.Filter, c.RawFilter })
+	t.Reply(a, &fsmpb.Reply{Body: &fsmpb.Reply_Filter{Filter: &fsmpb.FilterChanged{Xref: c.Xref, Filter: c.Filter, RawFilter: c.RawFilter}}})
+	return state.Result{ID: c.Xref}
+}
+
+// own finds a monitor that the asking client knows of.
+func (t *Monitors) own(a state.Requester, xref uint64) (*fsmpb.Monitor, bool) {
+	m, ok := t.Monitors.Get(xref)
+	return m, ok && m.Session == a.Session.Id && !m.Pending
+}
+
+// end drops a monitor and what it held.
+func (t *Monitors) end(m *fsmpb.Monitor) {
+	if _, ok := t.Monitors.Get(m.Xref); !ok {
+		return
+	}
+	t.table.Delete(m.Xref)
+	switch {
+	case m.Device != "":
+		t.signOns.MonitorEnded(m)
+		t.devices.Unwatch(m.Switch, m.Device)
+	case m.Call == 0:
+		t.devices.ReleaseAllLater(m.Switch)
+	}
+}
+
+func (t *Monitors) emitEnd(m *fsmpb.Monitor, reason string, byClient bool) {
+	t.Emit(&fsmpb.Record{Switch: m.Switch, Kind: &fsmpb.Record_MonitorEnded{MonitorEnded: &fsmpb.MonitorEnded{
+		Xref: m.Xref, Session: m.Session, Reason: reason, ByClient: byClient,
+	}}})
+}

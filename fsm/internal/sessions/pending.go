@@ -1,0 +1,82 @@
+package sessions
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// SnapshotWaitMS is how long a MonitorStart waits for its device's first snapshot.
+const SnapshotWaitMS = 2000
+
+// AnswerPending answers the MonitorStarts that wait for a device: once its monitor at
+// the switch is up, and the calls that are there already are known. Until then what
+// happens to them can't be told. A snapshot that takes too long holds nobody up: late.
+func (t *Monitors) AnswerPending(d *fsmpb.Device, late bool) {
+	list := t.PendingOn(d)
+	if len(list) == 0 || !t.Reported(d) {
+		return
+	}
+	key := state.DeviceKey(d.Switch, d.Id)
+	if t.Level >= state.LevelMonitorAwaitsSnapshot && !t.Verified(d) && !late {
+		if !Awaited(t.Data, d) {
+			t.SetDeadline(fsmpb.DeadlineKind_COMPARISON, key, t.TimeMS+SnapshotWaitMS)
+		}
+		return
+	}
+	t.ClearDeadline(fsmpb.DeadlineKind_COMPARISON, key)
+	for _, m := range list {
+		t.Confirm(m, t.Verified(d))
+	}
+}
+
+// Awaited tells whether a client's MonitorStart waits for a device's snapshot.
+func Awaited(s *state.Data, d *fsmpb.Device) bool {
+	_, waits := s.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_COMPARISON, state.DeviceKey(d.Switch, d.Id)))
+	return waits
+}
+
+// Waiting is the session of which a MonitorStart waits for a device; 0: there is none.
+func Waiting(s *state.Data, d *fsmpb.Device) uint64 {
+	for _, xref := range state.Under(&s.DeviceMonitors, state.DeviceKey(d.Switch, d.Id)+state.Sep) {
+		if m := s.Monitors.At(xref); m.GetPending() {
+			return m.Session
+		}
+	}
+	return 0
+}
+
+// PendingOn lists the monitors that wait for the device's upstream monitor.
+func (t *Monitors) PendingOn(d *fsmpb.Device) (ms []*fsmpb.Monitor) {
+	for m := range t.MonitorsOn(d.Switch, d.Id) {
+		if m.Pending {
+			ms = append(ms, m)
+		}
+	}
+	return ms
+}
+
+// RejectPending passes the switch's refusal on to the clients that wait.
+func (t *Monitors) RejectPending(d *fsmpb.Device, category, value string) {
+	for _, w := range t.PendingOn(d) {
+		t.Fail(t.RequesterOf(w), category, value)
+		t.end(w)
+	}
+}
+
+// LinkDown answers the clients that wait for a monitor or a routing registration at
+// a switch that lost its link, as it answers those that ask for one from now on.
+func (t *Monitors) LinkDown(sw string) {
+	if t.Level < state.LevelRejectOnLinkDown {
+		return
+	}
+	for _, m := range t.PendingMonitors(sw) {
+		t.Fail(t.RequesterOf(m), "systemResourceAvailibility", "networkOutOfService")
+		t.end(m)
+	}
+	for _, r := range state.OfSwitch(t.Registrations.Values(), sw) {
+		if r.Pending {
+			t.Fail(t.RequesterOf(r), "systemResourceAvailibility", "networkOutOfService")
+			t.routers.Drop(r)
+		}
+	}
+}

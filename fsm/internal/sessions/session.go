@@ -1,0 +1,372 @@
+package sessions
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// A session outlives the connections of its client. At any time at most one
+// connection is its attachment; its monitors are claimed, one by one, by
+// MonitorStarts of that attachment, or all at once if the client resumed the
+// session by its ID.
+
+// The life of a session without a sign of life, in ms.
+const (
+	defaultLife = state.Minute
+	minLife     = state.Second
+	maxLife     = 24 * state.Hour
+)
+
+// Sessions changes the clients' sessions.
+type Sessions struct {
+	*state.Txn
+	table    state.Writer[uint64, *fsmpb.Session]
+	monitors *Monitors
+	signOns  *signon.SignOns
+	intents  *requests.Intents
+	routes   *requests.Routes
+	routers  *requests.Routers
+}
+
+// fewSessions is how many a client may have in any case.
+const fewSessions = 8
+
+// Open finds a client's session: by its ID if the client resumes an
+// explicit one, else by who the client is. Without one it makes it.
+func (t *Sessions) Open(c *fsmpb.OpenSession) state.Result {
+	if t.Switches.At(c.Switch) == nil {
+		return state.Refuse("operation", "objectNotKnown", "open a session: no switch %.40q", c.Switch)
+	}
+	s, ok := t.Sessions.Get(c.Resume)
+	resuming := c.Resume != 0 && ok && s.Explicit && s.Switch == c.Switch
+	var left *fsmpb.Session // by the client, to be taken up by s
+	switch {
+	case resuming:
+	case c.Identity == "" || len(c.Identity) > state.MaxName:
+		return state.Refuse("operation", "invalidParameterValue", "open a session: the identity has %d bytes; give 1 to %d", len(c.Identity), state.MaxName)
+	case t.Level < state.LevelSharedIdentity:
+		s = nil
+		if known := t.SessionsOf(c.Switch, c.Identity); len(known) > 0 {
+			s = known[0]
+		}
+	default:
+		var end *state.Result
+		if s, left, end = t.byName(c); end != nil {
+			return *end
+		}
+	}
+	if s == nil && t.Level >= state.LevelCisco && t.Sessions.Len() >= int(t.Settings.Sessions) {
+		t.makeRoom(c)
+	}
+	switch {
+	case s != nil:
+		s = proto.CloneOf(s)
+	case t.Sessions.Len() >= int(t.Settings.Sessions):
+		return state.Refuse("systemResourceAvailibility", "resourceLimitExceeded", "open a session for %s: the limit of %d sessions is reached (setting sessions)", c.Identity, t.Settings.Sessions)
+	default:
+		t.Counters.Session++
+		s = &fsmpb.Session{Id: t.Counters.Session, Switch: c.Switch, Identity: c.Identity, OpenedMs: t.TimeMS, Delivered: t.Feed.Last().Proto()}
+	}
+	s.Name, s.Explicit, s.SnapshotResume, s.Resuming = c.Name, c.Explicit, c.SnapshotResume, resuming
+	s.Edition, s.LifeMs = cmp.Or(c.Edition, s.Edition), defaultLife
+	if t.Level >= state.LevelSites {
+		s.Site = c.Site
+	}
+	if c.LifeMs > 0 {
+		s.LifeMs = min(max(c.LifeMs, minLife), maxLife)
+	}
+	if left != nil {
+		t.takeUp(s, left)
+	}
+	t.renew(s)
+	t.table.Put(s)
+	if c.Attach != nil && t.Level >= state.LevelSharedIdentity {
+		attach := proto.CloneOf(c.Attach)
+		attach.Session = s.Id
+		if r := t.Attach(attach); r.Err != nil {
+			return r
+		}
+	}
+	return state.Result{ID: s.Id}
+}
+
+// makeRoom ends a session for another one: of the same client the one that has been away longest, or one of the
+// client that has the most, if that has far more. So nobody keeps others out.
+func (t *Sessions) makeRoom(c *fsmpb.OpenSession) {
+	name := func(s *fsmpb.Session) string { return s.Switch + state.Sep + t.ClientOf(s.Identity) }
+	own, count, most := c.Switch+state.Sep+t.ClientOf(c.Identity), make(map[string]int), ""
+	var away *fsmpb.Session
+	for s := range t.Sessions.Values() {
+		if n := name(s); s.Identity != "" {
+			if count[n]++; count[n] > count[most] {
+				most = n
+			}
+			if n == own && s.Attachment == 0 && (away == nil || s.DueMs < away.DueMs) {
+				away = s
+			}
+		}
+	}
+	if away != nil {
+		t.End(away.Id, "nobody is connected to it, and another session of its client needs the place")
+		return
+	}
+	if count[most] < 2*(count[own]+1)+fewSessions {
+		return
+	}
+	var last *fsmpb.Session // best one that nobody is connected to
+	for s := range t.Sessions.Values() {
+		if name(s) == most && (last == nil || s.Attachment == 0 || last.Attachment != 0) {
+			last = s
+		}
+	}
+	t.End(last.Id, "its client has the most sessions of all, and another client needs one")
+}
+
+// renew gives a session, which the caller owns and puts, its full life again.
+func (t *Sessions) renew(s *fsmpb.Session) {
+	s.DueMs = t.TimeMS + s.LifeMs
+	t.SetDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(s.Id), s.DueMs)
+}
+
+// Attach binds a session to one connection. What the earlier attachment
+// had claimed is unclaimed from here on, except for a client that resumes the
+// session and so holds its cross reference IDs already: all its monitors are
+// claimed, and each is replayed from its own resume_from.
+func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
+	s, ok := t.Sessions.Get(c.Session)
+	switch {
+	case !ok || s.Identity == "":
+		return state.Refuse("operation", "objectNotKnown", "attach session %d: it is over; open it again", c.Session)
+	case c.Nonce == "":
+		return state.Refuse("operation", "invalidParameterValue", "attach session %d: no nonce", c.Session)
+	case s.Nonce == c.Nonce && s.Attachment != 0:
+		return state.Result{ID: s.Attachment}
+	case s.Nonce == c.Nonce:
+		return state.Refuse("operation", "requestIncompatibleWithObject", "attach session %d: this connection was detached already", c.Session)
+	}
+	if s.Attachment != 0 {
+		t.emit(s, fsmpb.SessionChange_DETACHED, "attached elsewhere")
+	}
+	s = proto.CloneOf(s)
+	if s.AttachedMs != 0 {
+		s.Resumed++
+	}
+	t.Counters.Attachment++
+	s.Attachment, s.LastOrdinal = t.Counters.Attachment, 0
+	s.Node, s.Nonce, s.Peer, s.AttachedMs = c.Node, c.Nonce, c.Peer, t.TimeMS
+	behind := s.Behind
+	s.Behind, s.Edition, s.AttachedAt = nil, cmp.Or(c.Edition, s.Edition), t.NextPosition()
+	if t.Level >= state.LevelSharedIdentity {
+		s.Answered = t.Index
+	}
+	t.emit(s, fsmpb.SessionChange_ATTACHED, "")
+	t.renew(s)
+	t.table.Put(s)
+
+	unclaimed := t.reattachMonitors(s, behind)
+	if t.routers.Reattach(s) || unclaimed {
+		t.SetDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id), t.TimeMS+t.Settings.UnclaimedMs)
+	} else {
+		t.ClearDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id))
+	}
+	return state.Result{ID: s.Attachment}
+}
+
+// reattachMonitors gives a session's monitors to its new attachment and tells whether
+// some wait to be claimed. Those that never came up go: their client, which
+// still waits for the answer of a lost connection, asks again. The others are told
+// again from behind, if that is set and earlier.
+func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (unclaimed bool) {
+	all := t.MonitorsOf(s.Id, 0)
+	for _, m := range all {
+		if m.Pending {
+			t.monitors.end(m)
+		}
+	}
+	for _, m := range all {
+		m, ok := t.Monitors.Get(m.Xref)
+		if !ok {
+			continue // it was pending, or on a call that only that one kept alive
+		}
+		unclaimed = !s.Resuming
+		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) {
+			if from := resumesFrom(s, m); from != state.PositionOf(m.ResumeFrom) {
+				m.ResumeFrom = from.Proto()
+			}
+			if behind != nil && state.PositionOf(behind).Before(state.PositionOf(m.ResumeFrom)) {
+				m.ResumeFrom = behind
+			}
+			if m.Claimed = s.Resuming; s.Resuming {
+				m.Started = s.AttachedAt
+			}
+		})
+		if s.Resuming {
+			t.signOns.MonitorStarted(m)
+		}
+	}
+	return unclaimed
+}
+
+// resumesFrom is up to where a monitor's client was told. One that was told up to a
+// point after the monitor's (re)start has had the whole gap before it.
+func resumesFrom(s *fsmpb.Session, m *fsmpb.Monitor) state.Position {
+	if d := state.PositionOf(s.Delivered); m.Claimed && !d.Before(state.PositionOf(m.Started)) {
+		return d
+	}
+	return state.PositionOf(m.ResumeFrom)
+}
+
+func (t *Sessions) emit(s *fsmpb.Session, kind fsmpb.SessionChange_Kind, reason string) {
+	t.Emit(&fsmpb.Record{Switch: s.Switch, Kind: &fsmpb.Record_Session{Session: &fsmpb.SessionChange{
+		Kind: kind, Session: s.Id, Attachment: s.Attachment, Node: s.Node, Nonce: s.Nonce, Reason: reason,
+	}}})
+}
+
+// Detach notes that a session's connection is gone. One that is no longer
+// the attachment changes nothing.
+func (t *Sessions) Detach(c *fsmpb.DetachSession) state.Result {
+	s, ok := t.Sessions.Get(c.Session)
+	if ok && c.Attachment == 0 && s.AttachedMs == 0 && t.Level >= state.LevelSharedIdentity {
+		return t.End(c.Session, c.Reason) // nobody else knows it
+	}
+	if !ok || c.Attachment == 0 || s.Attachment != c.Attachment {
+		return state.Result{}
+	}
+	if t.Level >= state.LevelCisco && !s.Explicit && s.Resumed == 0 && s.LastOrdinal == 0 {
+		return t.End(c.Session, c.Reason) // its client asked for nothing: it must not come back to this one instead of its own
+	}
+	t.emit(s, fsmpb.SessionChange_DETACHED, c.Reason)
+	t.table.Edit(s, func(s *fsmpb.Session) {
+		s.Attachment = 0
+		t.renew(s)
+	})
+	t.ClearDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id))
+	t.signOns.ClientLeft(s)
+	t.routes.RouterLeft(s.Id, 0)
+	return state.Result{}
+}
+
+// NodeRestarted detaches what was attached to a node's last process, which nobody can ask any
+// more.
+func (t *Sessions) NodeRestarted(node string) {
+	t.EndIslandSessions(node)
+	for _, s := range slices.Collect(t.Sessions.Values()) {
+		if s.Node == node && s.Attachment != 0 {
+			t.Detach(&fsmpb.DetachSession{Session: s.Id, Attachment: s.Attachment, Reason: "its node was started anew"})
+		}
+	}
+}
+
+// Progress moves the delivered positions forward and counts as a sign of
+// life, so that the sessions of a node that died end by themselves.
+func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
+	for _, i := range c.Items {
+		s, ok := t.Sessions.Get(i.GetSession())
+		if !ok || i.Attachment == 0 || s.Attachment != i.Attachment {
+			continue
+		}
+		t.table.Edit(s, func(s *fsmpb.Session) {
+			if p := state.PositionOf(i.Position); state.PositionOf(s.Delivered).Before(p) && !t.Feed.Last().Before(p) {
+				s.Delivered = p.Proto()
+			}
+			if i.Answered {
+				s.Answered = t.Index
+			}
+			t.renew(s)
+		})
+	}
+	return state.Result{}
+}
+
+// End ends a session with all that it holds. Requests of it that are
+// under way go on without anybody to answer. If it has many monitors, the rest of them
+// ends with the deadline of a session without an identity, which no client finds.
+func (t *Sessions) End(id uint64, reason string) state.Result {
+	s, ok := t.Sessions.Get(id)
+	if !ok {
+		return state.Result{}
+	}
+	most := 0
+	if t.Level >= state.LevelBatchedMonitorEnd {
+		most = state.BatchLimit
+	}
+	for _, m := range t.MonitorsOf(id, most) {
+		t.monitors.end(m)
+	}
+	t.table.Delete(id)
+	t.ClearDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(id))
+	t.ClearDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(id))
+	if s.Identity != "" {
+		t.emit(s, fsmpb.SessionChange_ENDED, reason)
+	}
+	for _, r := range t.routers.OfSession(id) {
+		t.routers.Drop(r)
+	}
+	if _, left := t.MonitorCounts.Get(id); left {
+		t.table.Put(&fsmpb.Session{Id: id, Switch: s.Switch, Delivered: s.Delivered, DueMs: t.TimeMS})
+		t.SetDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(id), t.TimeMS)
+		t.signOns.ClientLeft(s)
+	}
+	return state.Result{}
+}
+
+// ExpireClient ends the sessions of a client that operators deleted.
+func (t *Sessions) ExpireClient(identity string) {
+	for _, s := range slices.Collect(t.Sessions.Values()) {
+		if t.ClientOf(s.Identity) == identity {
+			t.table.Edit(s, func(s *fsmpb.Session) { s.DueMs = t.TimeMS })
+			t.SetDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(s.Id), t.TimeMS)
+		}
+	}
+}
+
+// EndUnclaimed ends the monitors and routers that the client didn't ask for
+// again in time: a part of them, if there are many.
+func (t *Sessions) EndUnclaimed(id uint64) {
+	s, ok := t.Sessions.Get(id)
+	if !ok {
+		return
+	}
+	n := 0
+	for _, m := range t.MonitorsOf(id, 0) {
+		if _, ok := t.Monitors.Get(m.Xref); ok && !m.Claimed && !m.Pending {
+			if n++; n > state.BatchLimit && t.Level >= state.LevelBatchedMonitorEnd {
+				t.SetDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(id), t.TimeMS)
+				return
+			}
+			t.monitors.emitEnd(m, "not claimed in time", false)
+			t.monitors.end(m)
+		}
+	}
+	t.routers.DropUnclaimed(s)
+}
+
+// NewTerm gives sessions a grace time: without a leader nobody could hear a
+// client's sign of life, nor a client claim its monitors.
+func (t *Sessions) NewTerm() {
+	for _, s := range slices.Collect(t.Sessions.Values()) {
+		t.table.Edit(s, t.renew)
+		if d, ok := t.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id))); ok {
+			t.SetDeadline(d.Kind, d.Key, max(d.DueMs, t.TimeMS+t.Settings.UnclaimedMs))
+		}
+		if d, ok := t.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_CLIENT_GONE, s.Identity)); ok {
+			t.SetDeadline(d.Kind, d.Key, max(d.DueMs, t.TimeMS+signon.Grace))
+		}
+	}
+}
+
+// EndIslandSessions ends the sessions that clients had at a node with the switches that it serves alone: they may have been on its
+// island since, whose process may have ended, and what they were told there nobody here knows.
+func (t *Sessions) EndIslandSessions(node string) {
+	for _, s := range slices.Collect(t.Sessions.Values()) {
+		if s.Node == node && t.Switches.At(s.Switch).GetIsland() == node {
+			t.End(s.Id, "its switch may have been served by an island")
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package signon
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Reconfigured is for after it changed whose word counts for a DN's service.
+func (t *SignOns) Reconfigured(was, d *fsmpb.Device) *fsmpb.Device {
+	if was.ServiceFrom != d.ServiceFrom || !slices.Equal(was.OwnerClients, d.OwnerClients) {
+		t.EndAll(d)
+		if was.ServiceFrom != d.ServiceFrom {
+			if callmodel.SelfReporting(d) {
+				t.devices.SetAgents(d, nil)
+			}
+			d = t.devices.Edit(t.Devices.At(state.DeviceKey(d.Switch, d.Id)), func(d *fsmpb.Device) { d.SignedOnAt, d.Service = "", fsmpb.ServiceState_SERVICE_UNKNOWN })
+		}
+		for _, m := range slices.Collect(t.MonitorsOn(d.Switch, d.Id)) {
+			if !m.Pending {
+				t.MonitorStarted(m)
+			}
+		}
+	}
+	t.UpdateService(d.Switch, d.Id)
+	return t.Devices.At(state.DeviceKey(d.Switch, d.Id))
+}
+
+// UpdateService makes a DN's site and its service what its sign-ons say, and tells.
+func (t *SignOns) UpdateService(sw, id string) {
+	d, ok := t.DeviceByID(sw, id)
+	if !ok || t.Level < state.LevelSites || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
+		return
+	}
+	var newest *fsmpb.SignOn
+	for o := range t.SignOnsOf(d) {
+		if o.Order >= newest.GetOrder() {
+			newest = o
+		}
+	}
+	service := fsmpb.ServiceState_SERVICE_OUT
+	// A client has signOnGrace to move to another node. Its sign-on ends by itself after that.
+	graced := t.Level >= state.LevelNodeLoss && d.ServiceFrom == fsmpb.ServiceFrom_FROM_CLIENT && t.Island == nil
+	if newest != nil && (graced || !t.CutOff(newest.Site)) {
+		service = fsmpb.ServiceState_IN_SERVICE
+	}
+	if d.SignedOnAt == newest.GetSite() && d.Service == service {
+		return
+	}
+	ch := &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: id, Site: cmp.Or(newest.GetSite(), d.SignedOnAt)}
+	if service == fsmpb.ServiceState_IN_SERVICE {
+		ch.Type = fsmpb.EventType_BACK_IN_SERVICE
+		if d.Service == service {
+			ch.Left = d.SignedOnAt
+		}
+	} else if d.Service == fsmpb.ServiceState_IN_SERVICE {
+		ch.Site = d.SignedOnAt // whose clients know it to be in service
+	}
+	unknown := d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN && d.Monitors == 0 // and to nobody
+	same := d.Service == service && ch.Left == ""                                 // out of service before and after
+	t.devices.Edit(d, func(d *fsmpb.Device) { d.SignedOnAt, d.Service = newest.GetSite(), service })
+	if !same && !unknown {
+		t.devices.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Feature{Feature: ch}})
+	}
+}

@@ -1,0 +1,151 @@
+package sites
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/sessions"
+	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+	"google.golang.org/protobuf/proto"
+)
+
+// An island is a node that was cut off from the others and goes on alone with the switches
+// that name it. It has a log of its own, which begins with the state that the node last applied
+// and with a BeginIsland. When it hears the others again, its calls on those switches take the
+// place of the cluster's: nobody else could change them. See healing.go.
+
+// Below that an index has the number that the cluster gave to a switch and its island, and the second
+// in which the island began. 4096 IDs and entries a second are more than an island ever needs.
+const (
+	IslandNumbers = 1 << 9
+	islandSeconds = 1 << 31
+	IslandIDs     = 1 << 12
+	islandEpoch   = 1_767_225_600 // 2026-01-01: the seconds count from there
+)
+
+// Islands starts an island's state, and imports it into the cluster's afterwards.
+type Islands struct {
+	*state.Txn
+	partTable    state.Writer[string, *fsmpb.IslandPart]
+	nodeTable    state.Writer[string, *fsmpb.Node]
+	switchTable  state.Writer[string, *fsmpb.Switch]
+	linkTable    state.Writer[string, *fsmpb.Link]
+	clientTables []interface{ Clear() }
+	calls        *callmodel.Calls
+	devices      *callmodel.Devices
+	relay        *streams.Relay
+	signOns      *signon.SignOns
+	sessions     *sessions.Sessions
+	links        *links.Links
+	sites        *Sites
+}
+
+// Begin makes the state that of a node that is alone. Its clients associate again, and monitor
+// again what they did.
+func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
+	if !state.OfIsland(t.Index) || t.Island != nil {
+		return state.Refuse("operation", "requestIncompatibleWithObject", "begin an island: that is done in a log of its own")
+	}
+	t.Generation++
+	t.Island = &fsmpb.Island{Node: c.Node, SinceMs: t.TimeMS, SignOn: t.Counters.SignOn}
+	n := t.Counters
+	for _, id := range []*uint64{&n.Call, &n.Xref, &n.Session, &n.Attachment, &n.Epoch, &n.Intent, &n.Registration, &n.Route} {
+		*id = t.Index
+	}
+	before := t.sites.Partitioned()
+	for _, o := range slices.Collect(t.Nodes.Values()) {
+		t.nodeTable.Edit(o, func(o *fsmpb.Node) { o.CutOff = o.Id != c.Node })
+	}
+	t.sites.Changed(before)
+	t.discardClients()
+	for _, s := range slices.Collect(t.Switches.Values()) {
+		if s.Island == c.Node {
+			t.awaitLink(s, c.Behind)
+		} else {
+			t.disableSwitch(s)
+		}
+	}
+	t.ResetFeed()
+	return state.Result{ID: t.Index}
+}
+
+// discardClients ends what clients had on the other side, without a word: nobody is there to hear it.
+// The calls stay, though nobody monitors them.
+func (t *Islands) discardClients() {
+	for s := range t.Sessions.Values() {
+		t.signOns.ClientLeft(s) // an owner client has its time to come here
+	}
+	for _, table := range t.clientTables {
+		table.Clear()
+	}
+	for _, d := range slices.Collect(t.Deadlines.Values()) {
+		switch d.Kind {
+		case fsmpb.DeadlineKind_SESSION, fsmpb.DeadlineKind_UNCLAIMED_MONITORS, fsmpb.DeadlineKind_INTENT, fsmpb.DeadlineKind_ROUTE,
+			fsmpb.DeadlineKind_MONITOR_RELEASE, fsmpb.DeadlineKind_COMPARISON:
+			t.ClearDeadline(d.Kind, d.Key)
+		}
+	}
+	for _, s := range slices.Collect(t.Switches.Values()) {
+		t.relay.Discard(s.Name)
+		if s.Watched && !t.MonitorsAll(s) {
+			t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Watched = false })
+		}
+	}
+	for _, d := range slices.Collect(t.DevicesOf("")) {
+		if d.Monitors > 0 || d.MonitoredEpoch != 0 || d.ReleaseMs != 0 {
+			d = t.devices.Edit(d, func(d *fsmpb.Device) {
+				d.Monitors, d.MonitoredEpoch, d.VerifiedEpoch, d.ReleaseMs, d.Compared = 0, 0, 0, 0, false
+			})
+		}
+		t.devices.Reap(d)
+	}
+}
+
+// awaitLink has a switch wait for the island's own link to it, and its calls for their clients.
+func (t *Islands) awaitLink(s *fsmpb.Switch, behind bool) {
+	t.disconnect(s, state.StatusPartiallyDisabled)
+	if behind {
+		t.discardCalls(s.Name)
+	}
+	for _, c := range state.OfSwitch(t.Calls.Values(), s.Name) {
+		t.calls.Edit(c, func(c *fsmpb.Call) { c.Epoch, c.Followers = 0, nil })
+		t.calls.ExpireIn(c.Id, t.Settings.TombstoneMs)
+	}
+	if links.Linger(s) != 0 {
+		t.links.StartLinger(s)
+	}
+}
+
+// disableSwitch takes a switch out of service that the island doesn't serve.
+func (t *Islands) disableSwitch(s *fsmpb.Switch) {
+	t.disconnect(s, state.StatusDisabled)
+	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
+	for _, l := range state.OfSwitch(t.Links.Values(), s.Name) {
+		t.linkTable.Edit(l, func(l *fsmpb.Link) { l.Disabled = true })
+	}
+	t.discardCalls(s.Name)
+	t.devices.EditEach(s.Name, func(d *fsmpb.Device) bool { return d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH }, func(d *fsmpb.Device) {
+		d.Service = fsmpb.ServiceState_SERVICE_OUT
+	})
+}
+
+func (t *Islands) disconnect(s *fsmpb.Switch, status string) {
+	const why = "this node is cut off from the others"
+	for _, l := range state.OfSwitch(t.Links.Values(), s.Name) {
+		t.links.SetUp(l, false, why)
+	}
+	s = proto.CloneOf(s)
+	s.LinkUp, s.Ready, s.LinkStatus, s.DownReason = false, false, "", why
+	t.links.PutStatus(s, status)
+}
+
+// discardCalls forgets the calls of a switch without a word.
+func (t *Islands) discardCalls(sw string) {
+	for _, c := range state.OfSwitch(t.Calls.Values(), sw) {
+		t.calls.Discard(c)
+	}
+}

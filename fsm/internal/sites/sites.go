@@ -1,0 +1,39 @@
+package sites
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/sessions"
+	"github.com/holdline/holdline/fsm/internal/signon"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+)
+
+// Tables are the tables that this package changes. An island starts by emptying those of clients.
+type Tables struct {
+	Nodes       state.Writer[string, *fsmpb.Node]
+	IslandParts state.Writer[string, *fsmpb.IslandPart]
+	Switches    state.Writer[string, *fsmpb.Switch]
+	Links       state.Writer[string, *fsmpb.Link]
+	OfClients   []interface{ Clear() }
+}
+
+// Deps are the lower layers that this package calls.
+type Deps struct {
+	Calls    *callmodel.Calls
+	Devices  *callmodel.Devices
+	Relay    *streams.Relay
+	SignOns  *signon.SignOns
+	Sessions *sessions.Sessions
+	Links    *links.Links
+}
+
+// New returns the package's two parts.
+func New(txn *state.Txn, w Tables, d Deps) (*Sites, *Islands) {
+	s := &Sites{Txn: txn, nodeTable: w.Nodes, signOns: d.SignOns, sessions: d.Sessions}
+	return s, &Islands{
+		Txn: txn, partTable: w.IslandParts, nodeTable: w.Nodes, switchTable: w.Switches, linkTable: w.Links, clientTables: w.OfClients,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, sessions: d.Sessions, links: d.Links, sites: s,
+	}
+}

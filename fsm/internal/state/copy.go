@@ -1,0 +1,52 @@
+package state
+
+import "github.com/holdline/holdline/fsm/fsmpb"
+
+// These copies are much faster than proto.Clone. They share lists with the original, so a list
+// must be replaced, never changed.
+
+// CopyCall returns a shallow copy of a call.
+func CopyCall(c *fsmpb.Call) *fsmpb.Call {
+	return &fsmpb.Call{
+		Id: c.Id, Switch: c.Switch, Names: c.Names, Linkage: c.Linkage,
+		Connections: c.Connections, Calling: c.Calling, Called: c.Called, LastRedirection: c.LastRedirection,
+		Data: c.Data, BeganMs: c.BeganMs, ChangedMs: c.ChangedMs, Version: c.Version,
+		Recent: c.Recent, Followers: c.Followers, LinkedTo: c.LinkedTo, Epoch: c.Epoch,
+		Late: c.Late, NoControl: c.NoControl, Gone: c.Gone, ConsultedFrom: c.ConsultedFrom,
+		Answered: c.Answered, Joined: c.Joined, Merged: c.Merged, Sites: c.Sites, Withheld: c.Withheld,
+	}
+}
+
+// CopyDevice returns a shallow copy of a device.
+func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
+	return &fsmpb.Device{
+		Switch: d.Switch, Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom,
+		OwnerClients: d.OwnerClients, Site: d.Site, DefaultRoute: d.DefaultRoute, Provisioned: d.Provisioned,
+		FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
+		Service: d.Service, SignedOnAt: d.SignedOnAt, Agents: d.Agents, Dnd: d.Dnd, Forwarding: d.Forwarding,
+		Calls: d.Calls, Monitors: d.Monitors, MonitoredEpoch: d.MonitoredEpoch, Refused: d.Refused,
+		RefusedEpoch: d.RefusedEpoch, VerifiedEpoch: d.VerifiedEpoch, Tries: d.Tries, Version: d.Version,
+		ReleaseMs: d.ReleaseMs, FeatureOrdinal: d.FeatureOrdinal, FeatureEpoch: d.FeatureEpoch,
+		Resync: d.Resync, DeferredOrdinal: d.DeferredOrdinal, DeferredEpoch: d.DeferredEpoch,
+		Audit: d.Audit, Alerting: d.Alerting, Queued: d.Queued, Held: d.Held, Connected: d.Connected,
+		Subscription: d.Subscription, Sequence: d.Sequence, Silent: d.Silent, Compared: d.Compared,
+		Gap: d.Gap, HeldEvents: d.HeldEvents, MonitorData: d.MonitorData, MonitorPrivate: d.MonitorPrivate, Owed: d.Owed,
+		EventsLost: d.EventsLost,
+	}
+}
+
+// CopyLink returns a shallow copy of a link.
+func CopyLink(l *fsmpb.Link) *fsmpb.Link {
+	return &fsmpb.Link{
+		Name: l.Name, Switch: l.Switch, Address: l.Address, Priority: l.Priority, Disabled: l.Disabled,
+		Settings: l.Settings, Epoch: l.Epoch, LastOrdinal: l.LastOrdinal, Node: l.Node, Term: l.Term,
+		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason,
+	}
+}
+
+// CopyRelayed returns a shallow copy of a relayed call.
+func CopyRelayed(c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
+	return &fsmpb.RelayedCall{
+		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites,
+	}
+}

@@ -1,0 +1,171 @@
+package state
+
+import (
+	"fmt"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// Data is all that is replicated, and what is worked out from it.
+type Data struct {
+	ClusterID  string
+	Seeding    bool
+	Generation uint64 // counts the times that the cluster was begun anew with one node
+	Index      uint64 // last applied entry
+	Term       uint64
+	TimeMS     int64
+	Level      uint32
+	Formed     uint32 // feature level at which the cluster was formed; 0: below LevelOperators
+	Entries    uint64
+	Hash       uint64
+	HashIndex  uint64
+
+	ClientsChanged uint64        // the entry that last changed a client; 0: there never was any
+	Island         *fsmpb.Island // whose this state is; nil: the cluster's
+
+	Settings *fsmpb.Settings // immutable
+	Counters *fsmpb.Counters // the machine's own; a view holds a copy
+
+	Switches      Table[string, *fsmpb.Switch]
+	Links         Table[string, *fsmpb.Link]
+	Nodes         Table[string, *fsmpb.Node]
+	Devices       Table[string, *fsmpb.Device] // by deviceKey
+	Calls         Table[uint64, *fsmpb.Call]
+	Tombstones    Table[uint64, *fsmpb.Tombstone] // by call ID
+	Sessions      Table[uint64, *fsmpb.Session]
+	Monitors      Table[uint64, *fsmpb.Monitor]
+	Intents       Table[uint64, *fsmpb.Intent]
+	Registrations Table[uint64, *fsmpb.RouteRegistration]
+	Routes        Table[uint64, *fsmpb.Route]
+	Deadlines     Table[string, *fsmpb.Deadline] // by kind and key
+	SeenEvents    Table[uint64, *fsmpb.Heard]    // by seq
+	Tokens        Table[string, *fsmpb.Token]
+	Actions       Table[uint64, *fsmpb.Action]
+	Clients       Table[string, *fsmpb.Client]
+	Plans         Table[uint64, *fsmpb.Plan] // one at most
+	Steps         Table[uint32, *fsmpb.Step] // of the plan
+	Alarms        Table[uint64, *fsmpb.Alarm]
+	SignOns       Table[string, *fsmpb.SignOn] // by signOnKey
+	IslandParts   Table[string, *fsmpb.IslandPart]
+	RelayedCalls  Table[uint64, *fsmpb.RelayedCall]
+	Feed          Feed
+
+	// Worked out from the tables, as they change.
+	Aliases         Tree[string, string]   // deviceKey of an alias → device ID
+	signedOn        Tree[string, string]   // deviceKey of an agent, and device → device ID
+	callIDs         Tree[string, uint64]   // bearerKey → call ID, live and retired
+	identities      Tree[string, uint64]   // switch, identity and session → session
+	DeviceMonitors  Tree[string, uint64]   // deviceKey and xref → xref of a device monitor
+	sessionMonitors Tree[string, uint64]   // session and xref → xref
+	MonitorCounts   Tree[uint64, uint32]   // session → number of its monitors
+	SeenByID        Tree[string, uint64]   // heardKey → seq
+	deadlineOrder   Tree[string, string]   // deadlines by dueKey → key in deadlines
+	roster          Tree[string, string]   // groupKey and device ID → deviceKey
+	tallies         Tree[string, Tally]    // by groupKey
+	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
+	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and signOnKey
+	DevicesBySite   Tree[string, struct{}] // site and deviceKey of the DNs that it owns
+	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
+	callIDChanges   uint64                 // counts changes of names and bound on this node: see lookup
+	streams         Tree[string, uint64]   // deviceKey and relayed call → relayed call, while the device has a connection
+	Sited           int                    // switches and devices that say where they are
+	LastProbe       uint64                 // the newest Session.Asked
+	traits          Tree[string, uint64]   // traitKey → call ID; the machine's own, a view doesn't read it
+}
+
+// BaseLevel is the feature level of a new cluster.
+const BaseLevel = 1
+
+// init makes s the state of a new cluster. The tables keep pointers to s.
+func (s *Data) init() {
+	*s = Data{
+		Level:    BaseLevel,
+		Settings: DefaultSettings(),
+		Counters: new(fsmpb.Counters),
+
+		Switches:      newTable((*fsmpb.Switch).GetName, s.switchChanged),
+		Links:         newTable((*fsmpb.Link).GetName, nil),
+		Nodes:         newTable((*fsmpb.Node).GetId, nil),
+		Devices:       newTable(func(d *fsmpb.Device) string { return DeviceKey(d.Switch, d.Id) }, s.deviceChanged),
+		Calls:         newTable((*fsmpb.Call).GetId, s.callChanged),
+		Tombstones:    newTable((*fsmpb.Tombstone).GetCall, s.tombstoneChanged),
+		Sessions:      newTable((*fsmpb.Session).GetId, s.sessionChanged),
+		Monitors:      newTable((*fsmpb.Monitor).GetXref, s.monitorChanged),
+		Intents:       newTable((*fsmpb.Intent).GetId, nil),
+		Registrations: newTable((*fsmpb.RouteRegistration).GetId, nil),
+		Routes:        newTable((*fsmpb.Route).GetId, nil),
+		Deadlines:     newTable(func(d *fsmpb.Deadline) string { return DeadlineKey(d.Kind, d.Key) }, s.deadlineChanged),
+		SeenEvents:    newTable((*fsmpb.Heard).GetSeq, s.eventSeenChanged),
+		Tokens:        newTable((*fsmpb.Token).GetName, nil),
+		Actions:       newTable((*fsmpb.Action).GetId, nil),
+		Clients:       newTable((*fsmpb.Client).GetName, nil),
+		Plans:         newTable((*fsmpb.Plan).GetId, nil),
+		Steps:         newTable((*fsmpb.Step).GetN, nil),
+		Alarms:        newTable((*fsmpb.Alarm).GetId, nil),
+		SignOns:       newTable(SignOnKey, s.signOnChanged),
+		IslandParts:   newTable(IslandPartKey, nil),
+		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
+	}
+	for _, x := range s.indexes() {
+		x.clear()
+	}
+	s.traits.clear()
+}
+
+// stored is a table as copies, snapshots and the state hash see it.
+type stored interface {
+	fork()
+	adopt(from any)
+	share(kind byte) tableSum
+	write(w *snapshotWriter, kind byte)
+	load(proto.Message) bool
+}
+
+// tables lists the tables in the order of the snapshot: switches before devices, whose
+// lists go by the switch's epoch. Their places are part of the hash.
+func (s *Data) tables() [tableCount]stored {
+	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
+		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
+		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls}
+}
+
+// index is worked out from the tables.
+type index interface {
+	clear()
+	equal(other any) bool
+	fork()
+	adopt(from any)
+}
+
+// indexes lists what views have of the indexes.
+func (s *Data) indexes() [16]index {
+	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams}
+}
+
+// Plan gives the plan that there is, if one is.
+func (s *Data) Plan() (*fsmpb.Plan, bool) {
+	for _, p := range s.Plans.All() {
+		return p, true
+	}
+	return nil, false
+}
+
+// CompareDerived compares what a Raft snapshot does not hold: the data that is derived from tables
+// and feed. A restored state must derive the same.
+func CompareDerived(a, b *Data) error {
+	others := b.indexes()
+	for i, x := range a.indexes() {
+		if !x.equal(others[i]) {
+			return fmt.Errorf("index %d of Data.indexes differs", i)
+		}
+	}
+	totals := func(s *Data) string {
+		return fmt.Sprintf("%d objects with a site, %d of %d records in %d bytes up to %s", s.Sited, s.Feed.count, s.Feed.seq, s.Feed.bytes, s.Feed.last)
+	}
+	if totals(a) != totals(b) {
+		return fmt.Errorf("totals differ: %s; %s", totals(a), totals(b))
+	}
+	return nil
+}

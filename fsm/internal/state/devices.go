@@ -1,0 +1,102 @@
+package state
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Device finds a device by its ID or one of its aliases.
+func (s *Data) Device(sw, id string) (*fsmpb.Device, bool) {
+	return s.Devices.Get(DeviceKey(sw, s.DeviceID(sw, id)))
+}
+
+// DeviceID resolves an alias; an unknown name stays as it is.
+func (s *Data) DeviceID(sw, id string) string {
+	if to, ok := s.Aliases.Get(DeviceKey(sw, id)); ok {
+		return to
+	}
+	return id
+}
+
+// DeviceByID finds a device by its ID.
+func (s *Data) DeviceByID(sw, id string) (*fsmpb.Device, bool) {
+	return s.Devices.Get(DeviceKey(sw, id))
+}
+
+// DevicesOf yields the devices of a switch by ID; of all switches if sw is empty.
+func (s *Data) DevicesOf(sw string) iter.Seq[*fsmpb.Device] {
+	if sw == "" {
+		return Values(s.Devices.All())
+	}
+	return Values(Under(&s.Devices.Tree, sw+Sep))
+}
+
+// deviceChanged lists a device under its aliases, and where there is something to do for it.
+func (s *Data) deviceChanged(old, d *fsmpb.Device) {
+	for _, a := range old.GetAliases() {
+		if k := DeviceKey(old.Switch, a); s.Aliases.At(k) == old.Id {
+			s.Aliases.delete(k)
+		}
+	}
+	for _, a := range d.GetAliases() {
+		s.Aliases.put(DeviceKey(d.Switch, a), d.Id)
+	}
+	if !slices.Equal(old.GetAgents(), d.GetAgents()) {
+		s.agentsChanged(old, d)
+	}
+	s.ownerChanged(old, d)
+	is := cmp.Or(d, old)
+	s.regroup(is.Switch, is.Id, membershipsOf(old, s.Wanted(old)), membershipsOf(d, s.Wanted(d)))
+}
+
+// agentsChanged lists a device under the agents who are signed on there.
+func (s *Data) agentsChanged(old, d *fsmpb.Device) {
+	for _, a := range old.GetAgents() {
+		if a.LoggedOn {
+			s.signedOn.delete(DeviceKey(old.Switch, a.AgentId) + Sep + old.Id)
+		}
+	}
+	for _, a := range d.GetAgents() {
+		if a.LoggedOn {
+			s.signedOn.put(DeviceKey(d.Switch, a.AgentId)+Sep+d.Id, d.Id)
+		}
+	}
+}
+
+// AgentAt is the device at which an agent is signed on; empty: none.
+func (s *Data) AgentAt(sw, agent string) string {
+	for _, device := range Under(&s.signedOn, DeviceKey(sw, agent)+Sep) {
+		return device
+	}
+	return ""
+}
+
+// Wanted tells whether clients want a device watched: it, or all that its switch has.
+func (s *Data) Wanted(d *fsmpb.Device) bool {
+	return d.GetMonitors() > 0 || d.GetProvisioned() && s.Switches.At(d.Switch).GetWatched()
+}
+
+// Reported tells whether the switch sends us the device's events.
+func (s *Data) Reported(d *fsmpb.Device) bool {
+	return d.MonitoredEpoch != 0 && d.MonitoredEpoch == MonitorEpoch(s.Switches.At(d.Switch))
+}
+
+// Verified tells whether a snapshot settled the device in this epoch.
+func (s *Data) Verified(d *fsmpb.Device) bool {
+	return d.VerifiedEpoch != 0 && d.VerifiedEpoch == s.EpochOf(d.Switch)
+}
+
+// Watched tells whether the switch reports on a device, or will again: a client
+// wants it, or its upstream monitor is up.
+func (s *Data) Watched(sw, device string) bool {
+	d, ok := s.DeviceByID(sw, device)
+	return ok && (s.Wanted(d) || s.Reported(d))
+}
+
+// External tells whether a device is none of the switch's that we know.
+func (s *Data) External(sw, device string) bool {
+	return s.Devices.At(DeviceKey(sw, device)) == nil
+}

@@ -1,0 +1,98 @@
+package state
+
+import "fmt"
+
+// MaxLevel is the highest feature level that this build understands.
+const MaxLevel = 12
+
+// Each constant is the feature level from which one behaviour applies. Below it the old behaviour
+// stays, so that nodes of two releases agree and old logs replay. Levels up to 11 are closed.
+const (
+	LevelRedelivery         = 2 // facts carry event IDs, renamed call IDs and per-device gaps
+	LevelLinkageHistory     = 2 // a call is found by every linkage ID that it ever had
+	LevelPartialMergers     = 2 // a merger is completed from a later copy or from a snapshot
+	LevelResyncOtherParties = 2 // a stuck connection causes a resync of the call's other parties
+
+	LevelVoiceEvents = 3 // recording and treatment events are applied
+
+	LevelQueuePosition         = 4 // Queued with the cause remainsInQueue is a new event
+	LevelImmediateForwarding   = 4 // Diverted is reported for a device that never alerted
+	LevelCallerOriginated      = 4 // a monitored caller gets Originated although the callee's copy came first
+	LevelEventServices         = 4 // records carry callCharacteristics and servicesPermitted
+	LevelCallerAsSubject       = 4 // Delivered and Established may name the caller's connection
+	LevelExternalParties       = 4 // an external party is matched with its connection's name
+	LevelHoldIdentifiesCall    = 4 // Held and Retrieved can identify a call after a failover
+	LevelTransferrerAsCaller   = 4 // a switch may name the transferring party as the caller
+	LevelFailedCallExpiry      = 4 // an unanswered call with only failed connections expires
+	LevelFeatureSnapshots      = 4 // a snapshot may hold only agents and features
+	LevelFirstSnapshot         = 4 // calls in a device's first snapshot are not logged as unsynced
+	LevelSharedIdentity        = 4 // clients of one name get a session each, opened and attached in one command
+	LevelBatchedMonitorEnd     = 4 // a session's monitors end in batches
+	LevelMonitorAwaitsSnapshot = 4 // MonitorStart is answered after the device's first snapshot
+	LevelRejectOnLinkDown      = 4 // pending monitors and registrations are rejected when the link fails
+	LevelDeviceMonitorLimit    = 4 // the monitors on one device are limited
+	LevelNodeRestart           = 4 // a node's restart detaches its sessions
+	LevelEarlyEffect           = 4 // a visible effect settles a request before its deadline
+	LevelReportedFeatures      = 4 // only a feature that the switch reported counts as an effect
+	LevelOneRequestPerCall     = 4 // a new call is the effect of at most one request
+	LevelCloseProvesNothing    = 4 // a closed link does not prove that a request was not done
+	LevelRequestAge            = 4 // a request's deadline counts from its arrival
+	LevelDeviceOnlyConnection  = 4 // a connection ID may name only a device
+	LevelIntentHandOver        = 4 // an unwritten intent moves to the next leader
+	LevelWholeEvents           = 4 // the state records that all facts of an event were applied
+	LevelClaimEndsRoutes       = 4 // a claim ends the routing dialogues of earlier epochs
+	LevelResyncRetriesMonitor  = 4 // a resync retries a refused monitor
+	LevelUnansweredMonitor     = 4 // clients do not wait for a MonitorStart that the switch ignores
+	LevelStandbyCallIDs        = 4 // call IDs that a hot standby learnt stay valid
+
+	LevelMembers   = 5 // nodes can be drained; a tombstone keeps its caller; Originated has the dialled number
+	LevelOperators = 6 // tokens, named clients, plans, alarms and the audit log
+	LevelSites     = 7 // sign-on, partitioned sites and islands
+	LevelCisco     = 8 // call variables, monitors on a whole switch, and seats
+
+	LevelLinkageKeepsCall      = 9 // a repeated start with the call's linkage ID starts no other call
+	LevelHoldAlternates        = 9 // a reconstructed Held or Retrieved does not absorb the next real one
+	LevelConferenceKeepsCalled = 9 // a conference keeps the called party
+	LevelMergeNamedVariables   = 9 // setting named variables keeps the others
+	LevelRequestVariables      = 9 // a call gets the variables of the request that made it
+	LevelClientMonitorLimit    = 9 // a client's monitors are limited over all its sessions
+
+	LevelCallIDReuse        = 10 // a switch may reuse a call ID at once
+	LevelRejoin             = 10 // a device may rejoin a call that it has just left
+	LevelLateCopies         = 10 // copies are recognised after a merger or a failover
+	LevelStartInProgress    = 10 // Diverted or Established may be a call's first event
+	LevelExpectedCall       = 10 // a call that a response announced keeps its calling and called parties
+	LevelAnonymousSubject   = 10 // Delivered and Established may name an anonymous caller's connection
+	LevelAnswerAfterNetwork = 10 // Established after NetworkReached is a new event
+	LevelMergerByLinkage    = 10 // a merger names a call by its linkage ID across a failover
+
+	LevelMonitorAll  = 11 // the switch setting monitor_all
+	LevelDrainTime   = 11 // a drained node has the time at which it was drained
+	LevelCuts        = 11 // a node counts its partitions
+	LevelNodeLoss    = 11 // losing a site's nodes ends neither its clients' sign-ons nor routes to its switch
+	LevelGaps        = 11 // a gap before an epoch's first fact is reported to clients
+	LevelOvertaken   = 11 // a Delivered that overtook its transfer on another monitor is reported once
+	LevelLagging     = 11 // a lagging subscription does not take its connection back to a call's start
+	LevelMoves       = 11 // a transfer or conference lists the connections that move into its result
+	LevelHolders     = 11 // a connection that has just taken up a session is probed too
+	LevelClock       = 11 // log time catches up with the wall clock after an outage
+	LevelInheritance = 11 // a hot standby keeps monitors and call IDs with one fact
+	LevelRelay       = 11 // the switch setting relay; the model's events hide a restricted calling party
+	LevelControl     = 11 // durable routing, attached data, treatments and recording without CSTA; reason codes
+
+	// LevelConfirmed: a returning client resumes from the position that it confirmed. It receives
+	// messagesLost without one, and after its monitors have expired.
+	LevelConfirmed = 12
+
+	// LevelContinuity: the active link logs standbys' probes, and a device's events have a gap unless
+	// a new connection proves that they continued.
+	LevelContinuity = 12
+)
+
+// CheckLevel fails if this build can't go on at a feature level.
+func CheckLevel(level uint32) error {
+	if level > MaxLevel {
+		return fmt.Errorf("the cluster rises to feature level %d and this build knows %d: install the newer release on this node", level, MaxLevel)
+	}
+	return nil
+}

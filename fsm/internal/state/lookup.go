@@ -1,0 +1,29 @@
+package state
+
+import "github.com/holdline/holdline/fsm/fsmpb"
+
+// lookup remembers the last search for a switch's call ID. The model and the relay each look up an
+// event's call several times, and an index search costs a key and a walk through a large tree.
+type lookup struct {
+	link, name string
+	renames    uint64 // data.renames at the search
+	id         uint64
+}
+
+// Get returns the remembered result, unless the name or an index has changed: then it searches.
+func (l *lookup) get(link, name string, renames uint64, search func() uint64) uint64 {
+	if name == "" || l.name != name || l.link != link || l.renames != renames {
+		*l = lookup{link, name, renames, search()}
+	}
+	return l.id
+}
+
+// CallFor is data.named for Apply. Views cannot remember a search, because goroutines share them.
+func (t *Txn) CallFor(link, call string) uint64 {
+	return t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
+}
+
+// BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
+func (t *Txn) BindingFor(link, call string) *fsmpb.RelayedCall {
+	return t.RelayedCalls.At(t.lastBinding.get(link, call, t.callIDChanges, func() uint64 { return t.bindings.At(boundKey(link, call)) }))
+}

@@ -1,0 +1,108 @@
+package state
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func (s *Data) sessionChanged(old, o *fsmpb.Session) {
+	if o == nil {
+		s.identities.delete(identityKey(old.Switch, old.Identity) + IDKey(old.Id))
+		return
+	}
+	if o.Identity != "" {
+		s.identities.put(identityKey(o.Switch, o.Identity)+IDKey(o.Id), o.Id)
+	}
+	s.LastProbe = max(s.LastProbe, o.Asked)
+}
+
+// Seat stands in an identity before what tells clients of one name apart whom their protocol tells apart.
+// Where it counts how much a client has, they are one.
+const Seat = "#"
+
+// ClientOf is an identity without its seat. Before feature level 8 there are none.
+func (s *Data) ClientOf(identity string) string {
+	if s.Level >= LevelCisco {
+		identity, _, _ = strings.Cut(identity, Seat)
+	}
+	return identity
+}
+
+// identityKey is what the keys of all sessions of a name begin with.
+func identityKey(sw, identity string) string { return sw + Sep + identity + Sep }
+
+// SessionsOf lists the sessions of the clients of one name, by ID. Before feature level 4 there
+// is one at most.
+func (s *Data) SessionsOf(sw, identity string) (list []*fsmpb.Session) {
+	for _, id := range Under(&s.identities, identityKey(sw, identity)) {
+		if o, ok := s.Sessions.Get(id); ok && o.Identity == identity {
+			list = append(list, o)
+		}
+	}
+	return list
+}
+
+// monitorChanged keeps whose monitors there are, and on which devices.
+func (s *Data) monitorChanged(old, m *fsmpb.Monitor) {
+	if m.GetPending() {
+		s.pendingMonitors.put(m.Switch+Sep+IDKey(m.Xref), m.Xref)
+	} else if old.GetPending() {
+		s.pendingMonitors.delete(old.Switch + Sep + IDKey(old.Xref))
+	}
+	if old != nil && m != nil && old.Session == m.Session {
+		return
+	}
+	if old != nil {
+		s.DeviceMonitors.delete(watcherKey(old))
+		s.sessionMonitors.delete(IDKey(old.Session) + IDKey(old.Xref))
+		if n := s.MonitorCounts.At(old.Session); n > 1 {
+			s.MonitorCounts.put(old.Session, n-1)
+		} else {
+			s.MonitorCounts.delete(old.Session)
+		}
+	}
+	if m != nil {
+		s.MonitorCounts.put(m.Session, s.MonitorCounts.At(m.Session)+1)
+		s.sessionMonitors.put(IDKey(m.Session)+IDKey(m.Xref), m.Xref)
+		if m.Call == 0 {
+			s.DeviceMonitors.put(watcherKey(m), m.Xref)
+		}
+	}
+}
+
+func watcherKey(m *fsmpb.Monitor) string { return DeviceKey(m.Switch, m.Device) + Sep + IDKey(m.Xref) }
+
+// MonitorsOf lists a session's monitors by cross reference ID, the first most of them if that
+// isn't 0. They may be changed meanwhile.
+func (s *Data) MonitorsOf(session uint64, most int) (list []*fsmpb.Monitor) {
+	for _, xref := range Under(&s.sessionMonitors, IDKey(session)) {
+		if m, ok := s.Monitors.Get(xref); ok {
+			list = append(list, m)
+		}
+		if len(list) == most {
+			break
+		}
+	}
+	return list
+}
+
+// PendingMonitors lists a switch's monitors that wait for their response, by cross reference ID.
+func (s *Data) PendingMonitors(sw string) (list []*fsmpb.Monitor) {
+	for _, xref := range Under(&s.pendingMonitors, sw+Sep) {
+		list = append(list, s.Monitors.At(xref))
+	}
+	return list
+}
+
+// MonitorsOn yields the monitors on a device, by cross reference ID; those on everything if it is empty.
+func (s *Data) MonitorsOn(sw, device string) iter.Seq[*fsmpb.Monitor] {
+	return func(yield func(*fsmpb.Monitor) bool) {
+		for _, xref := range Under(&s.DeviceMonitors, DeviceKey(sw, device)+Sep) {
+			if m, ok := s.Monitors.Get(xref); ok && !yield(m) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,232 @@
+package state
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"hash/fnv"
+	"io"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+)
+
+// snapshotFormat is the format that WriteSnapshot writes.
+const snapshotFormat = 1
+
+// WriteSnapshot writes a Raft snapshot: a Header, the tables' objects as Items in table and key
+// order, the feed's records and a Trailer, each preceded by its length as a varint. Equal states
+// give equal bytes. It returns the sum of the objects' hashes.
+func (s *Data) WriteSnapshot(w io.Writer) (uint64, error) {
+	sw := &snapshotWriter{w: bufio.NewWriterSize(w, 64<<10), sum: fnv.New64a()}
+	sw.write(s.header())
+	for kind, t := range s.tables() {
+		t.write(sw, byte(kind))
+	}
+	s.Feed.after(s.Feed.floor, func(k *storedRecord) bool {
+		sw.item(kindRecord, k.encoded)
+		return sw.err == nil
+	})
+	sw.write(&fsmpb.Item{Kind: &fsmpb.Item_Trailer{Trailer: &fsmpb.Trailer{Items: sw.items, Sum: sw.sum.Sum64()}}})
+	if sw.err == nil {
+		sw.err = sw.w.Flush()
+	}
+	if sw.err != nil {
+		return 0, fmt.Errorf("write snapshot of entry %d: %w", s.Index, sw.err)
+	}
+	return sw.objects, nil
+}
+
+func (s *Data) header() *fsmpb.Header {
+	return &fsmpb.Header{
+		Format: snapshotFormat, Level: s.Level, ClusterId: s.ClusterID, Generation: s.Generation,
+		Index: s.Index, Term: s.Term, TimeMs: s.TimeMS, Settings: s.Settings, Counters: s.Counters,
+		Hash: s.Hash, HashIndex: s.HashIndex, Floor: s.Feed.floor.Proto(), FeedSeq: s.Feed.seq, Entries: s.Entries, Seeding: s.Seeding,
+		Formed: s.Formed, ClientsChanged: s.ClientsChanged, Island: s.Island,
+	}
+}
+
+type snapshotWriter struct {
+	w       *bufio.Writer
+	sum     hash.Hash64 // over all bytes before the trailer
+	items   uint64
+	objects uint64 // the sum of the objects' hashes, as in the state hash
+	object  []byte
+	buf     []byte
+	err     error
+}
+
+// fields are the numbers that an Item has for what the state hash has other ones for.
+var fields = map[byte]protowire.Number{
+	tableSwitch: 1, tableLink: 2, tableNode: 3, tableDevice: 4, tableCall: 5, tableTombstone: 6, tableSession: 7, tableMonitor: 8,
+	tableIntent: 9, tableRegistration: 10, tableRoute: 11, tableDeadline: 12, kindRecord: 13, tableHeard: 20,
+	tableToken: 21, tableAction: 22, tablePlan: 23, tableStep: 24, tableClient: 25, tableAlarm: 26, tableSignOn: 27, tableIslandPart: 40,
+	tableRelayedCall: 41,
+}
+
+func (t *Table[K, V]) write(w *snapshotWriter, kind byte) {
+	for _, v := range t.All() {
+		if w.err != nil {
+			return
+		}
+		w.object = AppendEncoded(w.object[:0], v)
+		w.item(kind, w.object)
+	}
+}
+
+// item writes an Item that holds an object, of which the encoding is there.
+func (w *snapshotWriter) item(kind byte, encoded []byte) {
+	w.items++
+	w.objects += hashOf(kind, encoded)
+	field := fields[kind]
+	w.buf = binary.AppendUvarint(w.buf[:0], uint64(protowire.SizeTag(field)+protowire.SizeBytes(len(encoded))))
+	w.buf = protowire.AppendTag(w.buf, field, protowire.BytesType)
+	w.buf = protowire.AppendBytes(w.buf, encoded)
+	w.flush()
+}
+
+func (w *snapshotWriter) write(m Message) {
+	w.buf = binary.AppendUvarint(w.buf[:0], uint64(m.SizeVT()))
+	w.buf = AppendEncoded(w.buf, m)
+	w.flush()
+}
+
+func (w *snapshotWriter) flush() {
+	if w.err == nil {
+		w.sum.Write(w.buf)
+		_, w.err = w.w.Write(w.buf)
+	}
+}
+
+// maxItem bounds the encoded size of one object of a snapshot, in bytes. Log
+// entries are bounded by 256 KiB; an object gathers from several.
+const maxItem = 16 << 20
+
+// ReadSnapshot makes a store from a Raft snapshot.
+func ReadSnapshot(in io.Reader) (*Store, error) {
+	r := &snapshotReader{r: bufio.NewReaderSize(in, 64<<10), sum: fnv.New64a()}
+	var h fsmpb.Header
+	if err := r.read(&h); err != nil {
+		return nil, fmt.Errorf("read the header: %w", err)
+	}
+	switch {
+	case h.Format == 0:
+		return nil, errors.New("this is not a snapshot of this program: it has no format")
+	case h.Format > snapshotFormat:
+		return nil, fmt.Errorf("its format is %d and this build reads up to %d: install the newer release on this node", h.Format, snapshotFormat)
+	case h.Level > MaxLevel:
+		return nil, fmt.Errorf("it needs feature level %d and this build knows %d: install the newer release on this node", h.Level, MaxLevel)
+	}
+	st := NewStore()
+	s := &st.live.data
+	if err := s.loadHeader(&h); err != nil {
+		return nil, err
+	}
+	for n := uint64(0); ; n++ {
+		sum := r.sum.Sum64()
+		var i fsmpb.Item
+		if err := r.read(&i); err != nil {
+			return nil, fmt.Errorf("read item %d: %w", n, err)
+		}
+		if t := i.GetTrailer(); t != nil {
+			if t.Items != n || t.Sum != sum {
+				return nil, fmt.Errorf("it is damaged: the trailer says %d items with sum %016x, and %d with sum %016x were read", t.Items, t.Sum, n, sum)
+			}
+			break
+		}
+		if err := s.load(&i); err != nil {
+			return nil, fmt.Errorf("item %d: %w", n, err)
+		}
+	}
+	if _, err := r.r.ReadByte(); err != io.EOF {
+		return nil, errors.New("it is damaged: something follows the trailer")
+	}
+	s.Feed.seq = h.FeedSeq
+	st.Hash() // the next hash then covers only later changes
+	return st, nil
+}
+
+func (s *Data) loadHeader(h *fsmpb.Header) error {
+	full, err := WithDefaults(h.Settings)
+	if err != nil {
+		return fmt.Errorf("its settings: %w", err)
+	}
+	s.Level, s.ClusterID, s.Generation, s.Seeding = h.Level, h.ClusterId, h.Generation, h.Seeding
+	s.Index, s.Term, s.TimeMS, s.Entries = h.Index, h.Term, h.TimeMs, h.Entries
+	s.Hash, s.HashIndex = h.Hash, h.HashIndex
+	s.Formed, s.ClientsChanged, s.Island = h.Formed, h.ClientsChanged, h.Island
+	s.Settings = full
+	if h.Counters != nil {
+		s.Counters = h.Counters
+	}
+	s.Feed.floor = PositionOf(h.Floor)
+	s.Feed.last = s.Feed.floor
+	return nil
+}
+
+type snapshotReader struct {
+	r   *bufio.Reader
+	sum hash.Hash64
+	buf []byte
+}
+
+// read reads one message. Its bytes count for the sum.
+func (r *snapshotReader) read(m proto.Message) error {
+	size, err := binary.ReadUvarint(r.r)
+	if err != nil {
+		return incomplete(err)
+	}
+	if size > maxItem {
+		return fmt.Errorf("it is damaged: an object of %d bytes, more than %d", size, maxItem)
+	}
+	r.buf = binary.AppendUvarint(r.buf[:0], size)
+	head := len(r.buf)
+	// Grow with what really comes, not with what the length claims.
+	body := io.LimitedReader{R: r.r, N: int64(size)}
+	for body.N > 0 {
+		n := min(body.N, 64<<10)
+		at := len(r.buf)
+		r.buf = append(r.buf, make([]byte, n)...)
+		if _, err := io.ReadFull(&body, r.buf[at:]); err != nil {
+			return incomplete(err)
+		}
+	}
+	r.sum.Write(r.buf)
+	if err := proto.Unmarshal(r.buf[head:], m); err != nil {
+		return fmt.Errorf("it is damaged: %w", err)
+	}
+	return nil
+}
+
+func incomplete(err error) error {
+	if err == io.EOF || err == io.ErrUnexpectedEOF {
+		return fmt.Errorf("it is incomplete: %w", io.ErrUnexpectedEOF)
+	}
+	return err
+}
+
+// load puts an object of a snapshot into a new state.
+func (s *Data) load(i *fsmpb.Item) error {
+	r := i.ProtoReflect()
+	f := r.WhichOneof(r.Descriptor().Oneofs().Get(0))
+	if f == nil {
+		return errors.New("an object of a kind that this build doesn't know: install the newer release on this node")
+	}
+	m := r.Get(f).Message().Interface()
+	if rec, ok := m.(*fsmpb.Record); ok {
+		if p := PositionOf(rec.Position); !s.Feed.last.Before(p) {
+			return fmt.Errorf("it is damaged: record %s follows %s", p, s.Feed.last)
+		}
+		s.Feed.append(rec)
+		return nil
+	}
+	for _, t := range s.tables() {
+		if t.load(m) {
+			break
+		}
+	}
+	return nil
+}

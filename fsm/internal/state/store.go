@@ -1,0 +1,158 @@
+package state
+
+import (
+	"cmp"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
+)
+
+// View hides a Data from packages that do not import this one. fsm.State is defined as a View.
+type View struct{ data Data }
+
+// Data returns the state behind the view.
+func (v *View) Data() *Data { return &v.data }
+
+// Store owns the one mutable state of a node and its hash. Only its holder can obtain Writers.
+// It is not safe for concurrent use; its views are.
+type Store struct {
+	live View
+	txn  Txn
+	sums sums
+}
+
+// NewStore returns the state of a new cluster.
+func NewStore() *Store {
+	st := new(Store)
+	st.live.data.init()
+	st.txn.Data, st.sums = &st.live.data, newSums(&st.live.data)
+	return st
+}
+
+// Trial returns a private copy of a state on which configuration changes can be tried. It has no
+// feed. Trial must not run twice at once on one Data.
+func Trial(s *Data) *Store {
+	st := NewStore()
+	c := &st.live.data
+	c.Index, c.Term, c.TimeMS, c.Level, c.ClusterID = s.Index, s.Term, s.TimeMS, s.Level, s.ClusterID
+	c.Settings, c.Counters = s.Settings, proto.CloneOf(s.Counters)
+	from := s.tables()
+	for i, t := range c.tables() {
+		t.adopt(from[i])
+	}
+	indexes := s.indexes()
+	for i, x := range c.indexes() {
+		x.adopt(indexes[i])
+	}
+	return st
+}
+
+// Txn returns the store's transaction, which is the same for all entries.
+func (st *Store) Txn() *Txn { return &st.txn }
+
+// Live returns a view that changes with the store.
+func (st *Store) Live() *View { return &st.live }
+
+// View returns an immutable copy in constant time: tables and feed are copied on write.
+func (st *Store) View() *View {
+	st.live.data.Feed.shared = true
+	v := &View{st.live.data}
+	c := &v.data
+	c.Counters = proto.CloneOf(c.Counters)
+	for _, t := range c.tables() {
+		t.fork()
+	}
+	for _, x := range c.indexes() {
+		x.fork()
+	}
+	return v
+}
+
+// Begin starts an entry, and reports whether it is the first of a Raft term.
+func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
+	s := &st.live.data
+	newTerm = term > s.Term
+	s.Index, s.Term = index, term
+	s.TimeMS = max(s.TimeMS, timeMS) // log time never goes back
+	s.Entries++
+	st.txn.offset = 0
+	return newTerm
+}
+
+// End finishes an entry: it trims the feed and stores the state hash every HashEvery entries.
+func (st *Store) End() {
+	s := &st.live.data
+	s.Feed.trim(s.Settings.FeedRecords, s.Settings.FeedBytes)
+	if done := s.Entries % HashEvery; done == 0 {
+		st.TakeHash()
+	} else {
+		st.sums.keepUp(HashEvery - done)
+	}
+}
+
+// Hash computes the hash of the present state.
+func (st *Store) Hash() uint64 { return st.sums.hash(&st.live.data) }
+
+// TakeHash stores the hash of the present state in the state.
+func (st *Store) TakeHash() {
+	st.live.data.Hash, st.live.data.HashIndex = st.Hash(), st.live.data.Index
+}
+
+// ObjectSum is the sum of the objects' hashes as entries wrote them. WriteSnapshot returns the same
+// sum unless memory is corrupt.
+func (st *Store) ObjectSum() uint64 { return st.sums.objects(&st.live.data) }
+
+// Writers has a Writer for each table but the deadlines, which Txn sets.
+type Writers struct {
+	Switches      Writer[string, *fsmpb.Switch]
+	Links         Writer[string, *fsmpb.Link]
+	Nodes         Writer[string, *fsmpb.Node]
+	Devices       Writer[string, *fsmpb.Device]
+	Calls         Writer[uint64, *fsmpb.Call]
+	Tombstones    Writer[uint64, *fsmpb.Tombstone]
+	Sessions      Writer[uint64, *fsmpb.Session]
+	Monitors      Writer[uint64, *fsmpb.Monitor]
+	Intents       Writer[uint64, *fsmpb.Intent]
+	Registrations Writer[uint64, *fsmpb.RouteRegistration]
+	Routes        Writer[uint64, *fsmpb.Route]
+	SeenEvents    Writer[uint64, *fsmpb.Heard]
+	Tokens        Writer[string, *fsmpb.Token]
+	Actions       Writer[uint64, *fsmpb.Action]
+	Clients       Writer[string, *fsmpb.Client]
+	Plans         Writer[uint64, *fsmpb.Plan]
+	Steps         Writer[uint32, *fsmpb.Step]
+	Alarms        Writer[uint64, *fsmpb.Alarm]
+	SignOns       Writer[string, *fsmpb.SignOn]
+	IslandParts   Writer[string, *fsmpb.IslandPart]
+	RelayedCalls  Writer[uint64, *fsmpb.RelayedCall]
+}
+
+// Writers returns the Writers of the store's tables.
+func (st *Store) Writers() Writers {
+	s := &st.live.data
+	return Writers{
+		Switches:      writerOf(&s.Switches),
+		Links:         writerOf(&s.Links),
+		Nodes:         writerOf(&s.Nodes),
+		Devices:       writerOf(&s.Devices),
+		Calls:         writerOf(&s.Calls),
+		Tombstones:    writerOf(&s.Tombstones),
+		Sessions:      writerOf(&s.Sessions),
+		Monitors:      writerOf(&s.Monitors),
+		Intents:       writerOf(&s.Intents),
+		Registrations: writerOf(&s.Registrations),
+		Routes:        writerOf(&s.Routes),
+		SeenEvents:    writerOf(&s.SeenEvents),
+		Tokens:        writerOf(&s.Tokens),
+		Actions:       writerOf(&s.Actions),
+		Clients:       writerOf(&s.Clients),
+		Plans:         writerOf(&s.Plans),
+		Steps:         writerOf(&s.Steps),
+		Alarms:        writerOf(&s.Alarms),
+		SignOns:       writerOf(&s.SignOns),
+		IslandParts:   writerOf(&s.IslandParts),
+		RelayedCalls:  writerOf(&s.RelayedCalls),
+	}
+}
+
+func writerOf[K cmp.Ordered, V Message](t *Table[K, V]) Writer[K, V] { return Writer[K, V]{t} }

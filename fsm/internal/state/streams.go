@@ -1,0 +1,62 @@
+package state
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func boundKey(link, name string) string { return link + Sep + name }
+
+func streamKey(c *fsmpb.RelayedCall, device string) string {
+	return DeviceKey(c.Switch, device) + Sep + IDKey(c.Id)
+}
+
+func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
+	if was, is := old.GetName(), c.GetName(); was != is {
+		s.callIDChanges++
+		if was != nil && s.bindings.At(boundKey(was.Link, was.Call)) == old.Id {
+			s.bindings.delete(boundKey(was.Link, was.Call))
+		}
+		if is != nil {
+			s.bindings.put(boundKey(is.Link, is.Call), c.Id)
+		}
+	}
+	for _, p := range old.GetParts() {
+		if Present(p) && !Present(PartIn(c, p.Device)) {
+			s.streams.delete(streamKey(old, p.Device))
+		}
+	}
+	for _, p := range c.GetParts() {
+		if Present(p) && !Present(PartIn(old, p.Device)) {
+			s.streams.put(streamKey(c, p.Device), c.Id)
+		}
+	}
+}
+
+func PartIn(c *fsmpb.RelayedCall, device string) *fsmpb.RelayedPart {
+	for _, p := range c.GetParts() {
+		if p.Device == device {
+			return p
+		}
+	}
+	return nil
+}
+
+// Present reports whether a stream's device has a connection.
+func Present(p *fsmpb.RelayedPart) bool { return p.GetState() != fsmpb.ConnectionState_NULL }
+
+func Ongoing(c *fsmpb.RelayedCall) bool { return slices.ContainsFunc(c.GetParts(), Present) }
+
+// Stream yields the calls in which a device has a connection according to its relayed stream,
+// with that connection.
+func (s *Data) Stream(sw, device string) iter.Seq2[*fsmpb.RelayedCall, *fsmpb.RelayedPart] {
+	return func(yield func(*fsmpb.RelayedCall, *fsmpb.RelayedPart) bool) {
+		for _, id := range Under(&s.streams, DeviceKey(sw, device)+Sep) {
+			if c := s.RelayedCalls.At(id); !yield(c, PartIn(c, device)) {
+				return
+			}
+		}
+	}
+}

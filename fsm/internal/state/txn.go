@@ -1,0 +1,35 @@
+package state
+
+import "github.com/holdline/holdline/fsm/fsmpb"
+
+// Txn is the state while an entry is applied. It reads every table, emits records and sets
+// deadlines. Changing any other table takes that table's Writer.
+type Txn struct {
+	*Data
+	offset                uint32 // of the entry's last record
+	lastCall, lastBinding lookup
+}
+
+// NextPosition is the position that the next record will have.
+func (t *Txn) NextPosition() *fsmpb.Position {
+	return &fsmpb.Position{Index: t.Index, Offset: t.offset + 1}
+}
+
+// Emit appends a record to the feed. Neither it nor what it points to may be
+// changed afterwards.
+func (t *Txn) Emit(r *fsmpb.Record) { t.EmitAt(r, new(fsmpb.Position)) }
+
+// EmitAt is emit with room for the position.
+func (t *Txn) EmitAt(r *fsmpb.Record, at *fsmpb.Position) {
+	t.offset++
+	at.Index, at.Offset = t.Index, t.offset
+	r.Position = at
+	r.TimeMs = t.TimeMS
+	t.Feed.append(r)
+}
+
+// ResetFeed drops all records, so that every reader gets ErrCursorTooOld and reads the full state.
+func (t *Txn) ResetFeed() {
+	t.offset++
+	t.Feed.forget(Position{Index: t.Index, Offset: t.offset})
+}

@@ -1,0 +1,224 @@
+package streams
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A relayed call binds one call ID of the switch to one of the clients'. The model proposes the
+// ID when a name first appears on a link, which is what keeps it stable across a failover. From
+// then on the binding holds whatever the model concludes, and no second name gets the same ID.
+
+// How long a binding outlives the last connection that a stream carried, at least.
+const (
+	// lagMS is how far one monitor may lag behind another.
+	lagMS = 10 * state.Second
+	// Calls without a monitored party, which a monitor follows or a response named: while they
+	// are up, and after somebody left them.
+	followedMS = 4 * state.Hour
+	leavingMS  = 10 * state.Minute
+	// maxFollowed is the number of bindings from which such calls get no extra time.
+	maxFollowed = 200_000
+)
+
+// edit stores a changed copy, and makes sure that a call without connections expires: with the
+// model's tombstone, or else by a deadline of its own.
+func (t *Relay) edit(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedCall)) *fsmpb.RelayedCall {
+	was := state.Ongoing(c)
+	c = state.CopyRelayed(c)
+	change(c)
+	if !state.Ongoing(c) {
+		if was {
+			c.KeepMs = max(c.KeepMs, t.TimeMS+lagMS)
+		}
+		if t.Calls.At(c.Id) == nil && !t.HasDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(c.Id)) {
+			t.calls.ExpireIn(c.Id, t.Settings.TombstoneMs)
+		}
+	}
+	t.table.Put(c)
+	return c
+}
+
+// Expire drops a binding that has outlived the model's call. A stream that still has a connection
+// there is compared with the switch.
+func (t *Relay) Expire(id uint64) {
+	c, ok := t.RelayedCalls.Get(id)
+	switch {
+	case !ok || t.Calls.At(id) != nil || t.HasDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(id)):
+	case state.Ongoing(c):
+		for _, p := range c.Parts {
+			if d, ok := t.DeviceByID(c.Switch, p.Device); ok && state.Present(p) && t.Calls.At(c.Model) == nil {
+				t.devices.Edit(d, callmodel.MarkForResync)
+			}
+		}
+	case c.KeepMs > t.TimeMS:
+		t.calls.ExpireIn(id, min(c.KeepMs-t.TimeMS, leavingMS))
+	default:
+		t.table.Delete(id)
+	}
+}
+
+// extendBinding keeps the binding of a call that has no monitored party. The caller owns c.
+func (t *Relay) extendBinding(c *fsmpb.RelayedCall) {
+	if t.RelayedCalls.Len() < maxFollowed {
+		c.KeepMs = t.TimeMS + followedMS
+	}
+}
+
+// byCallID returns the call that a switch's call ID was last bound to on the fact's link, or nil.
+func (t *Relay) byCallID(name string) *fsmpb.RelayedCall { return t.BindingFor(t.src.Link.Name, name) }
+
+// current reports whether a call is bound in the present fact's epoch.
+func (t *Relay) current(c *fsmpb.RelayedCall) bool {
+	return c.GetName().GetEpoch() == t.src.NameEpoch()
+}
+
+// identified reports whether all calls of an event are bound in its epoch, or named by the model.
+func (t *Relay) identified(f *fsmpb.Fact) bool {
+	e := f.GetCall()
+	return !slices.ContainsFunc([]string{e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall()}, func(name string) bool {
+		return name != "" && !t.current(t.byCallID(name)) && !t.modelKnows(name)
+	})
+}
+
+// modelKnows reports whether the model has confirmed a name in the present fact's epoch.
+func (t *Relay) modelKnows(name string) bool {
+	return t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
+}
+
+// idOf is the clients' ID for a name of the present fact's link.
+func (t *Relay) idOf(name string, unwatched bool) uint64 {
+	if !t.Relayed(t.src.Switch) { // it was turned off while the message was on its way
+		return t.calls.Expect(t.src.Link, name, "", "")
+	}
+	c := t.byCallID(name)
+	if !t.current(c) {
+		c = t.resolve(name, nil)
+	}
+	if unwatched && !state.Ongoing(c) {
+		t.edit(c, t.extendBinding)
+	}
+	return c.Id
+}
+
+// resolve finds or makes the call that a name means. e is the event whose subject it is, if any.
+func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
+	src := t.src
+	bearer := t.CallFor(src.Link.Name, name)
+	model := bearer
+	if model == 0 {
+		model = t.calls.ByLinkage(src.Switch, e.GetLinkage()).GetId()
+	}
+	c := t.byCallID(name)
+	switch same := t.RelayedCalls.At(model); {
+	case c != nil && (model == 0 || model == c.Model || t.current(c) && !t.reused(c, model, e)):
+		return t.bind(c, name, model)
+	case model != 0 && same == nil:
+		return t.bind(&fsmpb.RelayedCall{Id: model, Switch: src.Switch}, name, model)
+	case same.GetName() != nil && !t.current(same):
+		return t.bind(same, name, model)
+	case bearer != 0 && t.Calls.At(bearer) == nil && !callmodel.Clears(e.GetType()):
+		id := src.StartEmptyCall(name)
+		return t.bind(&fsmpb.RelayedCall{Id: id, Switch: src.Switch}, name, id)
+	}
+	t.Counters.Call++
+	return t.bind(&fsmpb.RelayedCall{Id: t.Counters.Call, Switch: src.Switch}, name, model)
+}
+
+// ReservedID gives the model the ID under which clients already know a call that is new to it,
+// so that operators and all clients see one ID. It returns 0 if there is none.
+func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
+	if t.RelayedCalls.Len() == 0 {
+		return 0
+	}
+	c := t.BindingFor(src.Link.Name, name)
+	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() {
+		return 0
+	}
+	t.edit(c, func(c *fsmpb.RelayedCall) { c.Model = c.Id })
+	return c.Id
+}
+
+// reused reports whether an event starts a new call under the name of one that is over, as the
+// model believes. A call that comes back, or a monitor that lags, keeps the ID.
+func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) bool {
+	if e == nil || c.Model == 0 || state.Ongoing(c) || t.Calls.At(model) == nil {
+		return false
+	}
+	if linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); linked != 0 {
+		return linked < 0
+	}
+	lags := state.PartIn(c, t.via) == nil && state.ConnIn(t.Tombstones.At(c.Model).GetGone(), t.via) != nil && t.TimeMS < c.KeepMs
+	return !lags && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
+}
+
+// bind gives a call a name in the present fact's epoch, and takes it from any other call.
+func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.RelayedCall {
+	src := t.src
+	named := t.current(c) && c.Name.Call == name
+	if named && (model == 0 || model == c.Model) {
+		return c
+	}
+	if o := t.byCallID(name); o != nil && o.Id != c.Id {
+		t.edit(o, func(o *fsmpb.RelayedCall) { o.Name = nil })
+	}
+	return t.edit(c, func(c *fsmpb.RelayedCall) {
+		if !named {
+			c.Name = &fsmpb.CallName{Link: src.Link.Name, Call: name, Epoch: src.NameEpoch()}
+		}
+		if model != 0 {
+			c.Model = model
+		}
+	})
+}
+
+// KeepCallIDs binds the names that a hot standby learnt before its epoch began.
+func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
+	for _, k := range known {
+		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) {
+			t.bind(c, k.Name, 0)
+		}
+	}
+}
+
+// Unmodelled yields a switch's relayed calls that may still get events although the model has
+// no live call under their ID.
+func Unmodelled(s *state.Data, sw string) iter.Seq[*fsmpb.RelayedCall] {
+	return func(yield func(*fsmpb.RelayedCall) bool) {
+		for _, c := range s.RelayedCalls.All() {
+			if c.Switch == sw && c.Name != nil && (state.Ongoing(c) || c.KeepMs > s.TimeMS) && s.Calls.At(c.Id) == nil && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// SwitchCallID is the switch's ID, in the present epoch, for a call ID of a client. name is empty
+// while only a snapshot can tell; known is false if there is no such call.
+func SwitchCallID(s *state.Data, sw string, id uint64) (name string, known bool) {
+	now := s.Switches.At(sw)
+	c, bound := s.RelayedCalls.Get(id)
+	if bound {
+		if c.Switch != sw || c.Name == nil {
+			return "", false
+		}
+		if c.Name.Epoch == state.NameEpoch(now) {
+			return c.Name.Call, true
+		}
+		id = c.Model
+	}
+	model, live := s.Calls.Get(id)
+	for _, n := range model.GetNames() {
+		if model.Switch == sw && n.Link == now.GetLink() && (n.Epoch == state.NameEpoch(now) || model.Epoch == now.Epoch) {
+			return n.Call, true
+		}
+	}
+	if bound && !state.Ongoing(c) && len(model.GetConnections()) == 0 && c.KeepMs > s.TimeMS+lagMS && c.Name.Link == now.GetLink() {
+		return c.Name.Call, true // no monitored party, so no snapshot will confirm it
+	}
+	return "", state.Ongoing(c) || live && model.Switch == sw
+}

@@ -1,0 +1,345 @@
+package streams
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// After a failover the switch may use call IDs that only a snapshot can match with the calls
+// that clients know. A device's events wait for it, in order and within these limits.
+const (
+	holdMS  = 3 * state.Second
+	maxHeld = 64
+)
+
+// hold keeps the present fact's event back.
+func (t *Relay) hold(d *fsmpb.Device, f *fsmpb.Fact) {
+	d = t.devices.Edit(d, func(d *fsmpb.Device) { d.HeldEvents = append(slices.Clone(d.HeldEvents), proto.CloneOf(f)) })
+	t.resyncWithin(d, holdMS)
+	if t.release(d, len(d.HeldEvents) >= maxHeld) {
+		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, state.DeviceKey(d.Switch, d.Id))
+	}
+}
+
+// release delivers a device's held events as far as their calls are identified, or all of them.
+// It reports whether none is left.
+func (t *Relay) release(d *fsmpb.Device, all bool) bool {
+	held, outer := d.HeldEvents, t.message
+	for ; len(held) > 0; held = held[1:] {
+		f := held[0]
+		link := cmp.Or(t.Links.At(f.Link), &fsmpb.Link{Name: f.Link})
+		src := t.calls.Source(d.Switch, link, f.Epoch, f.Ordinal)
+		t.message = message{src: &src, verbatim: f.Verbatim, via: d.Id}
+		if !t.identified(f) {
+			if !all {
+				break
+			}
+			t.bindEndedCall(d, f.GetCall())
+		}
+		t.carry(f, t.src.SubjectOf(f.GetCall()))
+		t.deliver(f)
+	}
+	t.message = outer
+	if len(held) < len(d.HeldEvents) {
+		t.devices.Edit(t.Devices.At(state.DeviceKey(d.Switch, d.Id)), func(d *fsmpb.Device) { d.HeldEvents = held })
+	}
+	return len(held) == 0
+}
+
+// bindEndedCall identifies the call of an event that no snapshot explained, because the call had ended
+// by then: it is the device's only call that the model has lost too.
+func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
+	lost := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool {
+		return t.current(c) || state.ConnOf(t.Calls.At(c.Model), d.Id) != nil || callmodel.CompareLinkage(c.Linkage, e.Linkage) < 0
+	})
+	if name := e.GetSubject().GetCall(); len(lost) == 1 && !callmodel.CanStartCall(e.Type) && state.ValidName(name) && !t.current(t.byCallID(name)) && !t.modelKnows(name) {
+		t.bind(lost[0], name, 0)
+	}
+}
+
+// resyncWithin has a device compared with the switch after some time, at the latest.
+func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
+	key := state.DeviceKey(d.Switch, d.Id)
+	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
+		t.SetDeadline(fsmpb.DeadlineKind_STREAM, key, t.TimeMS+ms)
+	}
+}
+
+func (t *Relay) ResyncDue(key string) {
+	if d, ok := t.Devices.Get(key); ok && t.Relayed(d.Switch) {
+		t.release(t.devices.Edit(d, callmodel.MarkForResync), true)
+	}
+}
+
+// Holding yields the devices of a switch whose events wait for a snapshot.
+func Holding(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
+	return func(yield func(*fsmpb.Device) bool) {
+		for _, due := range state.Under(&s.Deadlines.Tree, state.DeadlineKey(fsmpb.DeadlineKind_STREAM, sw+state.Sep)) {
+			if d := s.Devices.At(due.Key); len(d.GetHeldEvents()) > 0 && !yield(d) {
+				return
+			}
+		}
+	}
+}
+
+// retiredFirst puts the calls that a transfer or conference retired before the others: its event
+// may also explain why the device has left the call that survived.
+func retiredFirst(calls []*fsmpb.RelayedCall) []*fsmpb.RelayedCall {
+	retired := slices.DeleteFunc(slices.Clone(calls), func(c *fsmpb.RelayedCall) bool { return c.Merger == nil })
+	return append(retired, slices.DeleteFunc(calls, func(c *fsmpb.RelayedCall) bool { return c.Merger != nil })...)
+}
+
+// repair is the repair of one device's stream.
+type repair struct {
+	*Relay
+	d     *fsmpb.Device
+	began uint64 // of the snapshot
+}
+
+// comparable reports whether the snapshot can be compared with the stream's view of a call. It
+// cannot if the stream carried an event of the call after the snapshot was requested, or if that
+// event may be on its way: the stream has no known gap, and another one is ahead.
+func (x repair) comparable(c *fsmpb.RelayedCall) bool {
+	p := state.PartIn(c, x.d.Id)
+	if p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began {
+		return false
+	}
+	ahead := func(o *fsmpb.RelayedPart) bool {
+		return o != p && o.TimeMs > x.TimeMS-lagMS && (p == nil || o.Type != fsmpb.EventType_DIVERTED && (o.Type != p.Type || o.Subject != p.Subject))
+	}
+	if !x.d.Gap && slices.ContainsFunc(c.Parts, ahead) {
+		x.resyncWithin(x.d, lagMS)
+		return false
+	}
+	return true
+}
+
+// clearAbsent ends a connection that the switch no longer has: by the transfer or conference that
+// another stream has carried, if that explains it.
+func (x repair) clearAbsent(c *fsmpb.RelayedCall, told map[uint64]*fsmpb.SnapshotCall) {
+	p, m := state.PartIn(c, x.d.Id), c.Merger
+	now, leaves := told[m.GetResultCall()], m.GetDevice() == p.GetDevice() && m.GetType() == fsmpb.EventType_TRANSFERRED
+	switch {
+	case !state.Present(p): // the merger of its other call took it along
+	case m == nil || now == nil && !leaves || x.carried(m):
+		x.clear(c, p)
+	default:
+		x.merge(m, now.GetState())
+	}
+}
+
+// carried reports whether the stream has had events of a merger's result since the merger, so
+// that it is too late to announce it.
+func (x repair) carried(m *fsmpb.CallChange) bool {
+	p := state.PartIn(x.RelayedCalls.At(m.ResultCall), x.d.Id)
+	return p != nil && (!state.Present(p) || m.ResultCall != m.Call && m.ResultCall != m.SecondaryCall)
+}
+
+// merge synthesises a transfer or conference, after which the device's state is to.
+func (x repair) merge(m *fsmpb.CallChange, to fsmpb.ConnectionState) {
+	own, result := x.d.Id, x.RelayedCalls.At(m.ResultCall)
+	model := x.Calls.At(result.GetModel())
+	ch := &fsmpb.CallChange{
+		Type: m.Type, Call: m.Call, Device: m.Device, Subject: state.DeviceParty(m.Device), Other: m.Other, Cause: m.Cause,
+		SecondaryCall: m.SecondaryCall, ResultCall: m.ResultCall, State: to, Reconstructed: true,
+	}
+	if m.SecondaryCall != 0 {
+		ch.SecondaryDevice = m.Device
+	}
+	mine := &fsmpb.NewConnection{Call: m.ResultCall, Device: own, Endpoint: state.DeviceParty(own)}
+	for _, id := range []uint64{m.Call, m.SecondaryCall} {
+		if p := state.PartIn(x.RelayedCalls.At(id), own); state.Present(p) {
+			if mine.OldCall != 0 && own != m.Device { // a party of both calls needs an item for each
+				ch.Connections = append(ch.Connections, proto.CloneOf(mine))
+			}
+			mine.Device = cmp.Or(p.Written, own)
+			mine.OldCall, mine.OldDevice = id, mine.Device
+			x.set(x.RelayedCalls.At(id), func(p *fsmpb.RelayedPart) { p.State, p.Others = fsmpb.ConnectionState_NULL, nil })
+		}
+	}
+	for _, y := range model.GetConnections() {
+		if y.Device != own && !callmodel.IsWithheld(model, y.Device) {
+			ch.Connections = append(ch.Connections, &fsmpb.NewConnection{Call: m.ResultCall, Device: cmp.Or(y.SwitchDevice, y.Device), Endpoint: state.DeviceParty(y.Device)})
+		}
+	}
+	if to != fsmpb.ConnectionState_NULL {
+		ch.Connections = append(ch.Connections, mine)
+		x.set(result, func(p *fsmpb.RelayedPart) { p.State, p.Written, p.Others = to, mine.Device, othersIn(model, own) })
+	}
+	x.synthesise(x.RelayedCalls.At(m.Call), own, ch)
+}
+
+func (x repair) set(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedPart)) *fsmpb.RelayedCall {
+	return x.edit(x.RelayedCalls.At(c.Id), func(c *fsmpb.RelayedCall) { change(editPart(c, x.d.Id)) })
+}
+
+// reconcile brings the stream's view of a call to what the snapshot says. The other parties are
+// compared only after a gap, since switches differ in which of their events they send.
+func (x repair) reconcile(c *fsmpb.RelayedCall, s *fsmpb.SnapshotCall, sure bool) {
+	own, p, model := x.d.Id, state.PartIn(c, x.d.Id), x.Calls.At(c.Model)
+	others := sure && model != nil && (x.d.Gap || !state.Present(p))
+	if s.State == fsmpb.ConnectionState_STATE_UNKNOWN || s.State == p.GetState() && !others || !x.comparable(c) {
+		return
+	}
+	calling := cmp.Or(s.Calling, callmodel.CallingOf(model))
+	caller := state.IsParty(model.GetCalling(), own) || state.IsParty(calling, own)
+	st := p.GetState()
+	step := func(e callmodel.Step, device, written string) {
+		ch := &fsmpb.CallChange{
+			Type: e.Type, Call: c.Id, Device: cmp.Or(written, device), Subject: state.DeviceParty(device), State: st, Cause: callmodel.CauseOf(e.Type), Reconstructed: true,
+			Calling: calling, Called: cmp.Or(s.Called, model.GetCalled()), LastRedirection: model.GetLastRedirection(), Linkage: cmp.Or(s.Linkage, c.Linkage),
+		}
+		if e.Type == fsmpb.EventType_CONNECTION_CLEARED {
+			ch.Cause = callmodel.CauseTerminated
+		}
+		if data := model.GetData(); !state.Present(p) && (data.GetCorrelator() != nil || data.GetUserData() != nil) {
+			ch.Data, ch.DataPresent = &fsmpb.CallData{Correlator: data.Correlator, UserData: data.UserData}, true
+		}
+		x.synthesise(c, own, ch)
+	}
+	if st != s.State && st != fsmpb.ConnectionState_STATE_UNKNOWN {
+		for _, e := range callmodel.StepsBetween(st, s.State, caller) {
+			st = e.To
+			step(e, own, p.GetWritten())
+		}
+	}
+	st = s.State
+	view := p.GetOthers()
+	if others {
+		for _, h := range view {
+			if state.ConnOf(model, h.Device) == nil && h.Device != p.Written && !callmodel.IsWithheld(model, h.Device) {
+				step(callmodel.Step{Type: fsmpb.EventType_CONNECTION_CLEARED, To: fsmpb.ConnectionState_NULL}, h.Device, state.ConnIn(model.Gone, h.Device).GetSwitchDevice())
+			}
+		}
+		for _, y := range model.Connections {
+			was := fsmpb.ConnectionState_NULL
+			if i := slices.IndexFunc(view, func(h *fsmpb.Hearer) bool { return h.Device == y.Device }); i >= 0 {
+				was = view[i].State
+			}
+			if y.Device == own || y.Device == p.GetWritten() || was == y.State || callmodel.IsWithheld(model, y.Device) || was == fsmpb.ConnectionState_NULL && (!caller || model.Merged) {
+				continue // a party that was there first has no event on this stream
+			}
+			for _, e := range callmodel.StepsBetween(was, y.State, false) {
+				step(e, y.Device, y.SwitchDevice)
+			}
+		}
+		view = othersIn(model, own)
+	}
+	x.set(c, func(p *fsmpb.RelayedPart) { p.State, p.Others = st, view })
+}
+
+func (t *Relay) synthesise(c *fsmpb.RelayedCall, device string, ch *fsmpb.CallChange) {
+	t.Counters.Repairs++
+	sw := c.GetSwitch()
+	if c == nil { // only in a repair, which is part of a fact
+		sw = t.src.Switch
+	}
+	t.emitEvent(sw, &fsmpb.RelayedEvent{Device: device, Type: ch.Type, Rebuilt: ch}, c)
+}
+
+// clear synthesises the end of a stream's own connection.
+func (t *Relay) clear(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart) {
+	t.synthesise(c, p.Device, &fsmpb.CallChange{
+		Type: fsmpb.EventType_CONNECTION_CLEARED, Call: c.Id, Device: cmp.Or(p.Written, p.Device), Subject: state.DeviceParty(p.Device),
+		Cause: callmodel.CauseTerminated, Linkage: c.Linkage, Reconstructed: true,
+	})
+	t.edit(t.RelayedCalls.At(c.Id), func(c *fsmpb.RelayedCall) {
+		p := editPart(c, p.Device)
+		p.State, p.Others = fsmpb.ConnectionState_NULL, nil
+	})
+}
+
+// Abandon ends a call on all streams because no link came back in time. If the switch still has
+// it, it gets a new ID.
+func (t *Relay) Abandon(c *fsmpb.RelayedCall) {
+	if !state.Ongoing(c) {
+		return
+	}
+	for _, p := range c.Parts {
+		if state.Present(p) {
+			t.clear(c, p)
+		}
+	}
+	t.edit(t.RelayedCalls.At(c.Id), func(c *fsmpb.RelayedCall) { c.Name = nil })
+}
+
+// returnToModel prepares the clients for the model's events: it ends the calls that the model
+// does not have under the same ID, and announces those that it has under another one.
+func (t *Relay) returnToModel(sw string) {
+	for _, d := range slices.Collect(Holding(t.Data, sw)) {
+		t.release(d, true)
+	}
+	for _, c := range state.OfSwitch(t.RelayedCalls.Values(), sw) {
+		for _, p := range c.Parts {
+			if !state.Present(p) || c.Model == c.Id && (state.ConnOf(t.Calls.At(c.Id), p.Device) != nil || t.calls.LeftRecently(t.goneFrom(c.Id, p.Device))) {
+				continue
+			}
+			t.clear(c, p)
+			m := t.Calls.At(c.Model)
+			for _, e := range callmodel.StepsBetween(fsmpb.ConnectionState_NULL, state.ConnOf(m, p.Device).GetState(), state.IsParty(m.GetCalling(), p.Device)) {
+				t.synthesise(c, p.Device, &fsmpb.CallChange{
+					Type: e.Type, Call: m.Id, Device: p.Device, State: e.To, Cause: callmodel.CauseOf(e.Type), Calling: callmodel.CallingOf(m), Called: m.Called, Reconstructed: true,
+				})
+			}
+		}
+	}
+	t.Discard(sw)
+}
+
+// goneFrom is a device's former connection in the model's call, live or retired.
+func (t *Relay) goneFrom(call uint64, device string) *fsmpb.Connection {
+	return cmp.Or(state.ConnIn(t.Calls.At(call).GetGone(), device), state.ConnIn(t.Tombstones.At(call).GetGone(), device))
+}
+
+// Repair compares a device's stream with a snapshot that the model has just applied, and
+// synthesises the events that the stream lacks.
+func (t *Relay) Repair(r callmodel.Comparison) {
+	key := state.DeviceKey(t.src.Switch, r.Device)
+	s, d := r.Snapshot, t.Devices.At(key)
+	final := !r.Conflict || d.Tries+1 >= t.Settings.SnapshotTries
+	if len(d.HeldEvents) > 0 {
+		if !t.release(d, final) {
+			return
+		}
+		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, state.DeviceKey(d.Switch, d.Id))
+	}
+	if !s.UnknownDevice && (!s.CallsKnown || s.Error != "") {
+		return
+	}
+	x := repair{Relay: t, d: t.Devices.At(key), began: s.Began}
+	var there []uint64
+	told := make(map[uint64]*fsmpb.SnapshotCall) // only looked up
+	ambiguous := false
+	for _, c := range s.Calls {
+		switch {
+		case c.GetState() == fsmpb.ConnectionState_NULL || !state.ValidName(c.Call):
+		case t.current(t.byCallID(c.Call)) || t.modelKnows(c.Call):
+			if id := t.resolve(c.Call, nil).Id; told[id] == nil {
+				there, told[id] = append(there, id), c
+			}
+		default:
+			ambiguous = true
+		}
+	}
+	for _, c := range retiredFirst(t.callsOf(d)) {
+		if c = t.RelayedCalls.At(c.Id); told[c.Id] == nil && (t.current(c) || !r.Ambiguous[c.Model] && (!ambiguous || final)) && x.comparable(c) {
+			x.clearAbsent(c, told)
+		}
+	}
+	for _, id := range there {
+		x.reconcile(t.RelayedCalls.At(id), told[id], !r.Conflict)
+	}
+	if x.d.Gap && final {
+		for _, ch := range x.d.Owed {
+			t.Counters.Repairs++
+			t.emitEvent(d.Switch, &fsmpb.RelayedEvent{Device: d.Id, Type: ch.Type, Agent: ch}, nil)
+		}
+		t.devices.Edit(t.Devices.At(key), func(d *fsmpb.Device) { d.Gap, d.Owed = false, nil })
+	}
+}

@@ -1,0 +1,72 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// systemStatus values (ECMA-323; ECMA-269 12.2.28 defines them).
+const (
+	StatusDisabled          = state.StatusDisabled
+	StatusPartiallyDisabled = state.StatusPartiallyDisabled
+	StatusEnabled           = state.StatusEnabled
+	StatusInitializing      = state.StatusInitializing
+	StatusMessagesLost      = state.StatusMessagesLost
+	StatusNormal            = state.StatusNormal
+	StatusOverloadImminent  = state.StatusOverloadImminent
+	StatusOverloadReached   = state.StatusOverloadReached
+	StatusOverloadRelieved  = state.StatusOverloadRelieved
+)
+
+// Switch finds a switch.
+func (s *State) Switch(name string) (*Switch, bool) { return s.data().Switches.Get(name) }
+
+// Switches yields the switches by name.
+func (s *State) Switches() iter.Seq[*Switch] { return s.data().Switches.Values() }
+
+// Link finds a link.
+func (s *State) Link(name string) (*Link, bool) { return s.data().Links.Get(name) }
+
+// Links yields the links by name.
+func (s *State) Links() iter.Seq[*Link] { return s.data().Links.Values() }
+
+// Emulates reports whether Holdline itself provides attached data, treatments and recording for a
+// switch, because the switch does not speak CSTA.
+func (s *State) Emulates(sw string) bool { return s.data().Emulates(sw) }
+
+// MonitorsAll reports whether a switch's monitor_all setting is in force.
+func (s *State) MonitorsAll(sw *Switch) bool { return s.data().MonitorsAll(sw) }
+
+// MonitorEpoch is the MonitoredEpoch of the devices that a switch reports on now, or 0.
+func MonitorEpoch(sw *Switch) uint64 { return state.MonitorEpoch(sw) }
+
+// NameEpoch is the epoch of the switch's call IDs that are valid now, or 0.
+func NameEpoch(sw *Switch) uint64 { return state.NameEpoch(sw) }
+
+// Inherits reports whether the fact with an ordinal carries monitors or call IDs into its epoch.
+func Inherits(h *fsmpb.Inheritance, ordinal uint64) bool { return links.Inherits(h, ordinal) }
+
+// Heard returns how many facts of a switch's event have been applied, and whether that is all of them.
+func (s *State) Heard(sw, event string) (parts uint32, whole bool) {
+	h := s.data().SeenEvents.At(s.data().SeenByID.At(state.EventKey(sw, event))) // no event has number 0
+	return h.GetParts(), h.GetWhole()
+}
+
+// Ahead is how far a subscription's sequence number b is ahead of a, or negative if it is behind.
+// The numbers wrap from 2147483647 to 1.
+func Ahead(a, b uint32) int { return links.Ahead(a, b) }
+
+// DefaultLinger is the default of a switch's option "linger", in ms.
+const DefaultLinger = links.DefaultLinger
+
+// LingerForever keeps the calls until a link returns.
+const LingerForever = links.LingerForever
+
+// Linger is how long a switch's calls are kept without a link, in ms.
+func Linger(s *Switch) int64 { return links.Linger(s) }
+
+// ParseLinger reads the option "linger": 0, forever, or whole numbers of h, m, s and ms, as in 1m30s.
+func ParseLinger(text string) (ms int64, ok bool) { return links.ParseLinger(text) }
