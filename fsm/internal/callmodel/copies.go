@@ -47,11 +47,16 @@ type newTransition struct {
 	by [1]string
 }
 
-// expectsCopies tells whether copies of a transition may still come. After a leader's death a hot standby brings those
-// that weren't in the log yet; of what a snapshot let us assume before it, none come.
+// expectsCopies reports whether copies of a transition may still arrive. After a failover, a hot
+// standby commits those that the log lacks; a reconstructed transition of an earlier epoch has none.
 func (src *Source) expectsCopies(tr *fsmpb.Transition) bool {
-	joined := src.Level >= state.LevelSites && (tr.Type == fsmpb.EventType_TRANSFERRED || tr.Type == fsmpb.EventType_CONFERENCED)
-	return tr.TimeMs >= src.TimeMS-src.Settings.TwinMs && (tr.Epoch == src.Epoch || joined || src.Level >= state.LevelLateCopies && !src.HasEventID && len(tr.Seen) > 0)
+	switch {
+	case tr.TimeMs < src.TimeMS-src.Settings.TwinMs:
+		return false
+	case tr.Epoch == src.Epoch, src.Level >= state.LevelSites && IsMerger(tr.Type):
+		return true
+	}
+	return src.Level >= state.LevelLateCopies && !src.HasEventID && len(tr.Seen) > 0
 }
 
 // skipEarlierTransitions notes that a device that joins now hears nothing of what was before.
@@ -73,13 +78,8 @@ func withSeen(tr *fsmpb.Transition, device string) *fsmpb.Transition {
 
 // absorbCopy recognises a copy of an event that is applied already, and takes from
 // it what the first copy lacked.
-func (src *Source) absorbCopy(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
-	i := src.findTransition(c, e.Type, dev, e.Via)
-	if i < 0 {
-		return false
-	}
+func (src *Source) absorbCopy(c *fsmpb.Call, i int, e *fsmpb.CallEvent, dev string) *fsmpb.Transition {
 	src.Counters.Twins++
-	src.verdict.CopyOf = c.Recent[i]
 	d := src.edit(c)
 	d.c.Recent = slices.Clone(d.c.Recent)
 	for j := 0; j <= i; j++ {
@@ -93,17 +93,12 @@ func (src *Source) absorbCopy(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) boo
 	}
 	d.completeFromCopy(e)
 	d.put()
-	return true
+	return c.Recent[i]
 }
 
 // reportsOwnExit tells whether an event was told by the monitor of the device that it takes out of the call.
 func reportsOwnExit(e *fsmpb.CallEvent, dev string) bool {
 	return dev == e.Via && removesSubject(e.Type)
-}
-
-// removesSubject tells whether the device that an event is about has no part in the call after it.
-func removesSubject(typ fsmpb.EventType) bool {
-	return Clears(typ) || typ == fsmpb.EventType_TRANSFERRED
 }
 
 // confirmExit notes of a call's former party that its own monitor told so. Each device hears the events of its call
@@ -126,16 +121,29 @@ func (src *Source) confirmExitOfEnded(b *fsmpb.Tombstone, device string) {
 	}
 }
 
+// findTransition returns the index in c.Recent of the oldest transition that an event copies and
+// that monitor via has not reported yet, or -1.
 func (src *Source) findTransition(c *fsmpb.Call, typ fsmpb.EventType, dev, via string) int {
-	// A party outside is connected as soon as the network is reached, and may ring
-	// after that: no copy of a ringing that a snapshot let us assume before.
-	rings := typ == fsmpb.EventType_DELIVERED && !src.Watched(c.Switch, dev) && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_CONNECTED
-	// Hold and retrieve take turns. If a snapshot let us assume one, and it isn't so any more, this is the next one.
-	next := src.Level >= state.LevelHoldAlternates && (typ == fsmpb.EventType_HELD && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_CONNECTED ||
-		typ == fsmpb.EventType_RETRIEVED && state.ConnOf(c, dev).GetState() == fsmpb.ConnectionState_HOLD)
+	onlyReported := src.supersedesReconstructed(c, typ, dev)
 	return slices.IndexFunc(c.Recent, func(tr *fsmpb.Transition) bool {
-		return !((rings || next) && len(tr.Seen) == 0) && tr.Type == typ && tr.Device == dev && src.expectsCopies(tr) && !slices.Contains(tr.Seen, via)
+		if onlyReported && len(tr.Seen) == 0 {
+			return false
+		}
+		return tr.Type == typ && tr.Device == dev && src.expectsCopies(tr) && !slices.Contains(tr.Seen, via)
 	})
+}
+
+// supersedesReconstructed reports whether an event is new although one of its type was reconstructed.
+func (src *Source) supersedesReconstructed(c *fsmpb.Call, typ fsmpb.EventType, dev string) bool {
+	switch now := state.ConnOf(c, dev).GetState(); typ {
+	case fsmpb.EventType_DELIVERED: // an external party is connected when the network is reached, and alerts later
+		return now == fsmpb.ConnectionState_CONNECTED && !src.Watched(c.Switch, dev)
+	case fsmpb.EventType_HELD: // Held and Retrieved alternate
+		return src.Level >= state.LevelHoldAlternates && now == fsmpb.ConnectionState_CONNECTED
+	case fsmpb.EventType_RETRIEVED:
+		return src.Level >= state.LevelHoldAlternates && now == fsmpb.ConnectionState_HOLD
+	}
+	return false
 }
 
 // reportedSinceMerger tells whether an event of this kind told of the device since the
@@ -146,7 +154,7 @@ func (src *Source) reportedSinceMerger(c *fsmpb.Call, typ fsmpb.EventType, dev s
 		switch tr := c.Recent[i]; {
 		case tr.Device == dev && tr.Type == typ:
 			return true
-		case tr.Type == fsmpb.EventType_TRANSFERRED || tr.Type == fsmpb.EventType_CONFERENCED:
+		case IsMerger(tr.Type):
 			return src.Level >= state.LevelOvertaken && typ == fsmpb.EventType_DELIVERED && slices.ContainsFunc(c.Recent[:i], func(o *fsmpb.Transition) bool {
 				return o.Type == typ && o.Device == dev && slices.Index(o.Seen, dev) == 0
 			})

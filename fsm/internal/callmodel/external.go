@@ -42,11 +42,6 @@ func (t *Calls) isAnonymousCaller(c *fsmpb.Call, device string) bool {
 	return !slices.ContainsFunc(c.Connections, other) && !slices.ContainsFunc(c.Gone, other)
 }
 
-// requiresConnection tells whether an event is about a party that is in the call already.
-func requiresConnection(typ fsmpb.EventType) bool {
-	return typ == fsmpb.EventType_CONNECTION_CLEARED || typ == fsmpb.EventType_HELD || typ == fsmpb.EventType_RETRIEVED
-}
-
 // resolveExternal is the party that an event is about, if nobody is known by the name dev
 // that its connection has there.
 func (src *Source) resolveExternal(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) string {

@@ -27,7 +27,8 @@ type merger struct {
 	reconstructed bool            // the switch sent no event of it
 }
 
-func (src *Source) applyMerger(e *fsmpb.CallEvent) {
+// applyMerger classifies and applies one copy of a Transferred or Conferenced.
+func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 	j := &merger{Source: src, e: e, controller: e.Device.GetId()}
 	if !state.IsDevice(e.Device) {
 		j.controller = src.deviceOf(nil, e.Subject.Device, nil)
@@ -35,43 +36,64 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) {
 	if !state.ValidName(j.controller) {
 		src.Counters.Illegal++
 		src.RequestSnapshots(e.Via)
-		return
+		return Verdict{Class: Unmatched, Deferred: true}
 	}
-	names := []string{e.Subject.Call, e.GetSecondaryOld().GetCall(), ResultCallID(j.e)}
+	oldIDs := []string{e.Subject.Call, e.GetSecondaryOld().GetCall()}
 	defer func() {
-		for _, n := range names[:2] {
-			src.confirmExitOfEnded(src.Tombstones.At(src.CallFor(src.Link.Name, n)), e.Via)
+		for _, id := range oldIDs {
+			src.confirmExitOfEnded(src.Tombstones.At(src.CallFor(src.Link.Name, id)), e.Via)
 		}
 	}()
-	for _, n := range names {
-		if c, ok := src.Calls.Get(src.calls.Resolve(src.Link.Name, n)); ok && src.absorbCopy(c, e, j.controller) {
-			src.applyRenaming(e.RenamedFrom, ResultCallID(j.e), e.Linkage)
-			if !j.hasUnmergedCall(c, names[:2]) {
-				return
+	var v Verdict
+	if c, i := j.findCopied(); c != nil {
+		v = Verdict{Class: Copy, CopyOf: src.absorbCopy(c, i, e, j.controller)}
+		src.applyRenaming(e.RenamedFrom, ResultCallID(e), e.Linkage)
+		if !j.hasUnmergedCall(c, oldIDs) {
+			return v
+		}
+	}
+	j.identifyOldCall(oldIDs[0])
+	j.identifyOldCall(oldIDs[1])
+	j.primary, j.secondary = j.oldCall(oldIDs[0]), j.oldCall(oldIDs[1])
+	switch {
+	case j.primary == nil && j.secondary == nil:
+		v.Class, v.Deferred = j.withoutLiveCall()
+	case j.primary != nil && j.secondary != nil && j.primary.Id == j.secondary.Id: // already merged
+		src.Counters.LateFacts++
+		v.Class = Late
+	default:
+		v.Class, v.Deferred = Merger, j.apply()
+	}
+	return v
+}
+
+// findCopied returns the call and the index of its transition that the event copies, or nil.
+func (j *merger) findCopied() (*fsmpb.Call, int) {
+	for _, id := range []string{j.e.Subject.Call, j.e.GetSecondaryOld().GetCall(), ResultCallID(j.e)} {
+		if c, ok := j.Calls.Get(j.calls.Resolve(j.Link.Name, id)); ok {
+			if i := j.findTransition(c, j.e.Type, j.controller, j.e.Via); i >= 0 {
+				return c, i
 			}
-			break
 		}
 	}
-	j.identifyOldCall(names[0])
-	j.identifyOldCall(names[1])
-	j.primary = j.oldCall(names[0])
-	j.secondary = j.oldCall(names[1])
-	if j.secondary != nil && j.primary != nil && j.secondary.Id == j.primary.Id {
-		src.Counters.LateFacts++ // they are one already
-		return
+	return nil, 0
+}
+
+// withoutLiveCall counts a merger of calls that have ended or are unknown. Unless it can be a late
+// copy, it requests snapshots.
+func (j *merger) withoutLiveCall() (class Class, deferred bool) {
+	if j.CallFor(j.Link.Name, j.e.Subject.Call) != 0 {
+		j.Counters.LateFacts++
+		class = Late
+	} else {
+		j.Counters.Illegal++
+		class = Unmatched
 	}
-	if j.primary == nil && j.secondary == nil {
-		if src.CallFor(src.Link.Name, e.Subject.Call) != 0 {
-			src.Counters.LateFacts++
-		} else {
-			src.Counters.Illegal++
-		}
-		if b, ok := src.Tombstones.Get(src.calls.Resolve(src.Link.Name, e.Subject.Call)); !ok || b.DueMs-src.Settings.TombstoneMs <= src.TimeMS-src.Settings.TwinMs {
-			src.RequestSnapshots(append(j.listed(), j.controller, e.Via)...)
-		}
-		return
+	if b, ok := j.Tombstones.Get(j.calls.Resolve(j.Link.Name, j.e.Subject.Call)); ok && j.endedRecently(b) {
+		return class, false
 	}
-	j.apply()
+	j.RequestSnapshots(append(j.listed(), j.controller, j.e.Via)...)
+	return class, true
 }
 
 // hasUnmergedCall tells whether a copy of an event names a call that the first copy didn't
@@ -183,7 +205,8 @@ func (j *merger) old() []*fsmpb.Call {
 	return slices.DeleteFunc([]*fsmpb.Call{j.primary, j.secondary, j.third}, func(c *fsmpb.Call) bool { return c == nil })
 }
 
-func (j *merger) apply() {
+// apply merges the calls, and reports whether it requested snapshots.
+func (j *merger) apply() bool {
 	j.resolveExternalParties()
 	j.clearUnlisted()
 	j.beginResult()
@@ -201,7 +224,7 @@ func (j *merger) apply() {
 	j.parties()
 	j.completeList()
 	j.mergeAttributes()
-	j.store()
+	return j.store()
 }
 
 // beginResult finds or mints the call that goes on.
@@ -285,7 +308,7 @@ func (j *merger) newCaller() *fsmpb.Party {
 }
 
 // store stores the result, retires the other calls into it and tells.
-func (j *merger) store() {
+func (j *merger) store() (deferred bool) {
 	r := j.d.c
 	ch := j.recordOf(j.e, j.controller, true)
 	ch.Call, ch.Reconstructed = r.Id, j.reconstructed
@@ -323,7 +346,8 @@ func (j *merger) store() {
 		j.edit(c).retire(r.Id)
 	}
 	unknown := func(x *fsmpb.Connection) bool { return x.State == fsmpb.ConnectionState_STATE_UNKNOWN }
-	if j.incomplete() || j.Level >= state.LevelPartialMergers && slices.ContainsFunc(r.Connections, unknown) {
+	deferred = j.incomplete() || j.Level >= state.LevelPartialMergers && slices.ContainsFunc(r.Connections, unknown)
+	if deferred {
 		j.RequestSnapshots(append(j.listed(), j.e.Via)...)
 	}
 	switch {
@@ -334,6 +358,7 @@ func (j *merger) store() {
 	default:
 		j.edit(r).end(j.e.Cause)
 	}
+	return deferred
 }
 
 // inProgress tells whether a connection may still lead to another device.

@@ -128,3 +128,6 @@ func (src *Source) SubjectOf(e *fsmpb.CallEvent) string {
 	e = src.correctSubject(c, e)
 	return src.resolveExternal(c, e, src.subjectDevice(c, e))
 }
+
+// differentDevices reports whether two parties are known, and not the same.
+func differentDevices(p, q *fsmpb.Party) bool { return state.BothKnown(p, q) && p.Id != q.Id }

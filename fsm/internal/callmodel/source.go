@@ -22,16 +22,7 @@ type Source struct {
 	HasEventID bool // the switch sends the event once, for all its devices
 	Sequenced  bool // the event is ordered only within one device's subscription
 
-	audit   bool // the fact is a snapshot that stuck-call detection requested
-	verdict Verdict
-}
-
-// Verdict is the model's conclusion about a call event. The zero Verdict means that the event was
-// applied or discarded.
-type Verdict struct {
-	CopyOf    *fsmpb.Transition // another monitor's copy of the event has caused this transition
-	Deferred  bool              // snapshots were requested to settle the event's effect
-	Ambiguous bool              // the event may continue one of several calls
+	audit bool // the fact is a snapshot that stuck-call detection requested
 }
 
 // Source returns the source of a fact of switch sw.
@@ -73,7 +64,6 @@ func (src *Source) PrivateEvent(e *fsmpb.PrivateEvent) {
 // RequestSnapshots leaves it to snapshots of the devices to say what an event did that
 // can't be applied. A snapshot that was asked for before it settles nothing.
 func (src *Source) RequestSnapshots(devices ...string) {
-	src.verdict.Deferred = true
 	for _, id := range devices {
 		if d, ok := src.DeviceByID(src.Switch, id); ok {
 			src.devices.Edit(d, func(d *fsmpb.Device) {

@@ -133,7 +133,8 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 	if len(d.Owed) > 0 && f.GetAgent() != nil {
 		d = t.devices.Edit(d, func(d *fsmpb.Device) { d.Owed = nil })
 	}
-	if len(d.HeldEvents) > 0 || v.Deferred && !t.identified(f) && (v.Ambiguous || t.hasUnidentifiedCall(d)) {
+	needsSnapshot := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
+	if len(d.HeldEvents) > 0 || needsSnapshot {
 		t.hold(d, f)
 		return
 	}

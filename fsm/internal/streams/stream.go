@@ -92,7 +92,7 @@ func (t *Relay) carry(f *fsmpb.Fact, subject string) {
 	if !state.ValidName(e.GetSubject().GetCall()) {
 		return
 	}
-	if e.Type == fsmpb.EventType_TRANSFERRED || e.Type == fsmpb.EventType_CONFERENCED {
+	if callmodel.IsMerger(e.Type) {
 		t.carryMerger(e, subject)
 		return
 	}
