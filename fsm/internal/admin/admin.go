@@ -63,7 +63,11 @@ func NewProvisioning(txn *state.Txn, w Tables, d Deps) *Provisioning {
 
 // needsQuorum tells whether a command changes what has to outlast an island, and so needs the cluster.
 func needsQuorum(c *fsmpb.Command) bool {
-	return IsConfiguration(c) || c.GetDrainNode() != nil || c.GetDeleteNode() != nil || c.GetPutToken() != nil || c.GetRevokeToken() != nil || c.GetDraftPlan() != nil
+	switch c.Kind.(type) {
+	case *fsmpb.Command_DrainNode, *fsmpb.Command_DeleteNode, *fsmpb.Command_PutToken, *fsmpb.Command_RevokeToken, *fsmpb.Command_DraftPlan:
+		return true
+	}
+	return IsConfiguration(c)
 }
 
 // RefuseOnIsland refuses a command whose effect would be lost when this island ends.

@@ -34,12 +34,18 @@ func agentState(typ fsmpb.EventType) fsmpb.AgentState {
 	return fsmpb.AgentState_AGENT_STATE_UNKNOWN
 }
 
+// matchesAgent reports whether an agent has an ID and a group. An empty one matches all.
+func matchesAgent(a *fsmpb.Agent, id, group string) bool {
+	return (id == "" || a.AgentId == id) && (group == "" || a.Group == group)
+}
+
 // AgentEvent applies an agent event. One that changes nothing is a copy and is
 // not told again.
 func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	st := agentState(e.Type)
-	told, off := st != fsmpb.AgentState_AGENT_STATE_UNKNOWN, e.Type == fsmpb.EventType_AGENT_LOGGED_OFF
-	if !told && !off && e.Type != fsmpb.EventType_AGENT_LOGGED_ON || len(e.AgentId) > state.MaxName || len(e.Group) > state.MaxName {
+	hasState, off := st != fsmpb.AgentState_AGENT_STATE_UNKNOWN, e.Type == fsmpb.EventType_AGENT_LOGGED_OFF
+	known := hasState || off || e.Type == fsmpb.EventType_AGENT_LOGGED_ON
+	if !known || len(e.AgentId) > state.MaxName || len(e.Group) > state.MaxName {
 		src.Counters.Illegal++
 		return
 	}
@@ -51,21 +57,17 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	if src.Level >= state.LevelControl && len(e.Reason) <= state.MaxName {
 		reason = e.Reason
 	}
-	// An event that doesn't name the agent or the group is about each one.
-	about := func(agent, group string) bool {
-		return (e.AgentId == "" || agent == e.AgentId) && (e.Group == "" || group == e.Group)
-	}
 	var agents []*fsmpb.Agent
 	changed, found := false, false
 	for _, a := range d.Agents {
-		if about(a.AgentId, a.Group) {
+		if matchesAgent(a, e.AgentId, e.Group) {
 			found = true
 			if off {
 				changed = true
 				continue
 			}
 			next := &fsmpb.Agent{AgentId: a.AgentId, Group: a.Group, State: a.State, LoggedOn: true, Pending: a.Pending, Reason: a.Reason, Cause: a.Cause}
-			if told {
+			if hasState {
 				next.State, next.Pending, next.Reason, next.Cause = st, e.Pending, reason, e.Cause
 			}
 			changed = changed || !proto.Equal(a, next)
@@ -206,7 +208,7 @@ func (t *Devices) SetPendingAgentState(sw string, r *fsmpb.Request) {
 	}
 	want := slices.Clone(d.Agents)
 	for i, a := range want {
-		if (r.AgentId == "" || a.AgentId == r.AgentId) && (r.Group == "" || a.Group == r.Group) && a.State != next {
+		if matchesAgent(a, r.AgentId, r.Group) && a.State != next {
 			want[i] = proto.CloneOf(a)
 			want[i].Pending = next
 		}

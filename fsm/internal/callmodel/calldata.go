@@ -212,7 +212,8 @@ func (d *draft) copyConsultedData(device string) {
 		}
 		// The switch may tell of the consultation before it tells of the hold.
 		held, bestHeld := x.State == fsmpb.ConnectionState_HOLD, best != nil && best.State == fsmpb.ConnectionState_HOLD
-		if best == nil || held && !bestHeld || held == bestHeld && x.SinceMs >= best.SinceMs {
+		newer := held == bestHeld && x.SinceMs >= best.GetSinceMs()
+		if best == nil || held && !bestHeld || newer {
 			from, best = c, x
 		}
 	}

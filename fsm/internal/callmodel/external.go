@@ -33,7 +33,8 @@ func (t *Calls) soleUnnamedExternal(c *fsmpb.Call) string {
 // isAnonymousCaller tells whether a device that has no part in a call is its caller, whom the
 // switch doesn't identify: he is there from the beginning, and no event said so.
 func (t *Calls) isAnonymousCaller(c *fsmpb.Call, device string) bool {
-	if t.Level < state.LevelExternalParties || c.Calling == nil || state.IsDevice(c.Calling) || !state.ValidName(device) || !t.External(c.Switch, device) {
+	anonymous := c.Calling != nil && !state.IsDevice(c.Calling)
+	if t.Level < state.LevelExternalParties || !anonymous || !state.ValidName(device) || !t.External(c.Switch, device) {
 		return false
 	}
 	other := func(x *fsmpb.Connection) bool { // it may be he

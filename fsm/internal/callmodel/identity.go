@@ -126,7 +126,7 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 		return linked > 0
 	case state.BothKnown(c.Calling, e.Calling) && c.Calling.Id == e.Calling.Id:
 		return true
-	case state.ConnOf(c, dev) == nil && state.ConnIn(c.Gone, dev) == nil, state.BothKnown(c.Calling, e.Calling) && !c.Merged:
+	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
 	}
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
@@ -222,7 +222,7 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 	if state.BothKnown(c.Calling, e.Calling) && !sameCaller && state.ConnOf(c, e.Calling.Id) == nil {
 		return -1
 	}
-	passedOn := state.IsDevice(e.LastRedirection) && (state.ConnOf(c, e.LastRedirection.Id) != nil || state.ConnIn(c.Gone, e.LastRedirection.Id) != nil)
+	passedOn := state.IsDevice(e.LastRedirection) && wasInCall(c, e.LastRedirection.Id)
 	switch {
 	case x != nil && x.State != fsmpb.ConnectionState_ALERTING && x.State != fsmpb.ConnectionState_QUEUED_STATE:
 		return -1
@@ -230,7 +230,7 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 		return 1
 	case x != nil, passedOn:
 		return 0
-	case sameCaller && (src.calls.transferredBy(c, e.Calling) || state.ConnOf(c, e.Calling.Id) != nil) && (!state.BothKnown(c.Called, e.Called) || c.Called.Id == e.Called.Id):
+	case sameCaller && (src.calls.transferredBy(c, e.Calling) || state.ConnOf(c, e.Calling.Id) != nil) && !differentDevices(c.Called, e.Called):
 		return 0 // it may have gone on more than once
 	}
 	return -1

@@ -286,8 +286,8 @@ func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
 		return 0 // it may have gone on to another device
 	}
 	other := func(x *fsmpb.Connection) bool { return x.Device != r.device }
-	if slices.ContainsFunc(c.Connections, other) || slices.ContainsFunc(c.Gone, other) ||
-		state.IsDevice(c.Calling) && c.Calling.Id != r.device || state.IsDevice(c.Called) && c.Called.Id != r.device {
+	far := func(p *fsmpb.Party) bool { return state.IsDevice(p) && p.Id != r.device }
+	if slices.ContainsFunc(c.Connections, other) || slices.ContainsFunc(c.Gone, other) || far(c.Calling) || far(c.Called) {
 		return -1
 	}
 	return 0
@@ -314,7 +314,7 @@ func (r *resync) sameDetails(s *snapshotCall, c *fsmpb.Call) bool {
 	if r.matchFarParty(s, c) <= 0 && len(s.others) > 0 {
 		return false
 	}
-	if state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id || state.BothKnown(s.Called, c.Called) && s.Called.Id != c.Called.Id {
+	if differentDevices(s.Calling, c.Calling) || differentDevices(s.Called, c.Called) {
 		return false
 	}
 	a, b := s.GetData().GetCorrelator(), c.GetData().GetCorrelator()

@@ -268,12 +268,13 @@ func (j *merger) mergeAttributes() {
 		r.Calling = j.newCaller()
 	}
 	r.Withheld = slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return c.Withheld && c.Calling.GetId() == r.Calling.GetId() })
-	keeps := j.Level >= state.LevelConferenceKeepsCalled && j.e.Type == fsmpb.EventType_CONFERENCED && state.IsDevice(r.Called) && (j.stays[j.controller] || !state.IsParty(r.Called, j.controller))
+	calledLeaves := state.IsParty(r.Called, j.controller) && !j.stays[j.controller]
+	keeps := j.Level >= state.LevelConferenceKeepsCalled && j.e.Type == fsmpb.EventType_CONFERENCED && state.IsDevice(r.Called) && !calledLeaves
 	switch {
 	case keeps: // a conference changes nothing of whom the caller dialled
 	case j.secondary != nil && state.IsDevice(j.secondary.Called) && j.stays[j.secondary.Called.Id]:
 		r.Called = j.secondary.Called
-	case state.IsParty(r.Called, j.controller) && !j.stays[j.controller] && state.IsDevice(j.e.Other):
+	case calledLeaves && state.IsDevice(j.e.Other):
 		r.Called = j.e.Other
 	}
 	if j.e.Type == fsmpb.EventType_TRANSFERRED {
@@ -383,6 +384,9 @@ func (j *merger) mayReachDevice(r *fsmpb.Call) bool {
 // incomplete tells whether one of the joined calls was not known, so that
 // snapshots must say more of the parties.
 func (j *merger) incomplete() bool {
-	return j.primary == nil || j.secondary == nil && j.e.GetSecondaryOld().GetCall() != "" &&
-		j.e.SecondaryOld.Call != j.e.Subject.Call && j.calls.Resolve(j.Link.Name, j.e.SecondaryOld.Call) != j.primary.Id
+	if j.primary == nil {
+		return true
+	}
+	id := j.e.GetSecondaryOld().GetCall()
+	return j.secondary == nil && id != "" && id != j.e.Subject.Call && j.calls.Resolve(j.Link.Name, id) != j.primary.Id
 }

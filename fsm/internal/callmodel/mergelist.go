@@ -120,8 +120,7 @@ func (j *merger) oldEnd(i *fsmpb.ListItem) (*fsmpb.Call, string) {
 	find := func(c *fsmpb.Call) string {
 		id := j.DeviceID(j.Switch, o.GetDevice())
 		for _, x := range c.GetConnections() {
-			if x.Device == id || x.SwitchDevice != "" && x.SwitchDevice == o.GetDevice() ||
-				state.IsDevice(i.GetEndpoint()) && x.Device == i.Endpoint.Id {
+			if x.Device == id || x.SwitchDevice != "" && x.SwitchDevice == o.GetDevice() || state.IsParty(i.GetEndpoint(), x.Device) {
 				return x.Device
 			}
 		}

@@ -91,5 +91,5 @@ func (r *resync) sameCaller(s *snapshotCall, c *fsmpb.Call) bool {
 	default: // who transferred a call has left it
 		same = r.calls.transferredBy(c, p) && !slices.Contains(s.others, p.Id)
 	}
-	return same && (!state.BothKnown(s.Called, c.Called) || s.Called.Id == c.Called.Id)
+	return same && !differentDevices(s.Called, c.Called)
 }

@@ -19,8 +19,9 @@ func (src *Source) resolveParty(sw string, p *fsmpb.Party) {
 // aliases; false if it doesn't say which call it is about, or says it in too many
 // bytes. The event itself stays as it was: a hot standby compares it with its own.
 func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
-	if !state.ValidName(e.GetSubject().GetCall()) || len(e.Subject.Device) > state.MaxName || len(e.Via) > state.MaxName ||
-		len(e.GetSecondaryOld().GetCall()) > state.MaxName || len(e.GetSecondaryOld().GetDevice()) > state.MaxName || len(e.Linkage) > state.MaxName {
+	second := e.GetSecondaryOld()
+	longest := max(len(e.GetSubject().GetDevice()), len(e.GetVia()), len(second.GetCall()), len(second.GetDevice()), len(e.GetLinkage()))
+	if !state.ValidName(e.GetSubject().GetCall()) || longest > state.MaxName {
 		return e, false
 	}
 	alias := func(p *fsmpb.Party) bool {
@@ -33,7 +34,7 @@ func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 			src.resolveParty(src.Switch, p)
 		}
 	}
-	if src.Level >= state.LevelCallerAsSubject && (e.Type == fsmpb.EventType_DELIVERED || e.Type == fsmpb.EventType_ESTABLISHED) && state.IsDevice(e.Device) {
+	if src.Level >= state.LevelCallerAsSubject && reachesCallee(e.Type) && state.IsDevice(e.Device) {
 		// Some switches name the caller's connection, though another device alerts or
 		// answers.
 		if caller := src.DeviceID(src.Switch, e.Subject.Device); e.Device.Id != caller && state.IsParty(e.Calling, caller) {
@@ -46,7 +47,8 @@ func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 
 // correctSubject is resolveEvent for a caller who gives no number: the call knows his connection.
 func (src *Source) correctSubject(c *fsmpb.Call, e *fsmpb.CallEvent) *fsmpb.CallEvent {
-	if src.Level < state.LevelAnonymousSubject || e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_ESTABLISHED || !state.IsDevice(e.Device) || e.Device.Id == e.Subject.Device || src.External(src.Switch, e.Device.Id) {
+	aboutAnother := state.IsDevice(e.Device) && e.Device.Id != e.Subject.Device
+	if src.Level < state.LevelAnonymousSubject || !reachesCallee(e.Type) || !aboutAnother || src.External(src.Switch, e.Device.Id) {
 		return e
 	}
 	if id := src.deviceOf(c, e.Subject.Device, e.Device); id != e.Device.Id && src.External(src.Switch, id) {

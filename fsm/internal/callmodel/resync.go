@@ -160,7 +160,9 @@ func (r *resync) expected(s *snapshotCall) *draft {
 	}
 	var made []*fsmpb.Call
 	for _, id := range r.CallsWithTrait(state.PartyTrait(r.Switch, state.AsCaller, s.Calling)) {
-		if c := r.Calls.At(id); state.IsDevice(s.Called) && state.IsParty(c.Called, s.Called.Id) && len(c.Connections) == 0 && len(c.Gone) == 0 && !hasCurrentID(c, r.Source) {
+		c := r.Calls.At(id)
+		noEventYet := len(c.Connections) == 0 && len(c.Gone) == 0
+		if noEventYet && state.IsDevice(s.Called) && state.IsParty(c.Called, s.Called.Id) && !hasCurrentID(c, r.Source) {
 			made = append(made, c)
 		}
 	}
@@ -188,7 +190,7 @@ func (r *resync) endedWith(linkage string) (id uint64) {
 // reconcile makes a call what the snapshot says of it.
 func (r *resync) reconcile(d *draft, s *snapshotCall) {
 	c := d.c
-	if r.Level >= state.LevelCallIDReuse && s.Detailed && !c.Merged && state.BothKnown(s.Calling, c.Calling) && !slices.ContainsFunc(s.Parties, func(p *fsmpb.SnapshotParty) bool { return r.partyOf(c, p) == c.Calling.Id }) {
+	if r.Level >= state.LevelCallIDReuse && r.lacksCaller(s, c) {
 		c.Calling = s.Calling // the name is another call's by now
 		updateParty(&c.Called, s.Called)
 	}
@@ -232,6 +234,12 @@ func (r *resync) reconcile(d *draft, s *snapshotCall) {
 	}
 }
 
+// lacksCaller reports whether a snapshot lists all parties of a call, and the model's caller is not among them.
+func (r *resync) lacksCaller(s *snapshotCall, c *fsmpb.Call) bool {
+	isCaller := func(p *fsmpb.SnapshotParty) bool { return r.partyOf(c, p) == c.Calling.Id }
+	return s.Detailed && !c.Merged && state.BothKnown(s.Calling, c.Calling) && !slices.ContainsFunc(s.Parties, isCaller)
+}
+
 // farEnd gives a call that is new to us its other end, if the snapshot names it
 // and won't list it: nothing else will tell of an outside party.
 func (r *resync) farEnd(d *draft, s *snapshotCall) {
@@ -265,7 +273,8 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 		return
 	}
 	caller := state.IsParty(d.c.Calling, p.device)
-	if x == nil && (caller && len(d.c.Connections) == 0 && p.device != r.device && !r.Watched(d.c.Switch, p.device) || p.state != fsmpb.ConnectionState_ALERTING && r.calls.isAnonymousCaller(d.c, p.device)) {
+	unwatchedCaller := caller && len(d.c.Connections) == 0 && p.device != r.device && !r.Watched(d.c.Switch, p.device)
+	if x == nil && (unwatchedCaller || p.state != fsmpb.ConnectionState_ALERTING && r.calls.isAnonymousCaller(d.c, p.device)) {
 		d.set(p.device, p.written, p.state)
 		return
 	}
@@ -346,7 +355,10 @@ func (r *resync) conclude() {
 	r.devices.Put(d)
 	for _, id := range d.Calls {
 		c, ok := r.Calls.Get(id)
-		if ok && c.Epoch != r.Epoch && !r.ambiguous[id] && (r.detailed[id] || r.allVerified(c)) {
+		if !ok || c.Epoch == r.Epoch || r.ambiguous[id] {
+			continue
+		}
+		if r.detailed[id] || r.allVerified(c) {
 			r.calls.Edit(c, func(c *fsmpb.Call) { c.Epoch = r.Epoch })
 		}
 	}

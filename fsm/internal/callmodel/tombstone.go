@@ -80,8 +80,8 @@ const lingerMemory = 24 * state.Hour
 // lingeredCall finds the newest call that ended by lingering and is, by its name or
 // its linkage ID, one that the switch still has at a device; 0 if there is none.
 func (src *Source) lingeredCall(name, linkage, device string) uint64 {
-	if b, ok := src.Tombstones.Get(src.CallFor(src.Link.Name, name)); ok && b.Lingered && b.Switch == src.Switch &&
-		CompareLinkage(b.Linkage, linkage) >= 0 && state.ConnIn(b.Gone, device) != nil {
+	b := src.Tombstones.At(src.CallFor(src.Link.Name, name))
+	if b.GetLingered() && b.Switch == src.Switch && CompareLinkage(b.Linkage, linkage) >= 0 && state.ConnIn(b.Gone, device) != nil {
 		return b.Call
 	}
 	return 0

@@ -88,8 +88,7 @@ func (t *Routes) shareOf(r *fsmpb.Route, routers int) int64 {
 // awaitsRouter reports whether a router of the route point has a session but no connection.
 func (t *Routes) awaitsRouter(r *fsmpb.Route) bool {
 	return state.Any(t.Registrations.Values(), func(g *fsmpb.RouteRegistration) bool {
-		return g.Switch == r.Switch && (g.Device == "" || g.Device == r.Device) &&
-			(g.Pending || t.Sessions.At(g.Session).GetAttachment() != g.Attachment)
+		return serves(g, r) && (g.Pending || t.Sessions.At(g.Session).GetAttachment() != g.Attachment)
 	})
 }
 
@@ -111,7 +110,8 @@ func (t *Routes) routerAvailable(g *fsmpb.RouteRegistration) {
 // TreatmentChanged suspends a router's reply time while a treatment plays, and starts it again afterwards.
 func (t *Routes) TreatmentChanged(c *fsmpb.Call, device string, playing bool) {
 	for _, r := range state.OfSwitch(t.Routes.Values(), c.Switch) {
-		if !r.Durable || r.Selected || r.Device != device || t.calls.Successor(r.Call) != c.Id || r.Registration == 0 && r.DueMs == 0 {
+		waitsHere := r.Durable && !r.Selected && r.Device == device && t.calls.Successor(r.Call) == c.Id
+		if unrouted := r.Registration == 0 && r.DueMs == 0; !waitsHere || unrouted {
 			continue
 		}
 		r = proto.CloneOf(r)

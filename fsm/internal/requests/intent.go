@@ -39,8 +39,9 @@ type Intents struct {
 // certain that the switch can't do it.
 func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	relayed := t.Level >= state.LevelRelay && in.GetRelay() != nil
-	if in == nil || !clientService(in.Service) || in.Service == fsmpb.Service_RELAYED && !relayed ||
-		in.Service >= fsmpb.Service_PLAY_MESSAGE && !t.Emulates(a.Session.Switch) {
+	needsRelay, needsEmulation := in.GetService() == fsmpb.Service_RELAYED, in.GetService() >= fsmpb.Service_PLAY_MESSAGE
+	unavailable := needsRelay && !relayed || needsEmulation && !t.Emulates(a.Session.Switch)
+	if !clientService(in.GetService()) || unavailable {
 		return t.Fail(a, "operation", "serviceNotSupported")
 	}
 	sw := a.Session.Switch

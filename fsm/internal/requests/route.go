@@ -124,6 +124,11 @@ func (t *Routes) Drop(id uint64) {
 	t.ClearDeadline(fsmpb.DeadlineKind_ROUTE, state.Decimal(id))
 }
 
+// serves reports whether a registration covers a dialogue's route point.
+func serves(g *fsmpb.RouteRegistration, r *fsmpb.Route) bool {
+	return g.Switch == r.Switch && (g.Device == "" || g.Device == r.Device)
+}
+
 // routersLeft lists the routers that can be asked: registered for the route
 // point by an attachment that is still there, and not asked yet.
 func (t *Routes) routersLeft(r *fsmpb.Route) []*fsmpb.RouteRegistration {
@@ -132,8 +137,9 @@ func (t *Routes) routersLeft(r *fsmpb.Route) []*fsmpb.RouteRegistration {
 	site := t.SiteOf(point)
 	for g := range t.Registrations.Values() {
 		s, ok := t.Sessions.Get(g.Session)
-		if ok && g.Switch == r.Switch && (g.Device == "" || g.Device == r.Device) && !g.Pending &&
-			(s.Site == "" || s.Site == site) && s.Attachment != 0 && s.Attachment == g.Attachment && !slices.Contains(r.Tried, g.Id) {
+		connected := ok && !g.Pending && s.Attachment != 0 && s.Attachment == g.Attachment
+		atSite := s.GetSite() == "" || s.GetSite() == site
+		if connected && atSite && serves(g, r) && !slices.Contains(r.Tried, g.Id) {
 			left = append(left, g)
 		}
 	}

@@ -130,8 +130,10 @@ func (t *Monitors) objectAtLimit(m *fsmpb.Monitor) bool {
 // unclaimed finds the oldest unclaimed monitor of the session that equals m.
 func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
 	equal := func(o *fsmpb.Monitor) bool {
-		return o != nil && o.Session == m.Session && !o.Claimed && !o.Pending &&
-			o.Device == m.Device && o.Call == m.Call && o.Type == m.Type && o.RawFilter == m.RawFilter
+		if o == nil || o.Session != m.Session || o.Claimed || o.Pending {
+			return false
+		}
+		return o.Device == m.Device && o.Call == m.Call && o.Type == m.Type && o.RawFilter == m.RawFilter
 	}
 	if m.Call != 0 {
 		for _, x := range t.Calls.At(m.Call).GetFollowers() {

@@ -43,7 +43,8 @@ func (t *SignOns) Apply(c *fsmpb.SignOns) state.Result {
 	}
 	for _, i := range c.Items {
 		d, ok := t.Device(i.GetSwitch(), i.GetDevice())
-		if !ok || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH || d.ServiceFrom != i.From || !state.ValidName(i.By) || !state.ValidName(i.Site) {
+		accepted := ok && d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH && d.ServiceFrom == i.From
+		if !accepted || !state.ValidName(i.By) || !state.ValidName(i.Site) {
 			continue
 		}
 		o := &fsmpb.SignOn{Switch: d.Switch, Device: d.Id, By: i.By, Site: i.Site, DueMs: t.TimeMS + min(i.LifeMs, maxLife)}
@@ -198,8 +199,9 @@ func (t *SignOns) SiteRenamed(from, to string, known bool) {
 // after the sign-on with the number since.
 func (t *SignOns) ImportFromIsland(o *fsmpb.SignOn, since uint64) {
 	d, ok := t.DeviceByID(o.Switch, o.Device)
-	if !ok || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH || o.DueMs != 0 && o.DueMs <= t.TimeMS ||
-		state.Any(t.SignOnsOf(d), func(x *fsmpb.SignOn) bool { return x.Order > since && x.Site != o.Site }) {
+	expired := o.DueMs != 0 && o.DueMs <= t.TimeMS
+	moved := func(x *fsmpb.SignOn) bool { return x.Order > since && x.Site != o.Site }
+	if !ok || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH || expired || state.Any(t.SignOnsOf(d), moved) {
 		return
 	}
 	if t.SignOns.At(state.SignOnKey(o)) == nil && o.Order <= since { // it ended here, and went on there: it is as old as it was

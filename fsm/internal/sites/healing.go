@@ -17,8 +17,8 @@ const maxParts = 4096
 
 // Part keeps a part, and forgets those of an earlier attempt.
 func (t *Islands) Part(p *fsmpb.IslandPart) state.Result {
-	switch {
-	case t.Level < state.LevelSites || t.Island != nil || !state.OfIsland(p.Island) || p.N == 0 || p.N > maxParts:
+	switch valid := state.OfIsland(p.Island) && p.N > 0 && p.N <= maxParts; {
+	case t.Level < state.LevelSites || t.Island != nil || !valid:
 		return state.Refuse("operation", "invalidParameterValue", "part %d of island %d of node %.40q: it can't be one", p.N, p.Island, p.Node)
 	case t.Nodes.At(p.Node) == nil:
 		return state.Refuse("operation", "objectNotKnown", "take in the island of node %.40q: it is no member", p.Node)

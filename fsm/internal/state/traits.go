@@ -53,8 +53,8 @@ func traitsOf(c *fsmpb.Call) []string {
 // sameTraits tells whether two states of a call are found by the same.
 func sameTraits(a, b *fsmpb.Call) bool {
 	same := func(p, q *fsmpb.Party) bool { return IsDevice(p) == IsDevice(q) && (!IsDevice(p) || p.Id == q.Id) }
-	return a.Switch == b.Switch && a.Merged == b.Merged && same(a.Calling, b.Calling) && (!a.Merged || same(a.LastRedirection, b.LastRedirection)) &&
-		a.Linkage == b.Linkage && slices.Equal(a.Joined, b.Joined)
+	sameParties := a.Merged == b.Merged && same(a.Calling, b.Calling) && (!a.Merged || same(a.LastRedirection, b.LastRedirection))
+	return a.Switch == b.Switch && sameParties && a.Linkage == b.Linkage && slices.Equal(a.Joined, b.Joined)
 }
 
 // indexTraits keeps the traits in step with a call that changes from old to c; either may be

@@ -81,13 +81,13 @@ func (t *Relay) current(c *fsmpb.RelayedCall) bool {
 func (t *Relay) identified(f *fsmpb.Fact) bool {
 	e := f.GetCall()
 	return !slices.ContainsFunc([]string{e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall()}, func(name string) bool {
-		return name != "" && !t.current(t.byCallID(name)) && !t.modelKnows(name)
+		return name != "" && !t.knows(name)
 	})
 }
 
-// modelKnows reports whether the model has confirmed a name in the present fact's epoch.
-func (t *Relay) modelKnows(name string) bool {
-	return t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
+// knows reports whether a switch's call ID is bound, or known to the model, in the fact's epoch.
+func (t *Relay) knows(name string) bool {
+	return t.current(t.byCallID(name)) || t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
 }
 
 // idOf is the clients' ID for a name of the present fact's link.
@@ -115,7 +115,7 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	}
 	c := t.byCallID(name)
 	switch same := t.RelayedCalls.At(model); {
-	case c != nil && (model == 0 || model == c.Model || t.current(c) && !t.reused(c, model, e)):
+	case c != nil && (model == 0 || model == c.Model), c != nil && t.current(c) && !t.reused(c, model, e):
 		return t.bind(c, name, model)
 	case model != 0 && same == nil:
 		return t.bind(&fsmpb.RelayedCall{Id: model, Switch: src.Switch}, name, model)
@@ -190,7 +190,8 @@ func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
 func Unmodelled(s *state.Data, sw string) iter.Seq[*fsmpb.RelayedCall] {
 	return func(yield func(*fsmpb.RelayedCall) bool) {
 		for _, c := range s.RelayedCalls.All() {
-			if c.Switch == sw && c.Name != nil && (state.Ongoing(c) || c.KeepMs > s.TimeMS) && s.Calls.At(c.Id) == nil && !yield(c) {
+			active := c.Name != nil && (state.Ongoing(c) || c.KeepMs > s.TimeMS)
+			if c.Switch == sw && active && s.Calls.At(c.Id) == nil && !yield(c) {
 				return
 			}
 		}
@@ -217,7 +218,8 @@ func SwitchCallID(s *state.Data, sw string, id uint64) (name string, known bool)
 			return n.Call, true
 		}
 	}
-	if bound && !state.Ongoing(c) && len(model.GetConnections()) == 0 && c.KeepMs > s.TimeMS+lagMS && c.Name.Link == now.GetLink() {
+	unmonitored := bound && !state.Ongoing(c) && len(model.GetConnections()) == 0
+	if unmonitored && c.KeepMs > s.TimeMS+lagMS && c.Name.Link == now.GetLink() {
 		return c.Name.Call, true // no monitored party, so no snapshot will confirm it
 	}
 	return "", state.Ongoing(c) || live && model.Switch == sw

@@ -58,7 +58,7 @@ func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 	lost := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool {
 		return t.current(c) || state.ConnOf(t.Calls.At(c.Model), d.Id) != nil || callmodel.CompareLinkage(c.Linkage, e.Linkage) < 0
 	})
-	if name := e.GetSubject().GetCall(); len(lost) == 1 && !callmodel.CanStartCall(e.Type) && state.ValidName(name) && !t.current(t.byCallID(name)) && !t.modelKnows(name) {
+	if name := e.GetSubject().GetCall(); len(lost) == 1 && !callmodel.CanStartCall(e.Type) && state.ValidName(name) && !t.knows(name) {
 		t.bind(lost[0], name, 0)
 	}
 }
@@ -111,7 +111,8 @@ func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 		return false
 	}
 	ahead := func(o *fsmpb.RelayedPart) bool {
-		return o != p && o.TimeMs > x.TimeMS-lagMS && (p == nil || o.Type != fsmpb.EventType_DIVERTED && (o.Type != p.Type || o.Subject != p.Subject))
+		otherEvent := p == nil || o.Type != fsmpb.EventType_DIVERTED && (o.Type != p.Type || o.Subject != p.Subject)
+		return o != p && o.TimeMs > x.TimeMS-lagMS && otherEvent
 	}
 	if !x.d.Gap && slices.ContainsFunc(c.Parts, ahead) {
 		x.resyncWithin(x.d, lagMS)
@@ -222,8 +223,10 @@ func (x repair) reconcile(c *fsmpb.RelayedCall, s *fsmpb.SnapshotCall, sure bool
 			if i := slices.IndexFunc(view, func(h *fsmpb.Hearer) bool { return h.Device == y.Device }); i >= 0 {
 				was = view[i].State
 			}
-			if y.Device == own || y.Device == p.GetWritten() || was == y.State || callmodel.IsWithheld(model, y.Device) || was == fsmpb.ConnectionState_NULL && (!caller || model.Merged) {
-				continue // a party that was there first has no event on this stream
+			isOwn := y.Device == own || y.Device == p.GetWritten()
+			joinedFirst := was == fsmpb.ConnectionState_NULL && (!caller || model.Merged) // so this stream has no event of it
+			if isOwn || was == y.State || callmodel.IsWithheld(model, y.Device) || joinedFirst {
+				continue
 			}
 			for _, e := range callmodel.StepsBetween(was, y.State, false) {
 				step(e, y.Device, y.SwitchDevice)
@@ -319,7 +322,7 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 	for _, c := range s.Calls {
 		switch {
 		case c.GetState() == fsmpb.ConnectionState_NULL || !state.ValidName(c.Call):
-		case t.current(t.byCallID(c.Call)) || t.modelKnows(c.Call):
+		case t.knows(c.Call):
 			if id := t.resolve(c.Call, nil).Id; told[id] == nil {
 				there, told[id] = append(there, id), c
 			}
@@ -328,7 +331,9 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 		}
 	}
 	for _, c := range retiredFirst(t.callsOf(d)) {
-		if c = t.RelayedCalls.At(c.Id); told[c.Id] == nil && (t.current(c) || !r.Ambiguous[c.Model] && (!ambiguous || final)) && x.comparable(c) {
+		c = t.RelayedCalls.At(c.Id)
+		identifiable := t.current(c) || !r.Ambiguous[c.Model] && (!ambiguous || final)
+		if told[c.Id] == nil && identifiable && x.comparable(c) {
 			x.clearAbsent(c, told)
 		}
 	}

@@ -147,10 +147,12 @@ func (t *Relay) touch(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string) 
 // isOwn reports whether an event is about the monitored device itself. A switch may spell the
 // device differently in events: then the local state of the event that brings the call shows it.
 func (t *Relay) isOwn(p *fsmpb.RelayedPart, e *fsmpb.CallEvent, subject string, to fsmpb.ConnectionState) bool {
-	if subject == p.Device || p.Written != "" && e.Subject.Device == p.Written && t.External(t.src.Switch, p.Written) && !namesCaller(e, subject) {
+	sameSpelling := p.Written != "" && e.Subject.Device == p.Written
+	if subject == p.Device || sameSpelling && t.External(t.src.Switch, p.Written) && !namesCaller(e, subject) {
 		return true
 	}
-	return !state.Present(p) && callmodel.CanStartCall(e.Type) && e.HasLocal && e.Local == to && t.External(t.src.Switch, subject)
+	bringsCall := !state.Present(p) && callmodel.CanStartCall(e.Type)
+	return bringsCall && e.HasLocal && e.Local == to && t.External(t.src.Switch, subject)
 }
 
 // namesCaller reports whether an event names the caller's connection although it is about
