@@ -12,10 +12,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// ErrUnreadable: the data is no entry, for this release or any other.
+// ErrUnreadable means that the data is not a log entry of any release.
 var ErrUnreadable = errors.New("this is no log entry")
 
-// ReadEntry reads the data of the log entry at index.
+// ReadEntry decodes the data of the log entry at index.
 func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
 	e, err := readEntry(data)
 	if err != nil {
@@ -27,9 +27,9 @@ func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
 	return e, nil
 }
 
-// readEntry is proto.Unmarshal of an entry. Nearly all of a log is facts about
-// calls. Those are read here, in half the time and with half the allocations; what
-// is the least out of the ordinary is left to proto.Unmarshal.
+// readEntry is proto.Unmarshal for an entry. Call events are nearly all of a log, so it decodes
+// those itself, in half the time and with half the allocations. Anything unusual falls back to
+// proto.Unmarshal.
 func readEntry(data []byte) (*fsmpb.Entry, error) {
 	var r reader
 	if e := r.entry(data); !r.odd {
@@ -39,13 +39,13 @@ func readEntry(data []byte) (*fsmpb.Entry, error) {
 	return e, proto.Unmarshal(data, e)
 }
 
-// reader reads what an entry usually has. It sets odd if it met something else.
+// reader decodes the usual fields of an entry, and sets odd on anything else.
 type reader struct {
 	odd   bool
-	texts [8]string // the last ones
-	next  int       // place in texts
+	texts [8]string // the most recent strings
+	next  int       // index in texts
 
-	parties   [4]readParty // the last ones
+	parties   [4]readParty // the most recent parties
 	nextParty int
 }
 
@@ -54,13 +54,13 @@ type readParty struct {
 	party  *fsmpb.Party
 }
 
-// What a tag says beside the field's number, which stands before it.
+// The wire types, which are the low bits of a tag.
 const (
 	number = uint64(protowire.VarintType)
 	octets = uint64(protowire.BytesType)
 )
 
-// field takes the first field off b: its tag, and its number or its octets.
+// field consumes the first field of b, and returns its tag and its varint or bytes.
 func (r *reader) field(b []byte) (tag, n uint64, of, rest []byte) {
 	tag, size := protowire.ConsumeVarint(b)
 	if size > 0 {
@@ -112,8 +112,7 @@ func (r *reader) command(b []byte) *fsmpb.Command {
 	return c
 }
 
-// callFact is a command with a fact about a call, made at once. The state keeps
-// nothing of it but what it points to.
+// callFact allocates a command with a call event at once. The state keeps only what it points to.
 type callFact struct {
 	command fsmpb.Command
 	kind    fsmpb.Command_Fact
@@ -246,8 +245,8 @@ func (r *reader) connection(b []byte, c *fsmpb.SwitchConn) {
 	}
 }
 
-// party reads a party. An event often names one twice, and what it doesn't know each time: one
-// may stand in several events, and who changes it copies the event first (resolveEvent).
+// party decodes a party. Equal parties are shared between events, so an event must be copied before
+// one is changed.
 func (r *reader) party(b []byte, to **fsmpb.Party) {
 	r.expect(*to == nil)
 	for _, last := range r.parties[:] {
@@ -272,7 +271,7 @@ func (r *reader) party(b []byte, to **fsmpb.Party) {
 			r.odd = true
 		}
 	}
-	if !r.odd { // else it isn't whole, and the next command may be usual again
+	if !r.odd { // an incomplete party must not be reused by the next command
 		r.parties[r.nextParty%len(r.parties)] = readParty{all, p}
 		r.nextParty++
 	}
@@ -300,8 +299,7 @@ func (r *reader) data(b []byte, to **fsmpb.CallData) {
 	}
 }
 
-// text reads a text. The same ones come again and again: the link, the cause, a
-// device as the one that is watched, that the event is about, that is called.
+// text decodes a string. Links, causes and devices repeat, so recent strings are reused.
 func (r *reader) text(b []byte) string {
 	for _, s := range r.texts[:] { // an array would be copied
 		if s == string(b) {
@@ -315,6 +313,6 @@ func (r *reader) text(b []byte) string {
 	return s
 }
 
-// expect takes what isn't usual for odd: a message that comes twice would be
-// merged, and empty bytes differ from none.
+// expect sets odd unless a condition holds. A repeated message would have to be merged, and empty
+// bytes differ from none.
 func (r *reader) expect(usual bool) { r.odd = r.odd || !usual }

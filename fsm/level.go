@@ -22,7 +22,7 @@ const (
 	LevelContinuity  = state.LevelContinuity  // a device's events have a gap unless a new connection proves that they continued
 )
 
-// Needs is the feature level that a node must know to understand a command.
+// Needs is the feature level that a node must support to understand a command.
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient, *fsmpb.Command_DeleteClient:

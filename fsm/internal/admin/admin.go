@@ -61,7 +61,7 @@ func NewProvisioning(txn *state.Txn, w Tables, d Deps) *Provisioning {
 	}
 }
 
-// needsQuorum tells whether a command changes what has to outlast an island, and so needs the cluster.
+// needsQuorum reports whether a command's effect must outlast an island.
 func needsQuorum(c *fsmpb.Command) bool {
 	switch c.Kind.(type) {
 	case *fsmpb.Command_DrainNode, *fsmpb.Command_DeleteNode, *fsmpb.Command_PutToken, *fsmpb.Command_RevokeToken, *fsmpb.Command_DraftPlan:
@@ -78,7 +78,7 @@ func (t *Provisioning) RefuseOnIsland(c *fsmpb.Command) state.Result {
 	return state.Refuse("operation", "requestIncompatibleWithObject", "node %s is cut off, and what is changed here would be forgotten: change it where the cluster's majority is, or once the node hears the others again", t.Island.Node)
 }
 
-// IsConfiguration tells whether a command changes what operators set up.
+// IsConfiguration reports whether a command changes the configuration.
 func IsConfiguration(c *fsmpb.Command) bool {
 	switch c.Kind.(type) {
 	case *fsmpb.Command_PutSwitch, *fsmpb.Command_DeleteSwitch, *fsmpb.Command_PutLink, *fsmpb.Command_DeleteLink,

@@ -8,22 +8,22 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// An alarm is something that needs a person and lasts. The leader finds it and says when it is
-// over. It stands here so that each is told once, whoever leads. What is over at once Apply notes
-// itself: the alarm counts on until the leader has seen it rest.
+// An alarm is a lasting condition that needs an operator. The leader raises and clears it. It is
+// replicated so that each is notified once, whichever node leads. Apply itself raises alarms for
+// momentary conditions, and counts occurrences until the leader clears them.
 
-// StuckCallsCleared is the alarm of calls that ended because the switch no longer had them.
+// StuckCallsCleared is the alarm for calls that were cleared because the switch no longer had them.
 const StuckCallsCleared = "stuck_calls_cleared"
 
 const (
-	MaxAlarms    = 512  // raised ones and those that are over
+	MaxAlarms    = 512  // active and cleared
 	MaxAlarmText = 1024 // bytes
 )
 
-// What Alarm.Told says.
+// The values of Alarm.Told: which notifications have been sent.
 const (
 	RaiseTold = 1
-	ClearTold = 2 // and all before
+	ClearTold = 2 // implies RaiseTold
 )
 
 // Alarms changes the alarms.
@@ -37,7 +37,7 @@ func NewAlarms(txn *state.Txn, table state.Writer[uint64, *fsmpb.Alarm]) *Alarms
 	return &Alarms{Txn: txn, table: table}
 }
 
-// Change does what the leader of a term found. That of an earlier term knows no longer what is so.
+// Change applies the findings of the present term's leader.
 func (t *Alarms) Change(c *fsmpb.ChangeAlarms) state.Result {
 	if t.Level < state.LevelOperators || c.Term != t.Term {
 		return state.Refuse("operation", "invalidObjectState", "change alarms: the leader of term %d no longer leads", c.Term)
@@ -55,7 +55,7 @@ func (t *Alarms) Change(c *fsmpb.ChangeAlarms) state.Result {
 	for _, a := range c.Raise {
 		own, ok := t.raised(a.Name, a.Object)
 		switch {
-		case ok && own.Health != a.Health: // it got worse, which is told like a new one
+		case ok && own.Health != a.Health: // a changed severity is notified like a new alarm
 			t.table.Edit(own, func(own *fsmpb.Alarm) {
 				own.Health, own.Text, own.Todo, own.Node, own.RaisedMs, own.Told = truncateAlarmText(a.Health), truncateAlarmText(a.Text), truncateAlarmText(a.Todo), truncateAlarmText(a.Node), t.TimeMS, 0
 			})
@@ -85,7 +85,7 @@ func (t *Alarms) StuckCallCleared(sw string) {
 		Todo: "linkctl watch --kind unsynced shows each as it comes: many in quiet times say that the switch loses events"})
 }
 
-// raised finds the alarm of an object that isn't over.
+// raised finds an object's active alarm.
 func (t *Alarms) raised(name, object string) (*fsmpb.Alarm, bool) {
 	for _, a := range t.Alarms.All() {
 		if a.ClearedMs == 0 && a.Name == name && a.Object == object {
@@ -95,7 +95,7 @@ func (t *Alarms) raised(name, object string) (*fsmpb.Alarm, bool) {
 	return nil, false
 }
 
-// add puts a new alarm in the place of the oldest that is over. If none is, there are enough.
+// add stores a new alarm. A full table evicts its oldest cleared alarm, or else drops the new one.
 func (t *Alarms) add(a *fsmpb.Alarm) {
 	if t.Alarms.Len() >= MaxAlarms {
 		oldest := uint64(0)

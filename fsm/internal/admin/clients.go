@@ -8,15 +8,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Bounds of what is said of clients.
+// Limits of the configured clients.
 const (
 	maxClients     = 1000
-	MaxClientItems = 1000 // of one list of a client
+	MaxClientItems = 1000 // per list
 )
 
-// Identity is what a client is told apart by, and must lead to this one alone: of
-// applications, certificates and addresses the first that is given. The others only narrow
-// it down.
+// Identity returns what identifies a client uniquely: the first that it has of applications,
+// certificates and addresses. The others only restrict it.
 func Identity(c *fsmpb.Client) (what string, of []string) {
 	switch {
 	case len(c.GetApplications()) > 0:

@@ -7,7 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// CheckDevices gives the devices that are to be stored. It changes nothing.
+// CheckDevices validates a command, and returns the devices to store.
 func CheckDevices(s *state.Data, c *fsmpb.PutDevices) (put []*fsmpb.DeviceSetup, r state.Result) {
 	if _, ok := s.Switches.Get(c.Switch); !ok {
 		return nil, state.Refuse("operation", "objectNotKnown", "devices: no switch %.40q; add it first", c.Switch)
@@ -75,8 +75,8 @@ func checkAliases(s *state.Data, sw string, put []*fsmpb.DeviceSetup, batch map[
 	return state.Result{}
 }
 
-// deleteDevices takes devices out of the provisioning. One that clients still
-// watch, or that has a part in a call, stays until that is over.
+// deleteDevices removes devices from the configuration. One that is still watched or in a call stays
+// until that ends.
 func (t *Provisioning) deleteDevices(c *fsmpb.DeleteDevices) state.Result {
 	for _, id := range c.Devices {
 		if d, ok := t.DeviceByID(c.Switch, id); ok && d.Provisioned {
@@ -86,7 +86,7 @@ func (t *Provisioning) deleteDevices(c *fsmpb.DeleteDevices) state.Result {
 	return state.Result{}
 }
 
-// SetupOf is what operators say of a device.
+// SetupOf returns the configured part of a device.
 func SetupOf(d *fsmpb.Device) *fsmpb.DeviceSetup {
 	return &fsmpb.DeviceSetup{
 		Id: d.Id, Kind: d.Kind, Aliases: d.Aliases, ServiceFrom: d.ServiceFrom, OwnerClients: d.OwnerClients, Site: d.Site,
@@ -94,7 +94,7 @@ func SetupOf(d *fsmpb.Device) *fsmpb.DeviceSetup {
 	}
 }
 
-// setUpDevice stores a device with what operators say of it.
+// setUpDevice stores a device with a new configuration.
 func (t *Provisioning) setUpDevice(d *fsmpb.Device, provisioned bool, as *fsmpb.DeviceSetup) *fsmpb.Device {
 	was := d
 	d = t.devices.Edit(d, func(d *fsmpb.Device) {

@@ -8,13 +8,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// RecoveryIDStep is by how much IDs jump in a new generation. The nodes that were lost may have
-// given some that nobody here has heard of, and clients know them.
+// RecoveryIDStep is how far IDs jump in a new generation. The lost nodes may have issued IDs that
+// clients know and this node does not.
 const RecoveryIDStep = 1 << 24
 
-// Recover begins the cluster anew with the one node that is left. Clients may have been
-// told what it never heard: whoever comes back is told that messages were lost, and takes
-// snapshots.
+// Recover starts a new generation with the one remaining node. Clients may have received records
+// that it lacks, so the feed is reset and returning clients get messagesLost.
 func (t *Provisioning) Recover(c *fsmpb.Recover) state.Result {
 	t.Generation++
 	n := t.Counters
@@ -36,7 +35,7 @@ func (t *Provisioning) PutNode(n *fsmpb.Node) state.Result {
 	}
 	was, _ := t.Nodes.Get(n.Id)
 	n = proto.CloneOf(n)
-	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // the first is the operators' to say
+	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // not the node's to report
 	n.CutOff, n.IslandTakenIn = was.GetCutOff() && t.Level >= state.LevelSites, was.GetIslandTakenIn()
 	if t.Level >= state.LevelCuts {
 		n.Cuts = was.GetCuts()
@@ -84,8 +83,8 @@ func (t *Provisioning) DrainNode(c *fsmpb.DrainNode) state.Result {
 	return state.Result{}
 }
 
-// RaiseLevel commits a feature level that every node supports. It never falls. A
-// build that doesn't know the level can't go on.
+// RaiseLevel commits a feature level that every node supports. The level never falls. A build that
+// does not know it gets an error.
 func (t *Provisioning) RaiseLevel(c *fsmpb.RaiseLevel) (state.Result, error) {
 	if c.Level <= t.Level {
 		return state.Result{}, nil

@@ -25,16 +25,16 @@ func NewOperators(txn *state.Txn, tokens state.Writer[string, *fsmpb.Token], act
 
 const (
 	maxTokens       = 1000
-	MaxActions      = 5000    // the oldest are forgotten
+	MaxActions      = 5000    // the oldest are dropped
 	MaxAuditText    = 1 << 10 // bytes of each text of an action
 	tokenHash       = 32      // bytes
-	duplicateWindow = 100     // an action that is proposed again is looked for among so many
+	duplicateWindow = 100     // recent actions searched for one that is proposed again
 )
 
-// Counts tells whether a token lets anybody in.
+// Counts reports whether a token is neither revoked nor expired.
 func Counts(t *fsmpb.Token, nowMS int64) bool { return !t.Revoked && nowMS < t.EndsMs }
 
-// PutToken keeps a new token. Those whose time is over make room.
+// PutToken stores a new token, and removes the expired ones.
 func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	switch old, ok := t.Tokens.Get(in.GetName()); {
 	case !state.ValidName(in.GetName()):
@@ -67,7 +67,7 @@ func (t *Operators) RevokeToken(name string) state.Result {
 	return state.Result{}
 }
 
-// Note keeps what an operator did, and later how that ended.
+// Note adds an action to the audit log, or completes the one with its ID.
 func (t *Operators) Note(in *fsmpb.Action) state.Result {
 	if in.GetId() != 0 {
 		if old, ok := t.Actions.Get(in.Id); ok {
@@ -83,7 +83,7 @@ func (t *Operators) Note(in *fsmpb.Action) state.Result {
 	t.Counters.Action++
 	a := &fsmpb.Action{Id: t.Counters.Action, TimeMs: t.TimeMS, Key: in.GetKey()}
 	if in != nil {
-		a.TimeMs = cmp.Or(in.TimeMs, a.TimeMs) // of the host's clock: the log's stands still while nobody leads
+		a.TimeMs = cmp.Or(in.TimeMs, a.TimeMs) // the host's clock: log time stands still without a leader
 		a.Who, a.From, a.Node, a.What, a.Outcome = truncateAuditText(in.Who), truncateAuditText(in.From), truncateAuditText(in.Node), truncateAuditText(in.What), truncateAuditText(in.Outcome)
 	}
 	t.actionTable.Put(a)
@@ -95,7 +95,7 @@ func (t *Operators) Note(in *fsmpb.Action) state.Result {
 	return state.Result{ID: a.Id}
 }
 
-// truncateAuditText is a text as an action keeps it.
+// truncateAuditText cuts a text to MaxAuditText bytes.
 func truncateAuditText(s string) string {
 	if len(s) <= MaxAuditText {
 		return s

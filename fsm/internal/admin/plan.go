@@ -8,10 +8,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A plan changes much of what operators have set up, whole or not at all. One entry can't hold
-// it, and applying it at once would stop the log. So its steps are stored first. One entry
-// accepts it, if nobody has changed anything since it was made, and from then on nobody else
-// may; the leader has the steps applied one by one, and if it dies, the next one goes on.
+// A plan changes much of the configuration, entirely or not at all. It does not fit into one entry,
+// and applying it at once would stall the log, so its steps are stored first. One entry accepts it
+// if the configuration has not changed since it was drafted, and blocks other changes from then on.
+// The leader then proposes the steps one by one, and its successor continues after a failover.
 
 // maxSteps bounds a plan; each of its steps fits into an entry.
 const maxSteps = 4096
@@ -50,7 +50,7 @@ func (t *Provisioning) DropPlan() {
 	}
 }
 
-// AcceptPlan has a plan carried out, if it is whole and was made for what there is.
+// AcceptPlan starts a plan, if it is complete and the configuration has not changed since.
 func (t *Provisioning) AcceptPlan(c *fsmpb.AcceptPlan) state.Result {
 	p, ok := t.Plan()
 	switch {
@@ -75,7 +75,8 @@ func (t *Provisioning) AcceptPlan(c *fsmpb.AcceptPlan) state.Result {
 	return state.Result{}
 }
 
-// auditPlan notes how a plan ends for whoever wanted it: the node that was asked may be dead by then.
+// auditPlan records a plan's progress in the audit log, because the node that received the request
+// may be dead by then.
 func (t *Provisioning) auditPlan(action uint64, how string) {
 	if action != 0 && t.Level >= state.LevelSites {
 		t.operators.Note(&fsmpb.Action{Id: action, Outcome: how})
@@ -97,7 +98,7 @@ func (t *Provisioning) TryPlan(steps []*fsmpb.Step) *state.Refusal {
 	return nil
 }
 
-// commandsOf are those of a step that this release knows.
+// commandsOf decodes a step's configuration commands.
 func commandsOf(s *fsmpb.Step) (all []*fsmpb.Command) {
 	for _, data := range s.Commands {
 		c := new(fsmpb.Command)
@@ -108,13 +109,13 @@ func commandsOf(s *fsmpb.Step) (all []*fsmpb.Command) {
 	return all
 }
 
-// TakeStep applies the next step. One with a link that is still driven, and can't go, waits. What
-// else is refused was not when the plan was tried: a client did something meanwhile. It is left
-// out, and counted in the result, so that the rest of the plan doesn't suffer for it.
+// TakeStep applies the next step. A step that deletes a link waits until the link is inactive. Any
+// other refusal is due to a client's action since the plan was tried: that change is skipped and
+// counted in Result.ID, and the rest of the plan continues.
 func (t *Provisioning) TakeStep(c *fsmpb.TakeStep) state.Result {
 	p, ok := t.Plan()
 	if !ok || p.Id != c.Plan || p.Steps == 0 {
-		return state.Result{} // taken, in an earlier attempt
+		return state.Result{} // proposed again
 	}
 	next, ok := t.Steps.First()
 	if !ok || next.N != c.Step {
@@ -129,7 +130,7 @@ func (t *Provisioning) TakeStep(c *fsmpb.TakeStep) state.Result {
 			r = t.Configure(cmd)
 		}
 		t.routes.EndDequeued()
-		if put := cmd.GetPutDevices(); r.Err != nil && put != nil { // only those that are to blame
+		if put := cmd.GetPutDevices(); r.Err != nil && put != nil { // skip only the refused devices
 			r = state.Result{}
 			for _, d := range put.Devices {
 				if one := t.putDevices(&fsmpb.PutDevices{Switch: put.Switch, Devices: []*fsmpb.DeviceSetup{d}}); one.Err != nil {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Provisioning changes the provisioned part of an object and never its state.
+// Provisioning changes the configured part of an object, never its live state.
 
 func (t *Provisioning) Bootstrap(c *fsmpb.Bootstrap) (state.Result, error) {
 	if t.ClusterID != "" {
@@ -33,8 +33,7 @@ func (t *Provisioning) Bootstrap(c *fsmpb.Bootstrap) (state.Result, error) {
 	return state.Result{}, nil
 }
 
-// options sorts a copy of an object's own settings by name; false if two have
-// one name.
+// options returns an object's settings sorted by name, or false if a name is repeated.
 func options(o []*fsmpb.Option) ([]*fsmpb.Option, bool) {
 	var out []*fsmpb.Option
 	for _, x := range o {
@@ -111,13 +110,13 @@ func (t *Provisioning) putLink(c *fsmpb.PutLink) state.Result {
 	return state.Result{}
 }
 
-// deleteSwitch takes a switch out with all that belongs to it. Clients must have
-// gone first: their sessions would have nothing to be about.
+// deleteSwitch removes a switch with all its objects. It is refused while the switch has sessions,
+// except in a plan.
 func (t *Provisioning) deleteSwitch(name string) state.Result {
 	if _, ok := t.Switches.Get(name); !ok {
 		return state.Result{}
 	}
-	if t.inPlan { // whoever accepted the plan knows that clients leave
+	if t.inPlan { // the operator who accepted the plan was warned
 		for _, s := range state.OfSwitch(t.Sessions.Values(), name) {
 			t.sessions.End(s.Id, "the switch was taken out")
 		}
@@ -152,7 +151,7 @@ func (t *Provisioning) deleteSwitch(name string) state.Result {
 	return state.Result{}
 }
 
-// deleteLink takes a link out. The one in use must be let go first.
+// deleteLink removes a link, unless it is active.
 func (t *Provisioning) deleteLink(name string) state.Result {
 	l, ok := t.Links.Get(name)
 	if !ok {
@@ -174,7 +173,7 @@ func (t *Provisioning) putSettings(s *fsmpb.Settings) state.Result {
 	return state.Result{}
 }
 
-// numberIsland gives a switch that names another node for its island a number that no other one has.
+// numberIsland sets a switch's island node, with a unique number if the node changes.
 func (t *Provisioning) numberIsland(s *fsmpb.Switch, node string) {
 	if s.Island != node && node != "" {
 		t.Counters.Island++

@@ -9,14 +9,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// maxAgents bounds the agents that one device may have, over all groups.
+// maxAgents bounds the agents of one device, over all groups.
 const maxAgents = 256
 
 func byGroup(a, b *fsmpb.Agent) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.AgentId, b.AgentId))
 }
 
-// agentEvents are the events that lead to the states.
+// agentEvents maps each state to the event that leads to it.
 var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
 	fsmpb.AgentState_AGENT_READY:              fsmpb.EventType_AGENT_READY_EVENT,
 	fsmpb.AgentState_AGENT_NOT_READY:          fsmpb.EventType_AGENT_NOT_READY_EVENT,
@@ -24,9 +24,9 @@ var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
 	fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT,
 }
 
-// agentState is the state that an agent event leads to; unknown if it says nothing of it.
+// agentState is the state that an agent event leads to, or unknown.
 func agentState(typ fsmpb.EventType) fsmpb.AgentState {
-	for state, event := range agentEvents { // one of them at most: their order makes no difference
+	for state, event := range agentEvents { // at most one matches, so the order is irrelevant
 		if event == typ {
 			return state
 		}
@@ -39,8 +39,7 @@ func matchesAgent(a *fsmpb.Agent, id, group string) bool {
 	return (id == "" || a.AgentId == id) && (group == "" || a.Group == group)
 }
 
-// AgentEvent applies an agent event. One that changes nothing is a copy and is
-// not told again.
+// AgentEvent applies an agent event. One that changes nothing is a copy, and is not emitted.
 func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	st := agentState(e.Type)
 	hasState, off := st != fsmpb.AgentState_AGENT_STATE_UNKNOWN, e.Type == fsmpb.EventType_AGENT_LOGGED_OFF
@@ -51,7 +50,7 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	}
 	d, ok := src.Device(src.Switch, cmp.Or(e.Device, e.Via))
 	if !ok || SelfReporting(d) {
-		return // nobody watches it, or it isn't the switch's to say
+		return // unknown device, or its agent reports its own state
 	}
 	reason := ""
 	if src.Level >= state.LevelControl && len(e.Reason) <= state.MaxName {
@@ -77,7 +76,7 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	}
 	if !found && !off && len(agents) < maxAgents {
 		changed = true
-		// Which state an agent logs on in is told by the event that follows.
+		// A log-on has no state; the next event supplies it.
 		a := &fsmpb.Agent{AgentId: e.AgentId, Group: e.Group, State: st, Pending: e.Pending, LoggedOn: true, Cause: e.Cause, Reason: reason}
 		i, _ := slices.BinarySearchFunc(agents, a, byGroup)
 		agents = slices.Insert(agents, i, a)
@@ -100,19 +99,18 @@ func (t *Devices) emitAgent(sw string, ch *fsmpb.AgentChange) {
 	t.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}})
 }
 
-// touchFeatures copies a device and notes that a fact about its agents or
-// features came, so that a snapshot asked for before it doesn't undo it.
+// touchFeatures copies a device and stamps it with the fact, so that an earlier snapshot cannot undo
+// the fact.
 func touchFeatures(src *Source, d *fsmpb.Device) *fsmpb.Device {
 	d = state.CopyDevice(d)
 	d.FeatureEpoch, d.FeatureOrdinal = src.Epoch, src.Ordinal
 	return d
 }
 
-// agents makes a device's agents those of a snapshot; the switch wins.
-// An agent is logged off only if the switch says so.
-func (r *resync) agents(told []*fsmpb.Agent) {
+// agents replaces a device's agents by those of a snapshot.
+func (r *resync) agents(reported []*fsmpb.Agent) {
 	var want []*fsmpb.Agent
-	for _, a := range told {
+	for _, a := range reported {
 		if a.GetLoggedOn() && len(a.AgentId) <= state.MaxName && len(a.Group) <= state.MaxName && len(want) < maxAgents {
 			want = append(want, a)
 		}
@@ -133,8 +131,8 @@ func (r *resync) agents(told []*fsmpb.Agent) {
 	}
 }
 
-// agentChanges is what is to be told if a device's agents become others, which get what is known
-// of them. same: nothing changes at all.
+// agentChanges lists the events that lead from a device's agents to want, and completes want with
+// the details that are already known. same means that nothing changes.
 func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent) (changes []*fsmpb.AgentChange, same bool) {
 	note := func(typ fsmpb.EventType, a *fsmpb.Agent) {
 		changes = append(changes, &fsmpb.AgentChange{Type: typ, Device: d.Id, AgentId: a.AgentId, Group: a.Group,
@@ -154,7 +152,7 @@ func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent) (changes []*fsmpb.AgentC
 			note(fsmpb.EventType_AGENT_LOGGED_ON, w)
 		}
 		if had != nil && had.State == w.State {
-			// The switch may not tell again what is pending, or why.
+			// A snapshot may omit the pending state and the reason.
 			w = &fsmpb.Agent{AgentId: w.AgentId, Group: w.Group, State: w.State, LoggedOn: true,
 				Pending: cmp.Or(w.Pending, had.Pending), Reason: cmp.Or(w.Reason, had.Reason), Cause: cmp.Or(w.Cause, had.Cause), Reported: w.Reported}
 			want[i] = w
@@ -167,15 +165,15 @@ func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent) (changes []*fsmpb.AgentC
 	return changes, same
 }
 
-// SelfReporting tells whether the agent at a device says itself what it does. Then the switch's word on
-// agents doesn't count there, until that agent logs off.
+// SelfReporting reports whether the agent at a device reports its own state. The switch's agent
+// events for that device are then ignored until the agent logs off.
 func SelfReporting(d *fsmpb.Device) bool { return len(d.Agents) > 0 && d.Agents[0].Reported }
 
-// AgentReport takes in what an agent says of itself. There is one at a DN: whoever reports next
-// logs the one before off. One whose DN goes out of service stays logged on.
+// AgentReport applies an agent's report of its own state. A DN has one such agent, so a new one logs
+// off the previous one. An agent stays logged on when its DN goes out of service.
 func (t *Devices) AgentReport(c *fsmpb.AgentReport) state.Result {
 	d, ok := t.Device(c.Switch, c.Device)
-	var agent *fsmpb.Agent // none: logged off
+	var agent *fsmpb.Agent // nil: logged off
 	if c.State != fsmpb.AgentState_AGENT_NULL {
 		agent = &fsmpb.Agent{AgentId: c.AgentId, State: c.State, LoggedOn: true, Reported: true}
 	}
@@ -198,8 +196,8 @@ func (t *Devices) AgentReport(c *fsmpb.AgentReport) state.Result {
 	return state.Result{}
 }
 
-// SetPendingAgentState notes what agents will be when their call ends, as the switch answered a request: some switches
-// tell that in no event, and it must outlast the client that asked.
+// SetPendingAgentState stores the state that agents will enter after their call, from the switch's
+// response. Some switches send no event for it, and it must outlast the requesting client.
 func (t *Devices) SetPendingAgentState(sw string, r *fsmpb.Request) {
 	d, ok := t.DeviceByID(sw, r.Device)
 	next, known := RequestedState(r)
@@ -216,7 +214,7 @@ func (t *Devices) SetPendingAgentState(sw string, r *fsmpb.Request) {
 	t.SetAgents(d, want)
 }
 
-// SetAgents gives a device other agents, and tells what changed.
+// SetAgents replaces a device's agents and emits the changes.
 func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
 	changes, same := agentChanges(d, want)
 	if !same {
@@ -227,8 +225,8 @@ func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
 	}
 }
 
-// editFeatures changes a device's agents or features to those of the snapshot, unless a
-// fact about them came after that was asked for.
+// editFeatures applies a snapshot's agents or features, unless an event about them arrived after the
+// snapshot was requested.
 func (r *resync) editFeatures(d *fsmpb.Device, change func(*fsmpb.Device)) bool {
 	if d.FeatureEpoch == r.Epoch && d.FeatureOrdinal > r.began {
 		r.conflict = true
@@ -238,7 +236,7 @@ func (r *resync) editFeatures(d *fsmpb.Device, change func(*fsmpb.Device)) bool 
 	return true
 }
 
-// RequestedState is the state that an agent is to have while logged on; false: the request names none.
+// RequestedState is the logged-on state that a request asks for, if any.
 func RequestedState(r *fsmpb.Request) (s fsmpb.AgentState, known bool) {
 	s, known = map[string]fsmpb.AgentState{
 		"notReady": fsmpb.AgentState_AGENT_NOT_READY, "ready": fsmpb.AgentState_AGENT_READY,

@@ -9,13 +9,11 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// What rides on a call.
-
-// MaxRedirections bounds the redirection history: the first ones say where the
-// call was meant to go, the last ones where it comes from.
+// MaxRedirections bounds the redirection history. The first entry, the original destination, is
+// always kept.
 const MaxRedirections = 16
 
-// MergeData lays over on top of base, key by key. Neither is changed.
+// MergeData returns base with the keys of over replaced. Neither is changed.
 func MergeData(base, over *fsmpb.CallData) *fsmpb.CallData {
 	if over == nil {
 		return base
@@ -30,7 +28,7 @@ func MergeData(base, over *fsmpb.CallData) *fsmpb.CallData {
 		Correlator: newer(over.Correlator, base.GetCorrelator()), UserData: newer(over.UserData, base.GetUserData()),
 		AccountCode: newer(over.AccountCode, base.GetAccountCode()), Variables: mergeVariables(base.GetVariables(), over.Variables, byName),
 		Named: base.GetNamed(),
-		// Not a key: the longer history is the call's own.
+		// Not a key: the history belongs to the call.
 		Redirections: base.GetRedirections(), OriginalCalled: base.GetOriginalCalled(),
 	}
 	if over.Named != nil {
@@ -63,7 +61,7 @@ func mergeVariables(base, over []*fsmpb.Variable, order func(a, b *fsmpb.Variabl
 
 func byName(a, b *fsmpb.Variable) int { return cmp.Compare(a.GetName(), b.GetName()) }
 
-// byElement is the order of named variables, of which some are arrays.
+// byElement orders named variables, including the elements of arrays.
 func byElement(a, b *fsmpb.Variable) int {
 	return cmp.Or(byName(a, b), cmp.Compare(a.GetElement(), b.GetElement()))
 }
@@ -76,8 +74,8 @@ func boundRedirections(list []string) []string {
 	return list
 }
 
-// limitData leaves out what exceeds the limit for one call's data, whole items
-// only: half a correlator is worth nothing. It returns how many it left out.
+// limitData drops whole items, never parts, until a call's data fits the limit. It returns how many
+// it dropped.
 func limitData(in *fsmpb.CallData, limit int) (*fsmpb.CallData, int) {
 	if in == nil || DataSize(in) <= limit {
 		return in, 0
@@ -118,7 +116,7 @@ func DataSize(d *fsmpb.CallData) int {
 	return n + setSize(d.Named)
 }
 
-// setSize counts an octet more for each variable, as several may have one name.
+// setSize counts one extra byte per variable, because array elements share a name.
 func setSize(s *fsmpb.VariableSet) (n int) {
 	for _, v := range s.GetVariables() {
 		n += len(v.GetName()) + len(v.GetValue()) + 1
@@ -126,7 +124,7 @@ func setSize(s *fsmpb.VariableSet) (n int) {
 	return n
 }
 
-// addData puts what an event or a snapshot carried on the call.
+// addData adds the data of an event or snapshot to the call.
 func (d *draft) addData(over *fsmpb.CallData) {
 	if over != nil {
 		d.c.Data = d.limitData(MergeData(d.c.Data, over))
@@ -139,13 +137,13 @@ func (d *draft) limitData(data *fsmpb.CallData) *fsmpb.CallData {
 	return data
 }
 
-// addRedirection remembers a device that the call left for another one.
+// addRedirection records a device that redirected the call.
 func (d *draft) addRedirection(device string) {
 	d.c.Data = MergeData(d.c.Data, &fsmpb.CallData{Redirections: append(slices.Clone(d.c.Data.GetRedirections()), device)})
 	d.c.LastRedirection = state.DeviceParty(device)
 }
 
-// absorb takes over what an event says of the whole call.
+// absorb takes the attributes of the whole call from an event.
 func (d *draft) absorb(e *fsmpb.CallEvent) {
 	updateParty(&d.c.Calling, e.Calling)
 	updateParty(&d.c.Called, e.Called)
@@ -158,23 +156,22 @@ func (d *draft) absorb(e *fsmpb.CallEvent) {
 	}
 }
 
-// updateParty replaces what is known of a party by what a message says, but never a
-// device by "not known".
-func updateParty(is **fsmpb.Party, told *fsmpb.Party) {
-	if state.IsDevice(told) || (*is).GetKind() == fsmpb.Party_ABSENT && told.GetKind() != fsmpb.Party_ABSENT && told.GetKind() != fsmpb.Party_DEVICE {
-		*is = told
+// updateParty replaces a party by a message's, but never a device by "not known".
+func updateParty(is **fsmpb.Party, reported *fsmpb.Party) {
+	if state.IsDevice(reported) || (*is).GetKind() == fsmpb.Party_ABSENT && reported.GetKind() != fsmpb.Party_ABSENT && reported.GetKind() != fsmpb.Party_DEVICE {
+		*is = reported
 	}
 }
 
-// completeParty takes what a message says of a party that isn't known as a device yet.
-func completeParty(is **fsmpb.Party, told *fsmpb.Party) {
+// completeParty is updateParty for a party that is not yet known as a device.
+func completeParty(is **fsmpb.Party, reported *fsmpb.Party) {
 	if !state.IsDevice(*is) {
-		updateParty(is, told)
+		updateParty(is, reported)
 	}
 }
 
-// completeFromCopy takes from a later copy of an event only what the call lacks: by now it
-// may know better.
+// completeFromCopy takes only what the call lacks from a later copy of an event, because the call's
+// values may be newer.
 func (d *draft) completeFromCopy(e *fsmpb.CallEvent) {
 	completeParty(&d.c.Calling, e.Calling)
 	completeParty(&d.c.Called, e.Called)
@@ -186,8 +183,7 @@ func (d *draft) completeFromCopy(e *fsmpb.CallEvent) {
 	}
 }
 
-// normaliseData puts the variables of a message in order, one a name, without
-// changing the message.
+// normaliseData returns a message's data with its variables sorted and unique.
 func normaliseData(in *fsmpb.CallData) *fsmpb.CallData {
 	if in == nil || len(in.Variables) == 0 && len(in.Redirections) == 0 {
 		return in
@@ -195,8 +191,7 @@ func normaliseData(in *fsmpb.CallData) *fsmpb.CallData {
 	return MergeData(new(fsmpb.CallData), in)
 }
 
-// copyConsultedData gives a consultation call a copy of the data of the call that its
-// device holds, if it is one.
+// copyConsultedData gives a consultation call the data of the call that its device holds.
 func (d *draft) copyConsultedData(device string) {
 	dev, ok := d.DeviceByID(d.c.Switch, device)
 	if !ok || d.c.ConsultedFrom != 0 {
@@ -210,7 +205,7 @@ func (d *draft) copyConsultedData(device string) {
 		if id == d.c.Id || x.GetState() != fsmpb.ConnectionState_HOLD && x.GetState() != fsmpb.ConnectionState_CONNECTED {
 			continue
 		}
-		// The switch may tell of the consultation before it tells of the hold.
+		// The switch may report the consultation before the hold.
 		held, bestHeld := x.State == fsmpb.ConnectionState_HOLD, best != nil && best.State == fsmpb.ConnectionState_HOLD
 		newer := held == bestHeld && x.SinceMs >= best.GetSinceMs()
 		if best == nil || held && !bestHeld || newer {
@@ -228,7 +223,7 @@ func (d *draft) copyConsultedData(device string) {
 	}
 }
 
-// sameData compares what rides on calls.
+// sameData compares call data, except for named variables and the redirection history.
 func sameData(a, b *fsmpb.CallData) bool {
 	return bytes.Equal(a.GetCorrelator(), b.GetCorrelator()) && bytes.Equal(a.GetUserData(), b.GetUserData()) &&
 		bytes.Equal(a.GetAccountCode(), b.GetAccountCode()) &&

@@ -186,23 +186,22 @@ func (d *draft) transition(e *fsmpb.CallEvent, dev string, to fsmpb.ConnectionSt
 	}
 }
 
-// emitForwarded tells that a call went on from a device at once, which never rang.
+// emitForwarded emits the Diverted of a device that never alerted.
 func (d *draft) emitForwarded(e *fsmpb.CallEvent, dev string) {
 	d.absorb(e)
 	d.addRedirection(dev)
 	d.emitUnchanged(e, dev, append(d.c.Connections[:len(d.c.Connections):len(d.c.Connections)], &fsmpb.Connection{Device: dev}))
 }
 
-// emitUnchanged tells of an event that moved no connection.
+// emitUnchanged emits an event that changes no connection.
 func (d *draft) emitUnchanged(e *fsmpb.CallEvent, dev string, before []*fsmpb.Connection) {
 	d.recordTransition(e.Type, dev, e.Via, true)
 	d.emit(d.recordOf(e, dev, d.c.Answered), before)
 	d.put()
 }
 
-// reconstructPrecondition makes up for events that were lost before this one, so that it is legal
-// for everybody who hears it: a call that was answered while nobody listened is
-// established before it is held.
+// reconstructPrecondition emits the lost events without which e would be illegal: for example,
+// Established before Held.
 func (d *draft) reconstructPrecondition(e *fsmpb.CallEvent, dev string) {
 	held, needs := state.ConnOf(d.c, dev).GetState(), fsmpb.ConnectionState_CONNECTED
 	switch {
@@ -218,18 +217,17 @@ func (d *draft) reconstructPrecondition(e *fsmpb.CallEvent, dev string) {
 	d.reconstruct(held, partyState{dev, e.Subject.Device, needs}, state.IsParty(d.c.Calling, dev))
 }
 
-// putIfExists stores what finding the call may have changed: its names. A
-// call that was minted for nothing was never there.
+// putIfExists stores an existing call, whose call ID may have changed. A new call without parties is
+// dropped.
 func (d *draft) putIfExists() {
 	if d.existed || len(d.c.Connections) > 0 {
 		d.put()
 	}
 }
 
-// joinCaller adds the calling party to a call that begins with the event of
-// another one: nothing else will tell of an outside caller. One that is watched has
-// to hear Originated first (originate): its own copy may come later, or was sent
-// before its monitor was up.
+// joinCaller adds the calling party to a call that starts with another party's event. No other event
+// reports an external caller. A watched caller gets a reconstructed Originated, because its own copy
+// may come later or may predate its monitor.
 func (d *draft) joinCaller(e *fsmpb.CallEvent, dev string) {
 	expected := d.Level >= state.LevelExpectedCall && len(d.c.Connections) == 0
 	if CanStartCall(e.Type) && state.IsDevice(e.Calling) && (expected || !state.IsDevice(d.c.Calling)) {
@@ -237,7 +235,7 @@ func (d *draft) joinCaller(e *fsmpb.CallEvent, dev string) {
 	}
 }
 
-// addCaller adds whom an event names as the caller.
+// addCaller adds an event's calling party to the call.
 func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 	caller := e.Calling.Id
 	if caller == dev || state.ConnOf(d.c, caller) != nil || state.ConnIn(d.c.Gone, caller) != nil {
@@ -252,8 +250,8 @@ func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 	d.set(caller, "", st)
 }
 
-// reconstructOriginated makes up for a lost Originated: the call went on from a device that
-// was only initiated.
+// reconstructOriginated emits the missing Originated of a caller that is still initiated when the
+// call reaches dev.
 func (d *draft) reconstructOriginated(dev string) {
 	for _, x := range d.c.Connections {
 		if x.Device != dev && x.State == fsmpb.ConnectionState_INITIATED {
@@ -263,7 +261,7 @@ func (d *draft) reconstructOriginated(dev string) {
 	}
 }
 
-// callCleared ends the call for everybody.
+// callCleared ends the call for all parties.
 func (d *draft) callCleared(e *fsmpb.CallEvent) {
 	d.absorb(e)
 	for len(d.c.Connections) > 0 {

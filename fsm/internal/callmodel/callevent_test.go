@@ -112,7 +112,7 @@ func TestDivertedToNowhere(t *testing.T) {
 
 // Two transitions may overtake the copies of the first: order and number of the
 // records are those of the transitions.
-func TestTwinsInterleaved(t *testing.T) {
+func TestInterleavedCopiesAreAppliedOnce(t *testing.T) {
 	r := fsmtest.Connected(t)
 	r.Say(`A: Held x/A
 		A: Retrieved x/A
@@ -172,7 +172,7 @@ func TestBridged(t *testing.T) {
 }
 
 // A device whose copies were lost doesn't bring old transitions back.
-func TestTwinsLost(t *testing.T) {
+func TestLostCopies(t *testing.T) {
 	r := fsmtest.Connected(t)
 	r.Say(`A: Held x/A
 		A: Retrieved x/A
@@ -184,8 +184,8 @@ func TestTwinsLost(t *testing.T) {
 		1 held A | A=hold B=connected`)
 }
 
-// After the twin time a copy that changes nothing is still no event.
-func TestTwinTooLate(t *testing.T) {
+// After the copy window a copy that changes nothing is still no event.
+func TestCopyAfterTheCopyWindow(t *testing.T) {
 	r := fsmtest.Connected(t)
 	r.Say(`A: Held x/A`)
 	r.Now += fsmtest.Data(r.M).Settings.TwinMs + 1
@@ -197,7 +197,7 @@ func TestTwinTooLate(t *testing.T) {
 }
 
 // A later copy fills in what the first lacked, and never undoes what is newer.
-func TestTwinFillsIn(t *testing.T) {
+func TestCopyAddsMissingDetails(t *testing.T) {
 	r := fsmtest.NewRig(t, "A", "B")
 	r.Say(`A: Delivered x/B calling=A called=?
 		B: Delivered x/B calling=A called=B linkage=L data=blue`)

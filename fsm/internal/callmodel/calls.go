@@ -26,13 +26,13 @@ func (t *Calls) Edit(c *fsmpb.Call, change func(*fsmpb.Call)) {
 	t.Put(c)
 }
 
-// AddTombstone remembers a call that ended.
+// AddTombstone stores an ended call until its deadline.
 func (t *Calls) AddTombstone(b *fsmpb.Tombstone) {
 	t.tombstoneTable.Put(b)
 	t.SetDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(b.Call), b.DueMs)
 }
 
-// DropTombstone drops what remains of a call.
+// DropTombstone removes a tombstone and its deadline.
 func (t *Calls) DropTombstone(id uint64) {
 	t.tombstoneTable.Delete(id)
 	t.ClearDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(id))

@@ -7,15 +7,13 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// touchedSince tells whether a fact of this epoch later than ordinal touched a
-// connection.
+// touchedSince reports whether a fact of this epoch changed a connection after ordinal.
 func touchedSince(src *Source, x *fsmpb.Connection, ordinal uint64) bool {
 	return x != nil && x.Epoch == src.Epoch && x.Ordinal > ordinal
 }
 
-// legalTransition tells whether ECMA-269's connection state model (6.1.5) has a
-// transition. What a switch says counts all the same: an illegal one shows that
-// something was lost before it.
+// legalTransition reports whether ECMA-269's connection state model (6.1.5) has a transition. An
+// illegal one is still applied; it shows that an event was lost.
 func legalTransition(from, to fsmpb.ConnectionState) bool {
 	if to == fsmpb.ConnectionState_NULL || from == fsmpb.ConnectionState_STATE_UNKNOWN || to == fsmpb.ConnectionState_STATE_UNKNOWN {
 		return true
@@ -36,12 +34,13 @@ func legalTransition(from, to fsmpb.ConnectionState) bool {
 	return false
 }
 
-// HasWatchedParty tells whether a call has a part that the switch reports on.
+// HasWatchedParty reports whether any party of a call is watched.
 func (t *Calls) HasWatchedParty(c *fsmpb.Call) bool {
 	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return t.Watched(c.Switch, x.Device) })
 }
 
-// IndexConnections keeps the devices' lists of calls in step with a call's connections.
+// IndexConnections updates the devices' lists of calls after a call's connections changed. seen
+// means that the switch reported the change, so that its durations count as samples.
 func (t *Calls) IndexConnections(sw string, call uint64, was, is []*fsmpb.Connection, seen bool) {
 	for _, x := range is {
 		if !state.HasDevice(was, x.Device) {

@@ -8,16 +8,16 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A switch sends one copy of an event for each monitored device of the call. The
-// first copy changes the call; the others are its twins. Each device hears the
-// events of its call in their order, so a copy is the twin of the oldest
-// transition of its kind that its device hasn't heard yet, and everything older
-// than that won't come any more.
+// Recognising copies. The first copy of an event changes the call, which remembers it as a
+// transition. Each monitor receives a call's events in order. So a later copy matches the oldest
+// transition of its type that its monitor has not reported, and that monitor will send no copy of
+// any older transition.
 
 // MaxRecent bounds the transitions that a call remembers.
 const MaxRecent = 24
 
-// recordTransition remembers a transition. It came for the device via, if seen.
+// recordTransition remembers a transition. If seen, monitor via reported it; otherwise it is
+// reconstructed.
 func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen bool) {
 	recent := make([]*fsmpb.Transition, 0, len(d.c.Recent)+1)
 	for _, tr := range d.c.Recent {
@@ -41,7 +41,7 @@ func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen b
 	d.c.Recent = append(recent, &tr.Transition)
 }
 
-// newTransition is a transition with who saw it first, made at once.
+// newTransition allocates a transition together with its first monitor.
 type newTransition struct {
 	fsmpb.Transition
 	by [1]string
@@ -59,7 +59,7 @@ func (src *Source) expectsCopies(tr *fsmpb.Transition) bool {
 	return src.Level >= state.LevelLateCopies && !src.HasEventID && len(tr.Seen) > 0
 }
 
-// skipEarlierTransitions notes that a device that joins now hears nothing of what was before.
+// skipEarlierTransitions records that a joining device will send no copies of earlier transitions.
 func (d *draft) skipEarlierTransitions(device string) {
 	recent := slices.Clone(d.c.Recent)
 	for i, tr := range recent {
@@ -76,8 +76,8 @@ func withSeen(tr *fsmpb.Transition, device string) *fsmpb.Transition {
 	return &fsmpb.Transition{Type: tr.Type, Device: tr.Device, Seen: append(seen, device), TimeMs: tr.TimeMs, Epoch: tr.Epoch, Relayed: tr.Relayed}
 }
 
-// absorbCopy recognises a copy of an event that is applied already, and takes from
-// it what the first copy lacked.
+// absorbCopy records that e copies transition i, takes from it what the first copy lacked, and
+// returns the transition.
 func (src *Source) absorbCopy(c *fsmpb.Call, i int, e *fsmpb.CallEvent, dev string) *fsmpb.Transition {
 	src.Counters.Twins++
 	d := src.edit(c)
@@ -85,7 +85,7 @@ func (src *Source) absorbCopy(c *fsmpb.Call, i int, e *fsmpb.CallEvent, dev stri
 	for j := 0; j <= i; j++ {
 		d.c.Recent[j] = withSeen(d.c.Recent[j], e.Via)
 	}
-	left := func(tr *fsmpb.Transition) bool { // it has left again since, and has yet to hear so
+	left := func(tr *fsmpb.Transition) bool { // the device has left again, and its monitor has yet to report that
 		return tr.Device == dev && removesSubject(tr.Type) && !slices.Contains(tr.Seen, dev)
 	}
 	if reportsOwnExit(e, dev) && !slices.ContainsFunc(d.c.Recent, left) {
@@ -96,13 +96,13 @@ func (src *Source) absorbCopy(c *fsmpb.Call, i int, e *fsmpb.CallEvent, dev stri
 	return c.Recent[i]
 }
 
-// reportsOwnExit tells whether an event was told by the monitor of the device that it takes out of the call.
+// reportsOwnExit reports whether an event removes the device whose monitor received it.
 func reportsOwnExit(e *fsmpb.CallEvent, dev string) bool {
 	return dev == e.Via && removesSubject(e.Type)
 }
 
-// confirmExit notes of a call's former party that its own monitor told so. Each device hears the events of its call
-// in order: what that monitor tells under the call's name from then on is news, however soon it comes.
+// confirmExit records that a former party's own monitor has reported its exit. Each monitor's events
+// are in order, so its next event under this call ID is new, however soon it comes.
 func (src *Source) confirmExit(gone []*fsmpb.Connection, device string) []*fsmpb.Connection {
 	i := slices.IndexFunc(gone, func(x *fsmpb.Connection) bool { return x.Device == device })
 	if src.Level < state.LevelCallIDReuse || i < 0 || gone[i].EndHeard {
@@ -114,7 +114,7 @@ func (src *Source) confirmExit(gone []*fsmpb.Connection, device string) []*fsmpb
 	return gone
 }
 
-// confirmExitOfEnded notes it of a call that is over.
+// confirmExitOfEnded is confirmExit for an ended call.
 func (src *Source) confirmExitOfEnded(b *fsmpb.Tombstone, device string) {
 	if gone := src.confirmExit(b.GetGone(), device); !slices.Equal(gone, b.GetGone()) {
 		src.calls.tombstoneTable.Edit(b, func(b *fsmpb.Tombstone) { b.Gone = gone })
@@ -146,9 +146,9 @@ func (src *Source) supersedesReconstructed(c *fsmpb.Call, typ fsmpb.EventType, d
 	return false
 }
 
-// reportedSinceMerger tells whether an event of this kind told of the device since the
-// call last became another: what Transferred or Conferenced lists comes again
-// as an event of its own, unless the device's own Delivered overtook it.
+// reportedSinceMerger reports whether an event of this type was applied to the device since the
+// call's last merger. A connection that a merger lists gets its own event again, unless the device's
+// own Delivered overtook the merger.
 func (src *Source) reportedSinceMerger(c *fsmpb.Call, typ fsmpb.EventType, dev string) bool {
 	for i := len(c.Recent) - 1; i >= 0; i-- {
 		switch tr := c.Recent[i]; {

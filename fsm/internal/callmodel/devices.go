@@ -28,8 +28,8 @@ func (t *Devices) Edit(d *fsmpb.Device, change func(*fsmpb.Device)) *fsmpb.Devic
 	return d
 }
 
-// Watch counts one more client that wants a device watched. A device that isn't
-// known comes with it; one that the switch refused is tried again.
+// Watch counts one more client monitor on a device. It creates an unknown device, and retries one
+// that the switch refused.
 func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
 	d, ok := t.DeviceByID(sw, id)
 	if !ok {
@@ -42,8 +42,8 @@ func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
 	})
 }
 
-// Unwatch counts one client less. The upstream monitor outlives the last one by
-// the release time.
+// Unwatch counts one client monitor less. The monitor at the switch outlives the last one by the
+// release time.
 func (t *Devices) Unwatch(sw, id string) {
 	d, ok := t.DeviceByID(sw, id)
 	if !ok || d.Monitors == 0 {
@@ -58,9 +58,8 @@ func (t *Devices) Unwatch(sw, id string) {
 	t.CleanUp(sw, id)
 }
 
-// Release lets go of an upstream monitor whose release time is over: the
-// device is then listed as unwatched until the link says that it is down. The key of
-// a switch is for all of its devices.
+// Release ends a device's release time, after which it is listed as Unwatched until the link stops
+// its monitor. A switch's name as the key releases all its devices.
 func (t *Devices) Release(key string) {
 	if s, ok := t.Switches.Get(key); ok {
 		t.releaseAll(s)
@@ -70,7 +69,7 @@ func (t *Devices) Release(key string) {
 	}
 }
 
-// WatchAll has all provisioned devices of a switch watched, and tells whether they were.
+// WatchAll watches all provisioned devices of a switch, and reports whether they already were.
 func (t *Devices) WatchAll(sw string) bool {
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, sw)
 	s, ok := t.Switches.Get(sw)
@@ -80,8 +79,7 @@ func (t *Devices) WatchAll(sw string) bool {
 	return s.GetWatched()
 }
 
-// releaseAll lets go of the devices of a switch that nobody monitors by itself. Calls that
-// are there no more reason to follow end soon, a few at a time.
+// releaseAll undoes WatchAll. Calls that no longer have a watched party expire in batches.
 func (t *Devices) releaseAll(s *fsmpb.Switch) {
 	t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Watched = false })
 	for _, c := range state.OfSwitch(t.Calls.Values(), s.Name) {
@@ -91,10 +89,11 @@ func (t *Devices) releaseAll(s *fsmpb.Switch) {
 	}
 }
 
-// MarkForResync has a device compared with the switch again.
+// MarkForResync makes a device wait for a new snapshot.
 func MarkForResync(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries, d.Resync = 0, 0, d.Resync+1 }
 
-// CleanUp ends what only the watching of a device kept alive, if it is over.
+// CleanUp ends the calls of a device that is no longer watched, and removes the device if nothing
+// needs it.
 func (t *Devices) CleanUp(sw, id string) {
 	t.EndUnwatchedCalls(sw, id)
 	if d, ok := t.DeviceByID(sw, id); ok {
@@ -102,7 +101,8 @@ func (t *Devices) CleanUp(sw, id string) {
 	}
 }
 
-// SetService changes a device's service without the switch's word.
+// SetService changes the service state of a device, which the caller owns, without an event from the
+// switch.
 func (t *Devices) SetService(d *fsmpb.Device, in bool) {
 	typ, to := fsmpb.EventType_OUT_OF_SERVICE, fsmpb.ServiceState_SERVICE_OUT
 	if in {
@@ -114,8 +114,7 @@ func (t *Devices) SetService(d *fsmpb.Device, in bool) {
 	}
 }
 
-// Reap drops a device that came with a monitor and that nothing holds any
-// more: no client, no upstream monitor, no call.
+// Reap removes a device that is not provisioned and has no monitor and no call.
 func (t *Devices) Reap(d *fsmpb.Device) {
 	if !d.Provisioned && d.Monitors == 0 && !t.Reported(d) && len(d.Calls) == 0 {
 		t.Delete(d)
@@ -129,7 +128,7 @@ func (t *Devices) Delete(d *fsmpb.Device) {
 	t.table.Delete(key)
 }
 
-// EditEach changes the devices of a switch that want it.
+// EditEach changes the devices of a switch that want selects.
 func (t *Devices) EditEach(sw string, want func(*fsmpb.Device) bool, change func(*fsmpb.Device)) {
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {
 		if want(d) {

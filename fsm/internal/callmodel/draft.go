@@ -7,25 +7,25 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// draft is a call while one fact changes it. Each step emits its record; put
+// draft is a private copy of a call while one fact changes it. Each step emits its record; put
 // stores the call.
 type draft struct {
 	*Source
 	c         *fsmpb.Call
-	stored    []*fsmpb.Connection // as the tables have them
-	existed   bool                // the call was there before the fact
-	idEmitted bool                // the feed was told how the switch names it
-	stuck     bool                // parties of it end, and nobody saw them end
+	stored    []*fsmpb.Connection // the connections that the tables have
+	existed   bool                // the call existed before the fact
+	idEmitted bool                // a record has carried the switch's call ID
+	stuck     bool                // a party is cleared without an event from the switch
 	byClient  bool                // a client changes it without the switch, so relayed streams need the model's event
-	lingered  bool                // it ends because no link came back in time
+	lingered  bool                // the call ends because the linger time expired
 }
 
-// edit drafts a change of a live call.
+// edit returns a draft of a live call.
 func (src *Source) edit(c *fsmpb.Call) *draft {
 	return &draft{Source: src, c: state.CopyCall(c), stored: c.Connections, existed: true}
 }
 
-// newCall mints a call for a name of the fact's link. It has no parties yet.
+// newCall drafts a call without parties for a switch's call ID.
 func (src *Source) newCall(name string) *draft {
 	id := src.calls.notify.Streams.ReservedID(src, name)
 	if id == 0 {
@@ -37,32 +37,31 @@ func (src *Source) newCall(name string) *draft {
 	return d
 }
 
-// put stores the call as it is now.
+// put stores the call.
 func (d *draft) put() {
 	d.calls.Put(d.c)
 	d.calls.IndexConnections(d.c.Switch, d.c.Id, d.stored, d.c.Connections, !d.stuck)
 	d.stored = d.c.Connections
 }
 
-// step gives the connection of ch.Device its next state and emits ch. The
-// monitored device whose copy of the event came is via, if seen.
+// step moves the connection of ch.Device to a state and emits ch. If seen, monitor via reported the
+// event.
 func (d *draft) step(ch *callRecord, written string, to fsmpb.ConnectionState, via string, seen bool) {
 	before := d.c.Connections
 	d.set(ch.Device, written, to)
-	if x := state.ConnOf(d.c, ch.Device); x != nil { // set made it
+	if x := state.ConnOf(d.c, ch.Device); x != nil { // a new object, made by set
 		x.Offered = ch.Type == fsmpb.EventType_OFFERED || d.Level >= state.LevelAnswerAfterNetwork && ch.Type == fsmpb.EventType_NETWORK_REACHED
 	}
 	d.recordTransition(ch.Type, ch.Device, via, seen)
 	d.emit(ch, before)
 }
 
-// emit emits a record of the call's change. before are its connections before
-// the change.
+// emit emits a change of the call, whose connections were before.
 func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	ch.Call = d.c.Id
 	ch.State = state.ConnOf(d.c, ch.Device).GetState()
 	ch.Heard = observers(before, d.c.Connections, ch)
-	if d.Level >= state.LevelCisco && len(ch.Heard) > len(before) { // somebody joined
+	if d.Level >= state.LevelCisco && len(ch.Heard) > len(before) { // a party joined
 		ch.Data = withVariables(ch.Data, d.c.Data)
 	}
 	d.repeatAttached(d.c, &ch.CallChange)
@@ -70,7 +69,7 @@ func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	withhold(d.c, &ch.CallChange)
 	d.noteSites(d.c, &ch.CallChange)
 	if d.Level >= state.LevelOperators && len(d.stored) == 0 && !d.idEmitted && len(d.c.Names) > 0 {
-		ch.Named, d.idEmitted = d.c.Names[0], true // renamed tells of others
+		ch.Named, d.idEmitted = d.c.Names[0], true // later IDs get a Renamed record
 	}
 	d.emitCall(ch)
 }
@@ -82,8 +81,8 @@ func (d *draft) emitCall(ch *callRecord) {
 	d.EmitAt(&ch.record, &ch.at)
 }
 
-// callRecord is the record of a call's change. They are most of the feed, and so each is made
-// at once, with room for the two who hear of most calls.
+// callRecord allocates a call's record with all its parts at once, with room for two observers.
+// These records are most of the feed.
 type callRecord struct {
 	fsmpb.CallChange
 	record fsmpb.Record
@@ -93,8 +92,8 @@ type callRecord struct {
 	list   [2]*fsmpb.Hearer
 }
 
-// observers lists who had a part before or has one now, in order of joining, with
-// their states now. r may have room for them.
+// observers lists the devices that were or are in the call, in order of joining, with their present
+// states. It uses the room in r if that suffices.
 func observers(before, now []*fsmpb.Connection, r *callRecord) []*fsmpb.Hearer {
 	n := len(before)
 	for _, y := range now {
@@ -122,8 +121,8 @@ func observers(before, now []*fsmpb.Connection, r *callRecord) []*fsmpb.Hearer {
 	return list
 }
 
-// set gives a device's connection a state: NULL takes it out of the call, and a
-// device that has no part in the call joins it.
+// set gives a device's connection a state. NULL removes it from the call; any other state adds it if
+// necessary.
 func (d *draft) set(device, written string, to fsmpb.ConnectionState) {
 	is := d.c.Connections
 	i := slices.IndexFunc(is, func(x *fsmpb.Connection) bool { return x.Device == device })
@@ -152,13 +151,13 @@ func (d *draft) set(device, written string, to fsmpb.ConnectionState) {
 		gone := d.c.Gone
 		d.c.Gone = slices.DeleteFunc(slices.Clone(gone), func(x *fsmpb.Connection) bool { return x.Device == device })
 		d.c.Followers = d.Followers(d.c, []string{device})
-		if back := state.ConnIn(gone, device); d.Level < state.LevelRejoin || back == nil || back.EndHeard { // else it has yet to hear that it left
+		if back := state.ConnIn(gone, device); d.Level < state.LevelRejoin || back == nil || back.EndHeard { // otherwise copies of its exit are still due
 			d.skipEarlierTransitions(device)
 		}
 	}
 }
 
-// recordExit remembers a connection that left the call, for the tombstone time.
+// recordExit remembers a former connection for the tombstone time.
 func (d *draft) recordExit(x *fsmpb.Connection) {
 	gone := slices.DeleteFunc(append(make([]*fsmpb.Connection, 0, len(d.c.Gone)+1), d.c.Gone...), func(y *fsmpb.Connection) bool {
 		return y.Device == x.Device || y.SinceMs <= d.TimeMS-d.Settings.TombstoneMs
@@ -166,15 +165,14 @@ func (d *draft) recordExit(x *fsmpb.Connection) {
 	d.c.Gone = append(gone[max(0, len(gone)-state.MaxGone+1):], x)
 }
 
-// clear takes a device out of the call without an event of the switch.
+// clear removes a party with a reconstructed ConnectionCleared.
 func (d *draft) clear(device, cause string) {
 	ch := d.reconstructed(fsmpb.EventType_CONNECTION_CLEARED, device)
 	ch.Cause = cause
 	d.step(ch, "", fsmpb.ConnectionState_NULL, "", false)
 }
 
-// clearStuck takes a device out of the call because the switch knows nothing
-// of its part: clients hear ConnectionCleared, operators 37205.
+// clearStuck clears a connection that the switch no longer has, and emits record 37205.
 func (d *draft) clearStuck(device string) {
 	if x := state.ConnOf(d.c, device); x != nil {
 		d.Counters.StuckCleared++
@@ -187,29 +185,29 @@ func (d *draft) clearStuck(device string) {
 	}
 }
 
-// Causes of events that no switch sent (ECMA-269 EventCause).
+// Causes of reconstructed events (ECMA-269 EventCause).
 const (
 	CauseTerminated = "switchingFunctionTerminated"
 	causeNormal     = "normal"
 	CauseNewCall    = "newCall"
 )
 
-// emitUnsynced is log record 37205 for one party.
-func (d *draft) emitUnsynced(device string, held, told fsmpb.ConnectionState, absent bool) {
+// emitUnsynced emits log record 37205 for one party.
+func (d *draft) emitUnsynced(device string, held, reported fsmpb.ConnectionState, absent bool) {
 	d.Counters.Unsynced++
 	d.Emit(&fsmpb.Record{Switch: d.c.Switch, Kind: &fsmpb.Record_Unsynced{Unsynced: &fsmpb.Unsynced{
-		Call: d.c.Id, Device: device, Held: held, Switch: told, Absent: absent, Names: formatCallIDs(d.c), Audit: d.audit,
+		Call: d.c.Id, Device: device, Held: held, Switch: reported, Absent: absent, Names: formatCallIDs(d.c), Audit: d.audit,
 	}}})
 }
 
-// emitData tells what else rides on the call now.
+// emitData emits a CallInformation with changed call data.
 func (d *draft) emitData(device string, data *fsmpb.CallData) {
 	ch := d.reconstructed(fsmpb.EventType_CALL_INFORMATION, device)
 	ch.Data, ch.DataPresent = data, true
 	d.emit(ch, d.c.Connections)
 }
 
-// reconstructed makes the record of an event that the switch didn't send.
+// reconstructed makes the record of an event that the switch did not send.
 func (d *draft) reconstructed(typ fsmpb.EventType, device string) *callRecord {
 	return &callRecord{CallChange: fsmpb.CallChange{
 		Type: typ, Device: device, Subject: state.DeviceParty(device), Cause: CauseOf(typ), Reconstructed: true,
@@ -217,7 +215,7 @@ func (d *draft) reconstructed(typ fsmpb.EventType, device string) *callRecord {
 	}}
 }
 
-// CauseOf is the cause of an event that the switch didn't send.
+// CauseOf is the cause of a reconstructed event.
 func CauseOf(typ fsmpb.EventType) string {
 	if Originates(typ) || typ == fsmpb.EventType_DELIVERED || typ == fsmpb.EventType_QUEUED {
 		return CauseNewCall
@@ -225,9 +223,7 @@ func CauseOf(typ fsmpb.EventType) string {
 	return causeNormal
 }
 
-// putOrEnd stores the call, or ends it if nothing is left that the switch would
-// report on: parties that nobody watches can't keep a call alive, because
-// nobody would ever hear that they left.
+// putOrEnd stores the call, or ends it if no party is watched: no event would ever report its end.
 func (d *draft) putOrEnd(cause string) {
 	if d.calls.HasWatchedParty(d.c) {
 		d.put()
@@ -239,8 +235,8 @@ func (d *draft) putOrEnd(cause string) {
 	d.end(cause)
 }
 
-// FailedMS is how long the switch may take to clear a connection that failed when its caller
-// has hung up. Some never tell of it.
+// FailedMS is how long the switch may take to clear a failed connection after the caller has hung
+// up. Some switches never report it.
 const FailedMS = 2 * state.Second
 
 // onlyFailedLeft tells whether nothing is left of a call that nobody answered but connections that
@@ -251,7 +247,7 @@ func (t *Calls) onlyFailedLeft(c *fsmpb.Call) bool {
 	})
 }
 
-// end clears what is left of the call, and then it is over.
+// end clears the remaining parties and ends the call.
 func (d *draft) end(cause string) {
 	for len(d.c.Connections) > 0 {
 		d.clear(d.c.Connections[0].Device, cause)
@@ -266,9 +262,9 @@ func (d *draft) end(cause string) {
 	})
 }
 
-// finish buries a call without parties that became no other one. CallCleared is
-// for call-type monitors and those on everything, and comes after ConnectionCleared for each of
-// its devices (ECMA-269 17.2.2); we monitor devices, so that no switch sends it.
+// finish retires a call that has no parties and no successor. Call-type monitors and those on the
+// whole switch get CallCleared after the last ConnectionCleared (ECMA-269 17.2.2). The switch does
+// not send it, because links monitor only devices.
 func (d *draft) finish(cleared func() *callRecord) {
 	if d.c.Followers = d.Followers(d.c, nil); len(d.c.Followers) > 0 || d.Switches.At(d.c.Switch).GetWatched() {
 		d.emit(cleared(), nil)
@@ -276,9 +272,8 @@ func (d *draft) finish(cleared func() *callRecord) {
 	d.retire(0)
 }
 
-// noteSites says in a record to which sites its call belongs. The call, which the caller owns,
-// remembers them: a phone may register elsewhere while it talks, and who heard of the call has to
-// hear how it ends.
+// noteSites adds a call's sites to a record. The call, which the caller owns, keeps them, so that a
+// site that saw its start also sees its end although a phone has moved.
 func (src *Source) noteSites(c *fsmpb.Call, ch *fsmpb.CallChange) {
 	if src.Level < state.LevelSites || src.Sited == 0 {
 		return

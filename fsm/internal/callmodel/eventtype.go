@@ -9,7 +9,7 @@ import (
 
 func (src *Source) isCallEvent(typ fsmpb.EventType) bool {
 	last := fsmpb.EventType_PLAY
-	switch { // all that older nodes know
+	switch { // the last type that all nodes know
 	case src.Level < state.LevelVoiceEvents:
 		last = fsmpb.EventType_DIGITS_GENERATED
 	case src.Level < state.LevelControl:
@@ -18,8 +18,8 @@ func (src *Source) isCallEvent(typ fsmpb.EventType) bool {
 	return typ >= fsmpb.EventType_BRIDGED && typ <= last
 }
 
-// TargetState is the state in which an event leaves its subject; false if the event
-// moves no connection.
+// TargetState is the state in which an event leaves its subject, or false if it changes no
+// connection.
 func TargetState(e *fsmpb.CallEvent, dev string) (fsmpb.ConnectionState, bool) {
 	switch e.Type {
 	case fsmpb.EventType_SERVICE_INITIATED:
@@ -37,12 +37,11 @@ func TargetState(e *fsmpb.CallEvent, dev string) (fsmpb.ConnectionState, bool) {
 	case fsmpb.EventType_CONNECTION_CLEARED, fsmpb.EventType_DIVERTED:
 		return fsmpb.ConnectionState_NULL, true
 	case fsmpb.EventType_NETWORK_REACHED:
-		// The network interface is connected, whatever the far end does; it may
-		// report nothing more, or alert next.
+		// The network interface is connected, whatever the far end does. It may alert next.
 		return fsmpb.ConnectionState_CONNECTED, true
 	case fsmpb.EventType_BRIDGED:
-		// The appearance became inactive, which is the state queued (ECMA-269
-		// 17.2.1). Only its own monitor may say otherwise.
+		// The appearance becomes inactive, which is the state queued (ECMA-269 17.2.1), unless its
+		// own monitor reports another state.
 		if e.HasLocal && e.Via == dev && e.Local != fsmpb.ConnectionState_NULL && e.Local != fsmpb.ConnectionState_STATE_UNKNOWN {
 			return e.Local, true
 		}
@@ -51,7 +50,7 @@ func TargetState(e *fsmpb.CallEvent, dev string) (fsmpb.ConnectionState, bool) {
 	return fsmpb.ConnectionState_NULL, false
 }
 
-// CanStartCall tells whether an event may be the first one of a call.
+// CanStartCall reports whether an event may be the first of a call.
 func CanStartCall(typ fsmpb.EventType) bool {
 	switch typ {
 	case fsmpb.EventType_SERVICE_INITIATED, fsmpb.EventType_ORIGINATED,
@@ -61,22 +60,22 @@ func CanStartCall(typ fsmpb.EventType) bool {
 	return false
 }
 
-// Originates tells whether an event is about the device that starts a call.
+// Originates reports whether an event is about the device that starts a call.
 func Originates(typ fsmpb.EventType) bool {
 	return typ == fsmpb.EventType_SERVICE_INITIATED || typ == fsmpb.EventType_ORIGINATED
 }
 
-// Clears tells whether an event only takes parties away.
+// Clears reports whether an event only removes parties.
 func Clears(typ fsmpb.EventType) bool {
 	return typ == fsmpb.EventType_CONNECTION_CLEARED || typ == fsmpb.EventType_DIVERTED || typ == fsmpb.EventType_CALL_CLEARED
 }
 
-// removesSubject tells whether the device that an event is about has no part in the call after it.
+// removesSubject reports whether an event's subject leaves the call.
 func removesSubject(typ fsmpb.EventType) bool {
 	return Clears(typ) || typ == fsmpb.EventType_TRANSFERRED
 }
 
-// requiresConnection tells whether an event is about a party that is in the call already.
+// requiresConnection reports whether an event's subject must already be in the call.
 func requiresConnection(typ fsmpb.EventType) bool {
 	return typ == fsmpb.EventType_CONNECTION_CLEARED || typ == fsmpb.EventType_HELD || typ == fsmpb.EventType_RETRIEVED
 }
@@ -96,8 +95,8 @@ func (src *Source) ChangeOf(e *fsmpb.CallEvent, dev string, answered bool) *fsmp
 	return &src.recordOf(e, dev, answered).CallChange
 }
 
-// recordOf makes the record of an event. Digits that are dialled after the
-// answer are a secret.
+// recordOf makes the record of an event. It omits digits dialled after the answer, which may be
+// secret.
 func (src *Source) recordOf(e *fsmpb.CallEvent, dev string, answered bool) *callRecord {
 	ch := &callRecord{CallChange: fsmpb.CallChange{
 		Type: e.Type, Device: dev, Subject: e.Device, Cause: e.Cause,

@@ -9,13 +9,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Parties outside. Nothing but the events of our own devices tells of them. The caller
-// joins by the number that stands beside the called device, but its connection has a name
-// of its own, often that of the trunk, which stands in a message only once something
-// happens to it.
+// External parties appear only in the events of the switch's own devices. An external caller joins
+// under its calling number. Its connection has another name, often the trunk's, which first appears
+// when an event is about that connection.
 
-// soleUnnamedExternal is the only party outside whose connection the switch has not named yet; empty
-// if there is none, or more than one.
+// soleUnnamedExternal returns the only external party whose connection has no name yet, or "" if
+// there is none or several.
 func (t *Calls) soleUnnamedExternal(c *fsmpb.Call) string {
 	device := ""
 	for _, x := range c.GetConnections() {
@@ -30,21 +29,21 @@ func (t *Calls) soleUnnamedExternal(c *fsmpb.Call) string {
 	return device
 }
 
-// isAnonymousCaller tells whether a device that has no part in a call is its caller, whom the
-// switch doesn't identify: he is there from the beginning, and no event said so.
+// isAnonymousCaller reports whether a device that is not in a call is its unidentified caller, who
+// was there from the start without an event.
 func (t *Calls) isAnonymousCaller(c *fsmpb.Call, device string) bool {
 	anonymous := c.Calling != nil && !state.IsDevice(c.Calling)
 	if t.Level < state.LevelExternalParties || !anonymous || !state.ValidName(device) || !t.External(c.Switch, device) {
 		return false
 	}
-	other := func(x *fsmpb.Connection) bool { // it may be he
+	other := func(x *fsmpb.Connection) bool { // this party may be the caller
 		return x.State != fsmpb.ConnectionState_ALERTING && t.External(c.Switch, x.Device) && !state.IsParty(c.Called, x.Device)
 	}
 	return !slices.ContainsFunc(c.Connections, other) && !slices.ContainsFunc(c.Gone, other)
 }
 
-// resolveExternal is the party that an event is about, if nobody is known by the name dev
-// that its connection has there.
+// resolveExternal returns the party that an event is about, when dev may be an external party's
+// connection name.
 func (src *Source) resolveExternal(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) string {
 	if src.Level < state.LevelExternalParties || !requiresConnection(e.Type) || state.ConnOf(c, dev) != nil || !src.External(c.Switch, dev) {
 		return dev
@@ -60,8 +59,8 @@ func (src *Source) resolveExternal(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 	return dev
 }
 
-// resolveExternalParties finds out whom a transfer or conference means by a connection that it
-// names for the first time, and says so in the list.
+// resolveExternalParties matches the connection names that a merger mentions first with the calls'
+// external parties, and sets their endpoints in the list.
 func (j *merger) resolveExternalParties() {
 	if j.Level < state.LevelExternalParties {
 		return
@@ -72,7 +71,7 @@ func (j *merger) resolveExternalParties() {
 		name string
 	}{{j.primary, e.Subject.Call}, {j.secondary, e.GetSecondaryOld().GetCall()}} {
 		device := j.calls.soleUnnamedExternal(old.call)
-		var strange []*fsmpb.ListItem
+		var unknown []*fsmpb.ListItem
 		for _, i := range e.Connections {
 			if j.cameFrom(i, old.name) == "" {
 				continue
@@ -81,24 +80,23 @@ func (j *merger) resolveExternalParties() {
 			switch id := j.deviceOf(old.call, written, i.Endpoint); {
 			case !j.External(j.Switch, id):
 			case state.ConnOf(old.call, id) == nil:
-				strange = append(strange, i)
+				unknown = append(unknown, i)
 			default:
 				i.Endpoint = state.DeviceParty(id)
 				if id == device {
-					device = "" // it is named otherwise
+					device = "" // it has another name
 				}
 			}
 		}
-		if device != "" && len(strange) == 1 {
-			strange[0].Endpoint = state.DeviceParty(device)
+		if device != "" && len(unknown) == 1 {
+			unknown[0].Endpoint = state.DeviceParty(device)
 		}
 	}
 	j.e = e
 }
 
-// resolveExternalParty finds out whom a snapshot means by the name of a connection, if it gives no
-// other for a party outside and the connection had no name yet. A number that the snapshot has for who called,
-// or was called, is no connection's name: somebody else is there by now.
+// resolveExternalParty matches a snapshot's unknown connection name with the call's unnamed external
+// party. The snapshot's calling or called number is no such name: it is a different party.
 func (r *resync) resolveExternalParty(c *fsmpb.Call, s *snapshotCall, list []partyState) {
 	device, at := "", -1
 	if r.Level >= state.LevelExternalParties {
@@ -118,15 +116,15 @@ func (r *resync) resolveExternalParty(c *fsmpb.Call, s *snapshotCall, list []par
 	}
 }
 
-// Unnamed tells whether a device is a party outside of a call whose connection the switch
-// has not named yet.
+// Unnamed reports whether a device is an external party of a call, and the switch has not yet named
+// its connection.
 func Unnamed(s *state.Data, c *fsmpb.Call, device string) bool {
 	x := state.ConnOf(c, device)
 	return x != nil && x.SwitchDevice == "" && s.External(c.Switch, device)
 }
 
-// setSwitchDevice remembers how the switch names a party's connection. The device itself is no news
-// of one that has another name.
+// setSwitchDevice stores the switch's name for a party's connection. The device's own ID never
+// replaces another name.
 func (d *draft) setSwitchDevice(device, written string) {
 	i := slices.IndexFunc(d.c.Connections, func(x *fsmpb.Connection) bool { return x.Device == device })
 	if d.Level < state.LevelExternalParties || written == "" || i < 0 {

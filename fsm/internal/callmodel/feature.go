@@ -12,12 +12,12 @@ import (
 // maxForwards bounds the forwarding settings of one device.
 const maxForwards = 32
 
-// FeatureEvent applies an event about do not disturb, forwarding or service. One
-// that changes nothing is a copy and is not told again.
+// FeatureEvent applies an event about do not disturb, forwarding or service. One that changes
+// nothing is a copy, and is not emitted.
 func (src *Source) FeatureEvent(e *fsmpb.FeatureEvent) {
 	d, ok := src.Device(src.Switch, cmp.Or(e.Device, e.Via))
 	if !ok {
-		return // nobody watches it
+		return
 	}
 	d = touchFeatures(src, d)
 	changed := false
@@ -57,19 +57,19 @@ func (t *Devices) EmitFeature(sw string, ch *fsmpb.FeatureChange) {
 	t.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Feature{Feature: ch}})
 }
 
-// serviceOf follows the switch for devices whose service it decides. Out of
-// service makes a device unroutable and changes nothing else.
-func serviceOf(d *fsmpb.Device, told fsmpb.ServiceState) (fsmpb.ServiceState, bool) {
+// serviceOf returns a device's service state after the switch's report, and whether it changes. Out
+// of service only makes a device unroutable.
+func serviceOf(d *fsmpb.Device, reported fsmpb.ServiceState) (fsmpb.ServiceState, bool) {
 	if d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH {
 		return d.Service, false
 	}
-	return told, d.Service != told
+	return reported, d.Service != reported
 }
 
 func byForwardType(a, b *fsmpb.Forward) int { return cmp.Compare(a.Type, b.Type) }
 
-// setForward sets one kind of forwarding in a list that is sorted by type and
-// holds only what is on. It returns a new list, and whether it differs.
+// setForward sets one type of forwarding in a sorted list of those that are on. It returns the
+// resulting list, and whether it differs.
 func setForward(list []*fsmpb.Forward, f *fsmpb.Forward) ([]*fsmpb.Forward, bool) {
 	i, had := slices.BinarySearchFunc(list, f, byForwardType)
 	switch {
@@ -89,7 +89,7 @@ func setForward(list []*fsmpb.Forward, f *fsmpb.Forward) ([]*fsmpb.Forward, bool
 	return slices.Insert(slices.Clone(list), i, f), true
 }
 
-// dnd makes a device's do not disturb that of a snapshot.
+// dnd applies a snapshot's do not disturb.
 func (r *resync) dnd(on bool) {
 	d := r.current()
 	if d.Dnd != on && r.editFeatures(d, func(d *fsmpb.Device) { d.Dnd = on }) {
@@ -97,10 +97,10 @@ func (r *resync) dnd(on bool) {
 	}
 }
 
-// forwarding makes a device's forwarding that of a snapshot.
-func (r *resync) forwarding(told []*fsmpb.Forward) {
+// forwarding applies a snapshot's forwarding.
+func (r *resync) forwarding(reported []*fsmpb.Forward) {
 	var want, changes []*fsmpb.Forward
-	for _, f := range told {
+	for _, f := range reported {
 		if f.GetOn() && len(f.Type) <= state.MaxName && len(f.Destination) <= state.MaxName {
 			want, _ = setForward(want, f)
 		}

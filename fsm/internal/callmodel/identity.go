@@ -10,21 +10,19 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Which call is this: a switch's name for a call is good on one link in one
-// epoch, and in those that inherit it. What another epoch of the link left is a
-// hint, and other links' names say nothing.
+// A switch's call ID is valid on one link, in one epoch and in those that inherit it. An ID from
+// another epoch of the link is a hint, and one from another link means nothing. A call without a
+// valid ID is unidentified.
 
-// callIDsPerLink bounds the names that a call keeps on one link.
+// callIDsPerLink bounds the switch's call IDs that a call keeps per link.
 const callIDsPerLink = 2
 
-// Resolve finds the call that a link names so: a live one, or one that ended
-// lately; 0 if there is none. A call that became another by transfer or
-// conference leads to that one.
+// Resolve returns the live or recently ended call with a switch's call ID, following mergers, or 0.
 func (t *Calls) Resolve(link, switchCall string) uint64 {
 	return t.Successor(t.CallFor(link, switchCall))
 }
 
-// Successor follows a retired call to the one that it became.
+// Successor follows a retired call to the call that it merged into.
 func (t *Calls) Successor(id uint64) uint64 {
 	for range 16 {
 		b, ok := t.Tombstones.Get(id)
@@ -36,9 +34,8 @@ func (t *Calls) Successor(id uint64) uint64 {
 	return id
 }
 
-// Expect finds the call that a link names so, and mints one without parties
-// if there is none: a switch may answer a request before the call's first event.
-// The call ends by itself if no event follows.
+// Expect is Resolve, but creates a call without parties if there is none, because a response may
+// precede the call's first event. That call expires unless an event follows.
 func (t *Calls) Expect(l *fsmpb.Link, switchCall, caller, called string) uint64 {
 	if id := t.Resolve(l.Name, switchCall); id != 0 || !state.ValidName(switchCall) {
 		return id
@@ -53,7 +50,7 @@ func (t *Calls) Expect(l *fsmpb.Link, switchCall, caller, called string) uint64 
 	return d.c.Id
 }
 
-// findCallID finds the entry of a name on a link; nil if it isn't among the names.
+// findCallID returns the entry of a switch's call ID on a link, or nil.
 func findCallID(names []*fsmpb.CallName, link, name string) *fsmpb.CallName {
 	for _, n := range names {
 		if n.Link == link && n.Call == name {
@@ -63,15 +60,15 @@ func findCallID(names []*fsmpb.CallName, link, name string) *fsmpb.CallName {
 	return nil
 }
 
-// hasCurrentID tells whether a link named a call in this epoch.
+// hasCurrentID reports whether a call has a valid ID on the fact's link.
 func hasCurrentID(c *fsmpb.Call, src *Source) bool {
 	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool {
 		return n.Link == src.Link.Name && n.Epoch == src.NameEpoch()
 	})
 }
 
-// setCallID makes name the newest of the call on the fact's link, takes it from
-// whatever call had it, and tells of the change.
+// setCallID makes name the call's newest ID on the fact's link, takes it from any other call, and
+// emits a Renamed record if it is new.
 func (d *draft) setCallID(name string) {
 	link, epoch, was := d.Link.Name, d.NameEpoch(), d.c.Names
 	if len(was) > 0 && was[0].Link == link && was[0].Call == name && was[0].Epoch == epoch {
@@ -86,7 +83,7 @@ func (d *draft) setCallID(name string) {
 			d.c.Names = append(d.c.Names, n)
 		case n.Call != name:
 			from = cmp.Or(from, n.Call)
-			// After a reconnect the switch may give the old name to another call.
+			// After a reconnection the switch may give the old ID to another call.
 			if n.Epoch == epoch && onLink < callIDsPerLink {
 				d.c.Names = append(d.c.Names, n)
 				onLink++
@@ -104,7 +101,7 @@ func (d *draft) setCallID(name string) {
 	}
 }
 
-// takeCallID takes a name from another live call.
+// takeCallID removes a switch's call ID from another live call.
 func (d *draft) takeCallID(name string) {
 	if c, ok := d.Calls.Get(d.CallFor(d.Link.Name, name)); ok && c.Id != d.c.Id {
 		d.calls.Edit(c, func(c *fsmpb.Call) {
@@ -113,10 +110,9 @@ func (d *draft) takeCallID(name string) {
 	}
 }
 
-// callIDConfirmed tells whether the name under which an event came means this call. In
-// the epoch that gave the name it does. A name from before the link was
-// connected again must be borne out by the linkage ID, or by the device if no
-// other call of that device could be meant.
+// callIDConfirmed reports whether an event's call ID means call c. A valid ID does. An ID from an
+// earlier epoch must be confirmed by the linkage ID, by the caller, or by the device if it has no
+// other unidentified call.
 func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
 	n, linked := findCallID(c.Names, src.Link.Name, e.Subject.Call), matchLinkage(c, e.Linkage)
 	switch {
@@ -132,8 +128,7 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
 }
 
-// unidentifiedCalls lists the calls with a part of one of the devices that have no name
-// in this epoch yet, so that a name not seen before may mean them; by ID.
+// unidentifiedCalls lists the devices' unidentified calls by ID.
 func (src *Source) unidentifiedCalls(devices ...string) []*fsmpb.Call {
 	var ids []uint64
 	for _, id := range devices {
@@ -144,7 +139,7 @@ func (src *Source) unidentifiedCalls(devices ...string) []*fsmpb.Call {
 	return src.unidentified(ids, func(*fsmpb.Call) bool { return true })
 }
 
-// unidentified lists those of some calls that an unknown name may mean, by ID.
+// unidentified selects the unidentified calls among ids that also satisfy a condition, by ID.
 func (src *Source) unidentified(ids []uint64, also func(*fsmpb.Call) bool) (out []*fsmpb.Call) {
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
@@ -155,10 +150,8 @@ func (src *Source) unidentified(ids []uint64, also func(*fsmpb.Call) bool) (out 
 	return out
 }
 
-// soleCandidate finds the call that an event can only mean that goes on with one, under a name not
-// seen before: the device has no other call without a name in this epoch, and that one is
-// where the event takes it from. A call that was on hold when the link came up is first
-// named by what ends that.
+// soleCandidate returns the call that a Held or Retrieved with an unknown call ID must mean: the
+// device's only unidentified call, if it is in the state that the event leaves.
 func (src *Source) soleCandidate(dev string, e *fsmpb.CallEvent) *fsmpb.Call {
 	if src.Level < state.LevelHoldIdentifiesCall || e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED {
 		return nil
@@ -174,9 +167,8 @@ func (src *Source) soleCandidate(dev string, e *fsmpb.CallEvent) *fsmpb.Call {
 	return list[0]
 }
 
-// findContinued looks for the unverified call that the beginning of a call under a name
-// not seen before goes on with. The second result tells that there may be one,
-// but only a snapshot can say which.
+// findContinued returns the unidentified call that a start event with an unknown call ID continues.
+// The second result means that there may be one, but only a snapshot can decide.
 func (src *Source) findContinued(e *fsmpb.CallEvent, dev string) (*fsmpb.Call, bool) {
 	var others []string
 	for _, p := range []*fsmpb.Party{e.Calling, e.LastRedirection} {
@@ -205,7 +197,7 @@ func (src *Source) findContinued(e *fsmpb.CallEvent, dev string) (*fsmpb.Call, b
 	return nil, len(sure)+len(maybe) > 0
 }
 
-// continuesCall tells whether a beginning goes on with a call: 1 yes, -1 no, 0 perhaps.
+// continuesCall decides whether a start event continues a call: 1 yes, -1 no, 0 perhaps.
 func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) int {
 	if a := matchLinkage(c, e.Linkage); a != 0 {
 		return a
@@ -218,7 +210,7 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 		return -1
 	}
 	sameCaller := src.calls.mayBeCalling(c, e.Calling)
-	sure := sameCaller && state.IsParty(c.Calling, e.Calling.Id) // who transferred the call may call again
+	sure := sameCaller && state.IsParty(c.Calling, e.Calling.Id) // a transferring party may call again
 	if state.BothKnown(c.Calling, e.Calling) && !sameCaller && state.ConnOf(c, e.Calling.Id) == nil {
 		return -1
 	}
@@ -231,23 +223,23 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 	case x != nil, passedOn:
 		return 0
 	case sameCaller && (src.calls.transferredBy(c, e.Calling) || state.ConnOf(c, e.Calling.Id) != nil) && !differentDevices(c.Called, e.Called):
-		return 0 // it may have gone on more than once
+		return 0 // it may have been redirected more than once
 	}
 	return -1
 }
 
-// mayBeCalling tells whether a party is whom a switch may name as a call's caller: who
-// called, or who transferred the call.
+// mayBeCalling reports whether a switch may name a party as a call's caller: it called, or
+// transferred the call.
 func (t *Calls) mayBeCalling(c *fsmpb.Call, p *fsmpb.Party) bool {
 	return state.IsDevice(p) && state.IsParty(c.Calling, p.Id) || t.transferredBy(c, p)
 }
 
-// transferredBy tells whether a party transferred a call to where it is.
+// transferredBy reports whether a party made a call's last transfer.
 func (t *Calls) transferredBy(c *fsmpb.Call, p *fsmpb.Party) bool {
 	return t.Level >= state.LevelTransferrerAsCaller && c.Merged && state.IsDevice(p) && state.IsParty(c.LastRedirection, p.Id)
 }
 
-// formatCallIDs is how log record 37205 names a call: each link's newest name.
+// formatCallIDs formats each link's newest ID of a call, for log record 37205.
 func formatCallIDs(c *fsmpb.Call) string {
 	var list []string
 	seen := ""
@@ -260,8 +252,7 @@ func formatCallIDs(c *fsmpb.Call) string {
 	return strings.Join(list, " ")
 }
 
-// KeepCallIDs takes the link's names of calls that were learnt before its epoch began:
-// a hot standby heard the same of them as the connection before.
+// KeepCallIDs validates the call IDs that a hot standby learnt before its epoch began.
 func (src *Source) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
 		if c, ok := src.Calls.Get(src.calls.Successor(k.Call)); ok && state.ValidName(k.Name) {

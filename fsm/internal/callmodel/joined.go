@@ -6,12 +6,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A snapshot may say that calls are one that were two when anybody last listened: a
-// conference of which the switch tells its controller alone. They are joined before
-// the rest of the snapshot is looked at, as the event would have done that nobody heard.
+// A snapshot may show that two calls have merged without an event, as when the switch reports a
+// conference only to its controller. The merger is reconstructed before the rest of the snapshot is
+// compared.
 
-// applyMergers joins them. It is false if the device did something in one of them inside the
-// snapshot's span: then the snapshot says nothing that can be relied on.
+// applyMergers merges such calls. It returns false if the device's connection in one of them changed
+// inside the snapshot's span, which makes the snapshot unreliable.
 func (r *resync) applyMergers(list []*fsmpb.SnapshotCall) bool {
 	if r.Level < state.LevelPartialMergers {
 		return true
@@ -35,12 +35,12 @@ func (r *resync) applyMergers(list []*fsmpb.SnapshotCall) bool {
 	return true
 }
 
-// touchedIn tells whether an event inside the span changed the device's part in a call.
+// touchedIn reports whether an event inside the span changed the device's connection in a call.
 func (r *resync) touchedIn(c *fsmpb.Call) bool {
 	return touchedSince(r.Source, state.ConnOf(c, r.device), r.began) || touchedSince(r.Source, state.ConnIn(c.Gone, r.device), r.began)
 }
 
-// mergeCalls makes two live calls one, which the switch calls by name.
+// mergeCalls merges two live calls under the switch's call ID name.
 func (r *resync) mergeCalls(name string, primary, secondary *fsmpb.Call) {
 	d := r.edit(primary)
 	d.setCallID(name)
@@ -51,7 +51,7 @@ func (r *resync) mergeCalls(name string, primary, secondary *fsmpb.Call) {
 		Subject:      &fsmpb.SwitchConn{Call: name, Device: r.device},
 		SecondaryOld: &fsmpb.SwitchConn{Call: secondary.Linkage, Device: r.device},
 	}
-	touched := make(map[string]*fsmpb.Connection) // when each party was last; looked up, never ranged over
+	touched := make(map[string]*fsmpb.Connection) // each party's latest change; never ranged over
 	for _, c := range []*fsmpb.Call{primary, secondary} {
 		for _, x := range c.Connections {
 			if was := touched[x.Device]; was == nil || was.Epoch < x.Epoch || was.Epoch == x.Epoch && was.Ordinal < x.Ordinal {
@@ -73,7 +73,7 @@ func (r *resync) mergeCalls(name string, primary, secondary *fsmpb.Call) {
 	}
 	j := &merger{Source: r.Source, e: e, controller: r.device, primary: primary, secondary: secondary, reconstructed: true}
 	j.apply()
-	// What the snapshot says of the parties is no older than this.
+	// Restore the parties' stamps, so that the merger does not count as an event inside the span.
 	if c, ok := r.Calls.Get(j.d.c.Id); ok {
 		r.calls.Edit(c, func(c *fsmpb.Call) {
 			for i, x := range c.Connections {

@@ -8,14 +8,14 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A linkage ID says which call this is, whatever link and epoch it comes from. A
-// call has one at a time; it keeps those that it had before, and those of the
-// calls that went into it, because parties may go on being told under them.
+// A linkage ID identifies a call on every link and in every epoch. A call has one at a time. It also
+// keeps its earlier ones and those of calls that merged into it, because some parties' events may
+// still carry them.
 
 // maxJoined bounds the linkage IDs that a call keeps.
 const maxJoined = 64
 
-// CompareLinkage compares two linkage IDs: 1 the same, -1 different, 0 not known.
+// CompareLinkage compares two linkage IDs: 1 equal, -1 different, 0 if one is missing.
 func CompareLinkage(a, b string) int {
 	switch {
 	case a == "" || b == "":
@@ -26,8 +26,7 @@ func CompareLinkage(a, b string) int {
 	return -1
 }
 
-// matchLinkage compares a linkage ID with those of a call: 1 it is one of them, -1 it
-// is none, 0 not known.
+// matchLinkage is CompareLinkage with all linkage IDs of a call.
 func matchLinkage(c *fsmpb.Call, linkage string) int {
 	if a := CompareLinkage(c.GetLinkage(), linkage); a >= 0 {
 		return a
@@ -38,7 +37,7 @@ func matchLinkage(c *fsmpb.Call, linkage string) int {
 	return -1
 }
 
-// setLinkage gives a call a linkage ID, unless it has that among others.
+// setLinkage gives a call a linkage ID, unless it is one of its earlier ones.
 func (d *draft) setLinkage(linkage string) {
 	switch {
 	case linkage == "" || d.c.Linkage == linkage:
@@ -61,7 +60,7 @@ func withLinkage(list []string, linkage string) []string {
 	return slices.Insert(slices.Clone(list), i, linkage)
 }
 
-// joinLinkages gives a call the linkage IDs of one that goes into it.
+// joinLinkages gives a call the linkage IDs of one that merges into it.
 func (d *draft) joinLinkages(c *fsmpb.Call) {
 	if d.Level < state.LevelLinkageHistory {
 		return
@@ -73,8 +72,8 @@ func (d *draft) joinLinkages(c *fsmpb.Call) {
 	}
 }
 
-// addJoinedLinkages gives a call the linkage IDs of calls that went into it while nobody
-// listened, as far as no live call has them.
+// addJoinedLinkages gives a call a snapshot's linkage IDs of merged calls, except those that a live
+// call has.
 func (d *draft) addJoinedLinkages(joined []string) {
 	if d.Level < state.LevelLinkageHistory {
 		return
@@ -86,8 +85,7 @@ func (d *draft) addJoinedLinkages(joined []string) {
 	}
 }
 
-// ByLinkage finds the one live call of a switch with a linkage ID; nil if there is
-// none, or no telling which.
+// ByLinkage returns the switch's only live call with a linkage ID, or nil.
 func (t *Calls) ByLinkage(sw, linkage string) *fsmpb.Call {
 	if t.Level < state.LevelLinkageHistory || linkage == "" || len(linkage) > state.MaxName {
 		return nil
@@ -98,9 +96,8 @@ func (t *Calls) ByLinkage(sw, linkage string) *fsmpb.Call {
 	return nil
 }
 
-// applyRenaming notes that the switch calls a call otherwise from this event on. It
-// does nothing if that is known already, or if the new name is another live
-// call's: how calls become one is told by events of their own.
+// applyRenaming records that the switch has changed a call's ID. It ignores a new ID that a live
+// call already has, because mergers have events of their own.
 func (src *Source) applyRenaming(from, to, linkage string) {
 	link := src.Link.Name
 	if from == "" || !state.ValidName(to) || src.Calls.At(src.CallFor(link, to)) != nil {

@@ -8,20 +8,19 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Which call of ours is which call of a snapshot. The name decides
-// in the epoch that gave it. Else the linkage ID does, else device, far party,
-// direction and state, loosened step by step as long as one call of ours and one
-// of the switch's single each other out. What stays ambiguous is left alone.
+// Matching a snapshot's calls with the model's. A valid call ID decides, and then the linkage ID.
+// Otherwise calls are matched by far party, direction and state, relaxed step by step while the
+// match is unique in both directions. Ambiguous calls are left unchanged.
 
-// snapshotCall is a call as a snapshot tells it.
+// snapshotCall is one call of a snapshot, with its match.
 type snapshotCall struct {
 	*fsmpb.SnapshotCall
-	far       string      // the other party's device, if there is one other and it is known
-	others    []string    // the other parties' devices, as far as they are known
-	call      *fsmpb.Call // ours
-	hint      *fsmpb.Call // the one that bore the name before the link was connected again
+	far       string      // the other party's device, if there is exactly one and it is known
+	others    []string    // the other parties' known devices
+	call      *fsmpb.Call // the model's call
+	hint      *fsmpb.Call // the call that had this ID in an earlier epoch
 	skip      bool        // it changed inside the span, or is ambiguous
-	continues uint64      // the ended call that bears the name
+	continues uint64      // the ended call that has this ID
 	unnamed   bool        // a party is not identified
 }
 
@@ -32,7 +31,7 @@ type partyState struct {
 
 // read resolves the devices of a snapshot's calls.
 func (r *resync) read(list []*fsmpb.SnapshotCall) []*snapshotCall {
-	var told []*snapshotCall
+	var reported []*snapshotCall
 	seen := make(map[string]bool)
 	for _, s := range list {
 		if s.State == fsmpb.ConnectionState_NULL || seen[s.Call] {
@@ -68,13 +67,13 @@ func (r *resync) read(list []*fsmpb.SnapshotCall) []*snapshotCall {
 		case len(k.others) == 0 && k.far != "":
 			k.others = []string{k.far}
 		}
-		told = append(told, k)
+		reported = append(reported, k)
 	}
-	return told
+	return reported
 }
 
-// parties lists who has a part in a call by the snapshot: the caller first, so
-// that what is new is told in a sensible order.
+// parties lists a snapshot's parties of a call, the caller first so that reconstructed events are in
+// a legal order.
 func (r *resync) parties(d *draft, s *snapshotCall) []partyState {
 	list := []partyState{{r.device, "", s.State}}
 	if s.Detailed {
@@ -96,8 +95,8 @@ func (r *resync) parties(d *draft, s *snapshotCall) []partyState {
 	return list
 }
 
-// partyOf is our name of a party. The name of its connection counts before its number: a
-// caller whom the switch didn't identify at first may be known by nothing else.
+// partyOf is the model's device for a snapshot's party. The connection's name takes precedence over
+// the number, because an anonymous caller is known only by that name.
 func (r *resync) partyOf(c *fsmpb.Call, p *fsmpb.SnapshotParty) string {
 	if r.Level >= state.LevelExternalParties && p.Connection != "" {
 		if i := slices.IndexFunc(c.Connections, func(x *fsmpb.Connection) bool { return x.SwitchDevice == p.Connection }); i >= 0 {
@@ -107,7 +106,7 @@ func (r *resync) partyOf(c *fsmpb.Call, p *fsmpb.SnapshotParty) string {
 	return r.deviceOf(c, p.GetDevice(), nil)
 }
 
-// switchDeviceOf is a party's device as the switch writes it in its connection's ID.
+// switchDeviceOf is a party's device as the switch spells it in the connection ID.
 func (r *resync) switchDeviceOf(p *fsmpb.SnapshotParty) string {
 	if r.Level >= state.LevelExternalParties && p.Connection != "" {
 		return p.Connection
@@ -115,11 +114,10 @@ func (r *resync) switchDeviceOf(p *fsmpb.SnapshotParty) string {
 	return p.Device
 }
 
-// match finds our call for each call of the snapshot and returns those of the
-// device's calls that have none.
-func (r *resync) match(told []*snapshotCall) []*fsmpb.Call {
+// match finds the model's call for each of the snapshot's, and returns the device's unmatched calls.
+func (r *resync) match(reported []*snapshotCall) []*fsmpb.Call {
 	taken := make(map[uint64]bool)
-	for _, s := range told {
+	for _, s := range reported {
 		r.matchByCallID(s)
 		if s.call != nil {
 			taken[s.call.Id] = true
@@ -135,11 +133,11 @@ func (r *resync) match(told []*snapshotCall) []*fsmpb.Call {
 		}
 	}
 	for _, like := range r.criteria() {
-		for r.pair(told, &open, like) {
+		for r.pair(reported, &open, like) {
 		}
 	}
 	compatible := r.criteria()[weakestCriterion]
-	for _, s := range told {
+	for _, s := range reported {
 		if s.call != nil || s.skip {
 			continue
 		}
@@ -154,14 +152,14 @@ func (r *resync) match(told []*snapshotCall) []*fsmpb.Call {
 			r.conflict = true
 			continue
 		}
-		r.matchMoved(s, told)
+		r.matchMoved(s, reported)
 	}
 	return slices.DeleteFunc(ours, func(c *fsmpb.Call) bool {
-		return slices.ContainsFunc(told, func(s *snapshotCall) bool { return s.call != nil && s.call.Id == c.Id })
+		return slices.ContainsFunc(reported, func(s *snapshotCall) bool { return s.call != nil && s.call.Id == c.Id })
 	})
 }
 
-// matchByCallID finds the call that bears a name, as far as the name can be relied on.
+// matchByCallID matches a call by the switch's call ID or the linkage ID, where those are reliable.
 func (r *resync) matchByCallID(s *snapshotCall) {
 	link := r.Link.Name
 	id := r.CallFor(link, s.Call)
@@ -175,7 +173,7 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 			s.skip, r.conflict = true, true
 		case current && (has || same >= 0):
 			s.call = c
-		case current: // the name is another call's by now
+		case current: // the ID now belongs to another call
 		case has:
 			s.hint = c
 		case same > 0, same == 0 && s.far != "" && state.ConnOf(c, s.far) != nil && c.Epoch != r.Epoch:
@@ -204,8 +202,7 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 	}
 }
 
-// linkedTo finds the live call that a call of the snapshot is by its linkage ID, or by
-// that of a call that went into it; nil if there is none.
+// linkedTo returns the live call with a linkage ID or one of the merged ones, or nil.
 func (r *resync) linkedTo(linkage string, joined []string) *fsmpb.Call {
 	if c := r.calls.ByLinkage(r.Switch, linkage); c != nil || r.Level < state.LevelLinkageHistory {
 		return c
@@ -218,10 +215,10 @@ func (r *resync) linkedTo(linkage string, joined []string) *fsmpb.Call {
 	return nil
 }
 
-// pair matches the calls that are alike and single each other out; false if
-// there is no such pair.
-func (r *resync) pair(told []*snapshotCall, open *[]*fsmpb.Call, like func(*snapshotCall, *fsmpb.Call) bool) bool {
-	for _, s := range told {
+// pair matches one pair of calls that a criterion selects uniquely, and reports whether there was
+// one.
+func (r *resync) pair(reported []*snapshotCall, open *[]*fsmpb.Call, like func(*snapshotCall, *fsmpb.Call) bool) bool {
+	for _, s := range reported {
 		if s.call != nil || s.skip {
 			continue
 		}
@@ -233,7 +230,7 @@ func (r *resync) pair(told []*snapshotCall, open *[]*fsmpb.Call, like func(*snap
 				n++
 			}
 		}
-		for _, o := range told {
+		for _, o := range reported {
 			if n == 1 && o.call == nil && !o.skip && like(o, only) {
 				rivals++
 			}
@@ -249,8 +246,8 @@ func (r *resync) pair(told []*snapshotCall, open *[]*fsmpb.Call, like func(*snap
 
 const weakestCriterion = 6
 
-// criteria are the ways in which calls can be alike, the surest first. The
-// last one is what all but the first ask for at least.
+// criteria are the ways in which calls can match, the strongest first. All but the first imply the
+// last.
 func (r *resync) criteria() [weakestCriterion + 1]func(*snapshotCall, *fsmpb.Call) bool {
 	compatible := func(s *snapshotCall, c *fsmpb.Call) bool {
 		return matchLinkage(c, s.Linkage) >= 0 && r.matchFarParty(s, c) >= 0 && r.sameDirection(s, c)
@@ -271,8 +268,7 @@ func (r *resync) criteria() [weakestCriterion + 1]func(*snapshotCall, *fsmpb.Cal
 	}
 }
 
-// matchFarParty compares the other parties: 1 one is the same, -1 all are others, 0 not
-// known.
+// matchFarParty compares the other parties: 1 if one is the same, -1 if all differ, 0 if unknown.
 func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
 	if len(s.others) == 0 {
 		return 0
@@ -283,7 +279,7 @@ func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
 		}
 	}
 	if state.BothKnown(s.Calling, c.Calling) && s.Calling.Id == c.Calling.Id && state.BothKnown(s.Called, c.Called) && s.Called.Id == c.Called.Id {
-		return 0 // it may have gone on to another device
+		return 0 // it may have moved to another device
 	}
 	other := func(x *fsmpb.Connection) bool { return x.Device != r.device }
 	far := func(p *fsmpb.Party) bool { return state.IsDevice(p) && p.Id != r.device }
@@ -296,9 +292,9 @@ func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
 func (r *resync) sameDirection(s *snapshotCall, c *fsmpb.Call) bool {
 	switch {
 	case c.Merged, len(s.Parties) > 2 || len(c.Connections) > 2:
-		return true // a conference has no one direction, nor has what is left of it
+		return true // a conference has no direction
 	case state.IsDevice(c.Calling) && state.ConnIn(c.Gone, c.Calling.Id) != nil:
-		return true // the switch names another caller by now
+		return true // the switch now names another caller
 	}
 	return !state.BothKnown(s.Calling, c.Calling) || state.IsParty(s.Calling, r.device) == state.IsParty(c.Calling, r.device)
 }
@@ -308,8 +304,7 @@ func (r *resync) sameState(s *snapshotCall, c *fsmpb.Call) bool {
 	return s.State == fsmpb.ConnectionState_STATE_UNKNOWN || x != nil && x.State == s.State
 }
 
-// sameDetails compares what a call's own snapshot tells, as far as both sides
-// know it.
+// sameDetails compares the details that both the snapshot and the model have.
 func (r *resync) sameDetails(s *snapshotCall, c *fsmpb.Call) bool {
 	if r.matchFarParty(s, c) <= 0 && len(s.others) > 0 {
 		return false

@@ -7,10 +7,9 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Transfer and conference: two calls become one, or one gets other parties. The
-// event lists every old and new connection. The call that goes on is the one
-// whose name the switch keeps, or a new one if the name is new; the others are
-// retired into it.
+// A merger is a transfer or conference: two calls become one, or one call changes its parties. The
+// event lists every old and new connection. The result is the call whose ID the switch keeps, or a
+// new call if the ID is new; the others are retired into it.
 
 // merger is a Transferred or Conferenced event while it is applied.
 type merger struct {
@@ -19,12 +18,12 @@ type merger struct {
 	controller    string      // transferring or conferencing device
 	primary       *fsmpb.Call // live, or nil
 	secondary     *fsmpb.Call // live, or nil
-	third         *fsmpb.Call // the live call whose name the result has, if it is neither
-	d             *draft      // the call that goes on
+	third         *fsmpb.Call // the live call that has the result's ID, if it is neither
+	d             *draft      // the result
 	before        []*fsmpb.Connection
 	list          []*fsmpb.NewConnection
 	stays         map[string]bool // devices in the result; looked up, never ranged over
-	reconstructed bool            // the switch sent no event of it
+	reconstructed bool            // the switch sent no event for it
 }
 
 // applyMerger classifies and applies one copy of a Transferred or Conferenced.
@@ -96,9 +95,8 @@ func (j *merger) withoutLiveCall() (class Class, deferred bool) {
 	return class, true
 }
 
-// hasUnmergedCall tells whether a copy of an event names a call that the first copy didn't
-// know of: the controller still has a part there. A switch may tell the other parties
-// only of the call that they were in.
+// hasUnmergedCall reports whether a copy names a call that the first copy did not, in which the
+// controller still is. A switch may report to the other parties only the call that they were in.
 func (j *merger) hasUnmergedCall(c *fsmpb.Call, names []string) bool {
 	return j.Level >= state.LevelPartialMergers && slices.ContainsFunc(names, func(n string) bool {
 		o := j.oldCall(n)
@@ -116,9 +114,8 @@ func ResultCallID(e *fsmpb.CallEvent) string {
 	return e.Subject.Call
 }
 
-// oldCall finds a live call that the event says is joined. A retired name leads
-// on to the call that it became only if the controller has a part there: two
-// transfers may cross, and the second one still names what the first retired.
+// oldCall finds a live call that the event merges. A retired ID leads to its successor only if the
+// controller is in it: when two transfers cross, the second still names what the first retired.
 func (j *merger) oldCall(name string) *fsmpb.Call {
 	id := j.CallFor(j.Link.Name, name)
 	if id == 0 || name == "" {
@@ -134,11 +131,11 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 	if c, ok := j.Calls.Get(j.calls.Successor(id)); ok && state.ConnOf(c, j.controller) != nil {
 		return c
 	}
-	return j.calls.ByLinkage(j.Switch, name) // some switches name calls by their linkage IDs
+	return j.calls.ByLinkage(j.Switch, name) // some switches use linkage IDs as call IDs
 }
 
-// identifyOldCall finds the call that a name not seen in this epoch means: the one call of
-// the controller that has all the parties listed under that name.
+// identifyOldCall gives a call ID that is new in this epoch to the controller's only unidentified
+// call that has all the parties listed under that ID.
 func (j *merger) identifyOldCall(name string) {
 	if id := j.CallFor(j.Link.Name, name); !state.ValidName(name) || id != 0 && j.CallIDCurrent(id, name) {
 		return
@@ -162,9 +159,8 @@ func (j *merger) identifyOldCall(name string) {
 	}
 }
 
-// cameFrom is the device of an item's connection in the old call of that name;
-// empty if it is another call's. An item without an old name kept its name, or is
-// the party that comes anew.
+// cameFrom is the device of an item's connection in the old call with an ID, or "". An item without
+// an old connection kept its ID, or is the new party.
 func (j *merger) cameFrom(i *fsmpb.ListItem, name string) string {
 	o := i.GetOldConnection()
 	if o.GetCall() == "" && o.GetDevice() == "" {
@@ -179,7 +175,8 @@ func (j *merger) cameFrom(i *fsmpb.ListItem, name string) string {
 	return j.deviceOf(nil, o.GetDevice(), i.GetEndpoint())
 }
 
-// CallIDCurrent tells whether a name of a call was given in this epoch.
+// CallIDCurrent reports whether a live or ended call has a switch's call ID that is valid in this
+// epoch.
 func (src *Source) CallIDCurrent(id uint64, name string) bool {
 	if c, ok := src.Calls.Get(id); ok {
 		if n := findCallID(c.Names, src.Link.Name, name); n != nil {
@@ -189,7 +186,7 @@ func (src *Source) CallIDCurrent(id uint64, name string) bool {
 	return src.endedAs(src.Tombstones.At(id), name)
 }
 
-// listed are the devices that the event names.
+// listed returns the devices in the event's connection list.
 func (j *merger) listed() []string {
 	var ids []string
 	for _, i := range j.e.Connections {
@@ -200,7 +197,7 @@ func (j *merger) listed() []string {
 	return ids
 }
 
-// old are the calls that go into the result, the primary one first.
+// old returns the calls that merge, the primary one first.
 func (j *merger) old() []*fsmpb.Call {
 	return slices.DeleteFunc([]*fsmpb.Call{j.primary, j.secondary, j.third}, func(c *fsmpb.Call) bool { return c == nil })
 }
@@ -227,12 +224,12 @@ func (j *merger) apply() bool {
 	return j.store()
 }
 
-// beginResult finds or mints the call that goes on.
+// beginResult finds or creates the resulting call.
 func (j *merger) beginResult() {
 	name := ResultCallID(j.e)
 	id := j.CallFor(j.Link.Name, name)
 	for _, c := range j.old() {
-		// A retired name that crossed may still be the result's.
+		// After crossing transfers, the result may have a retired ID.
 		if c.Id == id || c.Id == j.calls.Successor(id) {
 			j.d = j.edit(c)
 			j.d.setCallID(name)
@@ -252,7 +249,8 @@ func (j *merger) beginResult() {
 	j.d.c.Epoch = base.Epoch
 }
 
-// mergeAttributes carries over what the calls know, the primary call's first.
+// mergeAttributes merges the calls' data, parties and linkage IDs. The primary call's take
+// precedence.
 func (j *merger) mergeAttributes() {
 	r := j.d.c
 	var data *fsmpb.CallData
@@ -271,7 +269,7 @@ func (j *merger) mergeAttributes() {
 	calledLeaves := state.IsParty(r.Called, j.controller) && !j.stays[j.controller]
 	keeps := j.Level >= state.LevelConferenceKeepsCalled && j.e.Type == fsmpb.EventType_CONFERENCED && state.IsDevice(r.Called) && !calledLeaves
 	switch {
-	case keeps: // a conference changes nothing of whom the caller dialled
+	case keeps: // a conference keeps the called party
 	case j.secondary != nil && state.IsDevice(j.secondary.Called) && j.stays[j.secondary.Called.Id]:
 		r.Called = j.secondary.Called
 	case calledLeaves && state.IsDevice(j.e.Other):
@@ -290,8 +288,8 @@ func (j *merger) mergeAttributes() {
 	j.d.setLinkage(j.e.Linkage)
 }
 
-// newCaller is who takes the place of a caller that transferred: the primary
-// call's other party. Nil if it isn't known.
+// newCaller returns the party that replaces a transferring caller: the primary call's other party,
+// or nil.
 func (j *merger) newCaller() *fsmpb.Party {
 	for _, x := range j.primary.GetConnections() {
 		if j.stays[x.Device] {
@@ -308,7 +306,8 @@ func (j *merger) newCaller() *fsmpb.Party {
 	return nil
 }
 
-// store stores the result, retires the other calls into it and tells.
+// store stores the result, emits the event and retires the other calls. It reports whether it
+// requested snapshots.
 func (j *merger) store() (deferred bool) {
 	r := j.d.c
 	ch := j.recordOf(j.e, j.controller, true)
@@ -339,7 +338,7 @@ func (j *merger) store() (deferred bool) {
 	}
 	retired := slices.DeleteFunc(j.old(), func(c *fsmpb.Call) bool { return c.Id == r.Id })
 	for _, c := range retired {
-		j.calls.table.Delete(c.Id) // its names are free for the result
+		j.calls.table.Delete(c.Id) // frees its IDs for the result
 	}
 	j.d.put()
 	j.d.emitCall(ch)
@@ -354,7 +353,7 @@ func (j *merger) store() (deferred bool) {
 	switch {
 	case j.calls.HasWatchedParty(r):
 	case j.mayReachDevice(r):
-		// On its way to the next device, of which only Delivered will tell.
+		// The call waits for the next device's Delivered.
 		j.calls.ExpireIn(r.Id, j.Settings.TombstoneMs)
 	default:
 		j.edit(r).end(j.e.Cause)
@@ -362,14 +361,13 @@ func (j *merger) store() (deferred bool) {
 	return deferred
 }
 
-// inProgress tells whether a connection may still lead to another device.
+// inProgress reports whether a connection may still lead to another device.
 func inProgress(x *fsmpb.Connection) bool {
 	return x.State != fsmpb.ConnectionState_CONNECTED && x.State != fsmpb.ConnectionState_HOLD
 }
 
-// mayReachDevice tells whether a call that nobody watched has a part in can still come
-// to a device of this switch: the one that it was transferred to in one step, or
-// one where it rings or waits. Outside parties bring it back to nobody.
+// mayReachDevice reports whether a call without a watched party can still reach one of the switch's
+// devices: the target of a single-step transfer, or one where it alerts or is queued.
 func (j *merger) mayReachDevice(r *fsmpb.Call) bool {
 	ours := func(device string) bool {
 		_, ok := j.DeviceByID(r.Switch, j.DeviceID(r.Switch, device))
@@ -381,8 +379,7 @@ func (j *merger) mayReachDevice(r *fsmpb.Call) bool {
 	return slices.ContainsFunc(r.Connections, func(x *fsmpb.Connection) bool { return inProgress(x) && ours(x.Device) })
 }
 
-// incomplete tells whether one of the joined calls was not known, so that
-// snapshots must say more of the parties.
+// incomplete reports whether one of the merged calls was unknown, so that snapshots are needed.
 func (j *merger) incomplete() bool {
 	if j.primary == nil {
 		return true

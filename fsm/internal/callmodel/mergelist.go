@@ -11,17 +11,17 @@ import (
 // The connection list of a transfer or conference: reading the switch's, and writing the one that
 // clients receive.
 
-// parties works out who has which part in the result.
+// parties determines the result's connections.
 func (j *merger) parties() {
-	var told []partyState
+	var parties []partyState
 	j.stays = make(map[string]bool)
 	stay := func(device, written string, st fsmpb.ConnectionState) {
 		if !j.stays[device] {
 			j.stays[device] = true
-			told = append(told, partyState{device, written, st})
+			parties = append(parties, partyState{device, written, st})
 		}
 	}
-	renamed := make(map[string]string) // old device → new device; it leaves under this name, unless it stays
+	renamed := make(map[string]string) // old device → new device
 	items := 0
 	for _, i := range j.e.Connections {
 		if len(j.list) >= state.MaxParties {
@@ -32,7 +32,7 @@ func (j *merger) parties() {
 			continue
 		}
 		if oldDevice == "" {
-			// A switch may leave out the old connection where the name stays.
+			// A switch may omit an old connection whose ID does not change.
 			oldCall, oldDevice = j.unchangedEnd(i, device)
 		}
 		if oldDevice != "" {
@@ -52,20 +52,20 @@ func (j *merger) parties() {
 	if j.e.Type == fsmpb.EventType_CONFERENCED && renamed[j.controller] == "" {
 		stay(j.controller, "", fsmpb.ConnectionState_CONNECTED)
 	}
-	// A list of fewer than two says nothing of the others.
+	// A list with fewer than two items implies nothing about the other parties.
 	for _, x := range j.before {
 		if items < 2 && x.Device != j.controller && renamed[x.Device] == "" {
 			stay(x.Device, "", x.State)
 		}
 	}
-	joined := func(p partyState) uint { // the last are those who come anew, for whom it is -1
+	joined := func(p partyState) uint { // new parties get -1, and so sort last
 		return uint(slices.IndexFunc(j.before, func(x *fsmpb.Connection) bool { return cmp.Or(renamed[x.Device], x.Device) == p.device }))
 	}
-	slices.SortStableFunc(told, func(a, b partyState) int { return cmp.Compare(joined(a), joined(b)) })
+	slices.SortStableFunc(parties, func(a, b partyState) int { return cmp.Compare(joined(a), joined(b)) })
 	was := j.d.c.Connections
 	var added []string
 	j.d.c.Connections = nil
-	for _, p := range told {
+	for _, p := range parties {
 		next := &fsmpb.Connection{Device: p.device, State: p.state, Epoch: j.Epoch, Ordinal: j.Ordinal, SinceMs: j.TimeMS,
 			SwitchDevice: j.d.switchDevice(p.written, p.device)}
 		if o := state.ConnIn(j.before, p.device); o != nil {
@@ -96,12 +96,12 @@ func (j *merger) parties() {
 	}
 }
 
-// becameNothing tells whether an item lists an old connection only.
+// becameNothing reports whether an item lists an old connection only.
 func becameNothing(i *fsmpb.ListItem) bool {
 	return i.GetNewConnection().GetCall() == "" && i.GetNewConnection().GetDevice() == ""
 }
 
-// ends finds the connection that an item of the list continues, and whose the new one is.
+// ends returns the connection that a list item continues, and the device of the new one.
 func (j *merger) ends(i *fsmpb.ListItem) (oldCall *fsmpb.Call, oldDevice, device string) {
 	oldCall, oldDevice = j.oldEnd(i)
 	beside := i.GetEndpoint()
@@ -137,8 +137,7 @@ func (j *merger) oldEnd(i *fsmpb.ListItem) (*fsmpb.Call, string) {
 	return nil, ""
 }
 
-// unchangedEnd finds the connection of a device that an item lists without its
-// old name.
+// unchangedEnd finds the old connection of a device whose item omits it.
 func (j *merger) unchangedEnd(i *fsmpb.ListItem, device string) (*fsmpb.Call, string) {
 	if c := j.oldCall(i.GetNewConnection().GetCall()); state.ConnOf(c, device) != nil {
 		return c, device
@@ -151,7 +150,7 @@ func (j *merger) unchangedEnd(i *fsmpb.ListItem, device string) (*fsmpb.Call, st
 	return nil, ""
 }
 
-// stateOf is a party's state in the result; false if it has no part there yet.
+// stateOf is a party's state in the result, or false if it is not in it yet.
 func (j *merger) stateOf(i *fsmpb.ListItem, device, oldDevice string) (fsmpb.ConnectionState, bool) {
 	if i.GetHasState() && i.State != fsmpb.ConnectionState_STATE_UNKNOWN {
 		return i.State, i.State != fsmpb.ConnectionState_NULL
@@ -174,20 +173,18 @@ func (j *merger) stateOf(i *fsmpb.ListItem, device, oldDevice string) (fsmpb.Con
 		// A single-step transfer's new party: Delivered or Established brings it.
 		return fsmpb.ConnectionState_NULL, false
 	}
-	told := j.Level >= state.LevelPartialMergers && i.GetHasState() // that nobody told of it yet
-	if (j.incomplete() || told) && j.Watched(j.Switch, device) {
-		// Its call began while nobody listened: it may be alerting still. The
-		// snapshot that follows tells, and then clients hear of it.
+	reportedUnknown := j.Level >= state.LevelPartialMergers && i.GetHasState() // the switch says that the state is unknown
+	if (j.incomplete() || reportedUnknown) && j.Watched(j.Switch, device) {
+		// Its call began during a gap, so it may still be alerting. The snapshot that follows
+		// settles that.
 		return fsmpb.ConnectionState_STATE_UNKNOWN, true
 	}
 	return fsmpb.ConnectionState_CONNECTED, true
 }
 
-// clearUnlisted clears the parties of the joined calls that the event doesn't name. The
-// event lists every connection of the result (ECMA-269, Transferred and
-// Conferenced), so they left while nobody listened; and as the event doesn't say
-// so, their clients have to be told before it. A list of fewer than two says
-// nothing of the others.
+// clearUnlisted clears the watched parties that the event does not list. The event lists every
+// connection of the result (ECMA-269, Transferred and Conferenced), so they left during a gap, and
+// their clients need ConnectionCleared first. A list with fewer than two items implies nothing.
 func (j *merger) clearUnlisted() {
 	named := map[string]bool{j.controller: true} // looked up, never ranged over
 	if state.IsDevice(j.e.Other) {

@@ -220,7 +220,7 @@ const modelSeeds = 150
 // Nothing is lost: whatever copies overtake, the records are the switch's events,
 // each once, in order.
 func TestModelCopies(t *testing.T) {
-	events, variables, twins := 0, 0, uint64(0)
+	events, variables, copies := 0, 0, uint64(0)
 	for seed := range uint64(modelSeeds) {
 		m := newModelRun(t, seed)
 		m.s.linked = seed%3 == 0
@@ -240,14 +240,14 @@ func TestModelCopies(t *testing.T) {
 		if c := fsmtest.Data(m.M).Counters; c.Illegal != 0 {
 			t.Errorf("seed %d: counters %v", seed, c)
 		}
-		twins += fsmtest.Data(m.M).Counters.Twins
+		copies += fsmtest.Data(m.M).Counters.Twins
 		events, variables = events+len(m.heard), variables+len(m.rides)
 		if t.Failed() {
 			return
 		}
 	}
-	if events == 0 || twins == 0 || variables == 0 {
-		t.Errorf("%d events, %d twins, %d calls with variables: nothing was tested", events, twins, variables)
+	if events == 0 || copies == 0 || variables == 0 {
+		t.Errorf("%d events, %d copies, %d calls with variables: nothing was tested", events, copies, variables)
 	}
 }
 

@@ -8,26 +8,25 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A call may go on to another device while nobody listens: it left the queue
-// and an agent has it now. The agent's snapshot has a call that none of the
-// agent's was; the queue's lacks one. It is the same call if its linkage ID says
-// so, or if the caller is the same and no other call can be meant. To know that,
-// the devices where our call was are compared first.
+// A call may move to another device during a gap, for example from a queue to an agent. The agent's
+// snapshot then has an unknown call, and the queue's lacks one. They are the same call if the
+// linkage ID says so, or if the caller is the same and no other call fits. To decide that, the
+// call's former devices are resynced first.
 
-// isUnidentified tells whether a call could turn up under a name that is not known yet.
+// isUnidentified reports whether a call could appear under an unknown call ID.
 func isUnidentified(src *Source, c *fsmpb.Call) bool {
 	return c.Epoch != src.Epoch && !hasCurrentID(c, src)
 }
 
-// resyncPending tells whether a device of the switch other than but still waits for
-// its monitor or its snapshot.
+// resyncPending reports whether any of the switch's devices except but waits for its monitor or
+// snapshot.
 func (src *Source) resyncPending(but string) bool {
 	other := func(d *fsmpb.Device) bool { return d.Id != but }
 	return state.Any(src.Unverified(src.Switch), other) || state.Any(src.Unwatched(src.Switch), func(d *fsmpb.Device) bool { return other(d) && src.Wanted(d) })
 }
 
-// matchMoved finds the call that went on to this device.
-func (r *resync) matchMoved(s *snapshotCall, told []*snapshotCall) {
+// matchMoved finds the call that has moved to this device.
+func (r *resync) matchMoved(s *snapshotCall, reported []*snapshotCall) {
 	found := slices.DeleteFunc(r.callsElsewhere(r.device, &fsmpb.Call{Switch: r.Switch, Calling: s.Calling, Linkage: s.Linkage}), func(c *fsmpb.Call) bool {
 		return !r.sameCaller(s, c)
 	})
@@ -39,14 +38,14 @@ func (r *resync) matchMoved(s *snapshotCall, told []*snapshotCall) {
 		s.skip, r.conflict = true, true
 		return
 	}
-	rival := slices.ContainsFunc(told, func(o *snapshotCall) bool { return o != s && o.call == nil && r.sameCaller(o, found[0]) })
+	rival := slices.ContainsFunc(reported, func(o *snapshotCall) bool { return o != s && o.call == nil && r.sameCaller(o, found[0]) })
 	if len(found) == 1 && !open && !rival {
 		s.call = found[0]
 	}
 }
 
-// callsElsewhere lists the calls without a part of a device that have the same
-// caller or linkage ID and no name in this epoch yet, by ID.
+// callsElsewhere lists by ID the unidentified calls that have the caller or linkage ID of like, and
+// that a device is not in.
 func (src *Source) callsElsewhere(device string, like *fsmpb.Call) []*fsmpb.Call {
 	ids := append(src.CallsWithTrait(state.PartyTrait(like.Switch, state.AsCaller, like.Calling)), src.CallsWithTrait(state.LinkageTrait(like.Switch, like.Linkage))...)
 	if src.Level >= state.LevelTransferrerAsCaller {
@@ -55,8 +54,7 @@ func (src *Source) callsElsewhere(device string, like *fsmpb.Call) []*fsmpb.Call
 	return src.unidentified(ids, func(c *fsmpb.Call) bool { return state.ConnOf(c, device) == nil })
 }
 
-// unwatchedCalls lists the live calls of the switch that nobody watches and that
-// have a deadline.
+// unwatchedCalls lists the switch's live calls that have a deadline and no watched party.
 func (r *resync) unwatchedCalls() (ids []uint64) {
 	prefix := state.DeadlineKey(fsmpb.DeadlineKind_TOMBSTONE, "")
 	for _, d := range state.Under(&r.Deadlines.Tree, prefix) {
@@ -68,8 +66,7 @@ func (r *resync) unwatchedCalls() (ids []uint64) {
 	return ids
 }
 
-// endUnmatched ends the calls that turned up nowhere, now that every device was
-// compared.
+// endUnmatched ends the calls that appeared nowhere, once every device is resynced.
 func (r *resync) endUnmatched() {
 	for _, id := range r.unwatchedCalls() {
 		if c, ok := r.Calls.Get(id); ok && isUnidentified(r.Source, c) {
@@ -78,7 +75,7 @@ func (r *resync) endUnmatched() {
 	}
 }
 
-// sameCaller tells whether a call of the snapshot may be one that was elsewhere.
+// sameCaller reports whether a snapshot's call may be one that was at another device.
 func (r *resync) sameCaller(s *snapshotCall, c *fsmpb.Call) bool {
 	if a := matchLinkage(c, s.Linkage); a != 0 {
 		return a > 0
@@ -88,7 +85,7 @@ func (r *resync) sameCaller(s *snapshotCall, c *fsmpb.Call) bool {
 	case !state.IsDevice(p) || p.Id == r.device:
 	case state.IsParty(c.Calling, p.Id):
 		same = state.ConnOf(c, p.Id) != nil || r.calls.transferredBy(c, p)
-	default: // who transferred a call has left it
+	default: // a transferring party has left the call
 		same = r.calls.transferredBy(c, p) && !slices.Contains(s.others, p.Id)
 	}
 	return same && !differentDevices(s.Called, c.Called)

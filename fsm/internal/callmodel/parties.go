@@ -8,16 +8,15 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// resolveParty gives a party the ID of its device, if it came with an alias.
+// resolveParty replaces a party's alias by its device's ID.
 func (src *Source) resolveParty(sw string, p *fsmpb.Party) {
 	if p.GetKind() == fsmpb.Party_DEVICE {
 		p.Id = src.DeviceID(sw, p.Id)
 	}
 }
 
-// resolveEvent gives a call event with the IDs of its devices instead of their
-// aliases; false if it doesn't say which call it is about, or says it in too many
-// bytes. The event itself stays as it was: a hot standby compares it with its own.
+// resolveEvent returns a call event with aliases resolved, or false if it lacks a call ID or a field
+// is too long. It changes a copy, because a hot standby compares the original with its own.
 func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 	second := e.GetSecondaryOld()
 	longest := max(len(e.GetSubject().GetDevice()), len(e.GetVia()), len(second.GetCall()), len(second.GetDevice()), len(e.GetLinkage()))
@@ -35,8 +34,7 @@ func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 		}
 	}
 	if src.Level >= state.LevelCallerAsSubject && reachesCallee(e.Type) && state.IsDevice(e.Device) {
-		// Some switches name the caller's connection, though another device alerts or
-		// answers.
+		// Some switches name the caller's connection although another device alerts or answers.
 		if caller := src.DeviceID(src.Switch, e.Subject.Device); e.Device.Id != caller && state.IsParty(e.Calling, caller) {
 			e = proto.CloneOf(e)
 			e.Subject.Device = e.Device.Id
@@ -45,7 +43,8 @@ func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 	return e, true
 }
 
-// correctSubject is resolveEvent for a caller who gives no number: the call knows his connection.
+// correctSubject makes the correction of resolveEvent for an anonymous caller, whose connection only
+// the call knows.
 func (src *Source) correctSubject(c *fsmpb.Call, e *fsmpb.CallEvent) *fsmpb.CallEvent {
 	aboutAnother := state.IsDevice(e.Device) && e.Device.Id != e.Subject.Device
 	if src.Level < state.LevelAnonymousSubject || !reachesCallee(e.Type) || !aboutAnother || src.External(src.Switch, e.Device.Id) {
@@ -68,10 +67,9 @@ func partiesOf(e *fsmpb.CallEvent) []*fsmpb.Party {
 	return list
 }
 
-// deviceOf finds out whose connection a switch means. The device of a
-// connection identifier may be written otherwise than the device's own ID
-// (ECMA-269 allows identifiers that live only as long as the call), so the party
-// that stands beside it in the message helps if there is one.
+// deviceOf resolves the device of a connection ID. The switch may spell it differently from the
+// device's own ID (ECMA-269 allows dynamic identifiers), so the accompanying party in the message is
+// the fallback.
 func (src *Source) deviceOf(c *fsmpb.Call, written string, beside *fsmpb.Party) string {
 	id := src.DeviceID(src.Switch, written)
 	if written != "" {
@@ -96,20 +94,19 @@ func (src *Source) deviceOf(c *fsmpb.Call, written string, beside *fsmpb.Party) 
 	return id
 }
 
-// subjectDevice is the device of the connection that an event is about; empty
-// if it can't be known.
+// subjectDevice is the device of an event's subject connection, or "" if it is unknown.
 func (src *Source) subjectDevice(c *fsmpb.Call, e *fsmpb.CallEvent) string {
 	switch {
 	case e.Type == fsmpb.EventType_CALL_CLEARED:
 		return ""
 	case e.Type == fsmpb.EventType_CONNECTION_CLEARED && e.Subject.Device != "":
-		return src.deviceOf(c, e.Subject.Device, nil) // the releasing device need not be the one that is dropped
+		return src.deviceOf(c, e.Subject.Device, nil) // the releasing device need not be the dropped one
 	}
 	return src.deviceOf(c, e.Subject.Device, e.Device)
 }
 
-// switchDevice is what to remember of the way in which the switch wrote a device of the
-// call. Of parties outside, that it wrote it at all (unnamed).
+// switchDevice is the spelling of a device to store in its connection: "" for the device's own ID,
+// except for an external party, where "" means Unnamed.
 func (d *draft) switchDevice(written, device string) string {
 	if written == device && (d.Level < state.LevelExternalParties || !d.External(d.c.Switch, device)) {
 		return ""
@@ -117,7 +114,7 @@ func (d *draft) switchDevice(written, device string) string {
 	return written
 }
 
-// SubjectOf is the model's name for the device that an event is about.
+// SubjectOf is the model's device for an event's subject.
 func (src *Source) SubjectOf(e *fsmpb.CallEvent) string {
 	e, ok := src.resolveEvent(e)
 	if !ok {

@@ -8,46 +8,43 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// How the differences of a resync are worked out. A snapshot of a device is a
-// fact that spans from the ordinal after which it was asked for to its own. What
-// had a fact of its own inside that span is neither created nor cleared nor
-// changed by it: the switch may have answered before or after. Then the device
-// is asked again, and after a few tries clients are told that events may be
-// lost.
+// A device snapshot is a fact that spans from the ordinal at which it was requested to its own. It
+// does not change a connection that had an event inside that span, because the switch may have taken
+// it before or after the event. The snapshot is then repeated, and after a few tries clients receive
+// messagesLost.
 
-// resync is the application of one device's snapshot.
+// resync applies one device snapshot.
 type resync struct {
 	*Source
 	device    string
 	began     uint64
-	conflict  bool            // something can't be settled by this snapshot
-	detailed  map[uint64]bool // calls of which every party was told; only looked up
-	ambiguous map[uint64]bool // calls that may be one or another of the snapshot's; only looked up
+	conflict  bool            // this snapshot cannot settle everything
+	detailed  map[uint64]bool // calls whose parties the snapshot lists; never ranged over
+	ambiguous map[uint64]bool // calls that match several of the snapshot's; never ranged over
 }
 
 func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	d, ok := src.Device(src.Switch, s.Device)
 	if !ok || !src.Watched(src.Switch, d.Id) {
-		return // nobody watches it any more
+		return // no longer watched
 	}
 	src.audit = d.Audit
 	defer func() { src.audit = false }()
 	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool)}
-	later := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == "" // than what was told of the calls
+	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
 	switch {
-	case later:
+	case featuresOnly:
 	case s.UnknownDevice:
 		r.compare(nil)
 	case !s.CallsKnown || s.Error != "":
 		r.conflict = true
 	case d.DeferredEpoch == src.Epoch && d.DeferredOrdinal > s.Began:
-		// An event inside the span couldn't be applied: the snapshot may be from
-		// before it.
+		// An event inside the span was deferred, and the snapshot may predate it.
 		r.conflict = true
 	default:
 		r.compare(s.Calls)
 	}
-	if !later && src.Relayed(src.Switch) {
+	if !featuresOnly && src.Relayed(src.Switch) {
 		r.calls.notify.Streams.Repair(Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous})
 	}
 	if s.AgentsKnown {
@@ -63,29 +60,29 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		r.calls.notify.Intents.FeaturesReported(r.current(), FeatureReport{Agents: s.AgentsKnown, DND: s.DndKnown, AllForwarding: s.ForwardingKnown})
 	}
 	switch {
-	case !later:
+	case !featuresOnly:
 		r.conclude()
 	case r.conflict:
 		src.RequestSnapshots(d.Id)
 	}
 }
 
-// current is the device, which stays at least as long as it is watched.
+// current returns the device's present state. A watched device always exists.
 func (r *resync) current() *fsmpb.Device { return r.Devices.At(state.DeviceKey(r.Switch, r.device)) }
 
-// compare makes the device's part in every call what the snapshot says.
+// compare reconciles the device's connection in every call with the snapshot.
 func (r *resync) compare(list []*fsmpb.SnapshotCall) {
 	if !r.applyMergers(list) {
 		r.conflict = true
 		return
 	}
-	told := r.read(list)
-	for _, c := range r.match(told) {
+	reported := r.read(list)
+	for _, c := range r.match(reported) {
 		if !r.ambiguous[c.Id] {
 			r.drop(c)
 		}
 	}
-	for _, s := range told {
+	for _, s := range reported {
 		if s.call == nil || s.skip {
 			continue
 		}
@@ -95,14 +92,14 @@ func (r *resync) compare(list []*fsmpb.SnapshotCall) {
 			r.reconcile(d, s)
 		}
 	}
-	for _, s := range told {
+	for _, s := range reported {
 		if s.call == nil && !s.skip {
 			r.addFound(s)
 		}
 	}
 }
 
-// drop takes the device out of a call that the switch no longer has there.
+// drop clears the device's connection in a call that the snapshot lacks.
 func (r *resync) drop(c *fsmpb.Call) {
 	x := state.ConnOf(c, r.device)
 	if touchedSince(r.Source, x, r.began) {
@@ -113,7 +110,7 @@ func (r *resync) drop(c *fsmpb.Call) {
 	d := r.edit(c)
 	d.clearStuck(r.device)
 	if len(d.c.Connections) > 0 && !r.calls.HasWatchedParty(d.c) && isUnidentified(r.Source, c) && r.resyncPending(r.device) {
-		// It may have gone on to a device that wasn't compared yet.
+		// The call may have moved to a device that has not been resynced yet.
 		d.put()
 		r.calls.ExpireIn(c.Id, r.Settings.TombstoneMs)
 		return
@@ -121,8 +118,8 @@ func (r *resync) drop(c *fsmpb.Call) {
 	d.putOrEnd(CauseTerminated)
 }
 
-// resyncOtherParties asks again about the other parties of a call that the switch no longer
-// has here: it tells only of the device that it was asked about.
+// resyncOtherParties requests snapshots of a stuck call's other parties, about which this snapshot
+// says nothing.
 func (r *resync) resyncOtherParties(c *fsmpb.Call) {
 	if r.Level < state.LevelResyncOtherParties {
 		return
@@ -134,7 +131,7 @@ func (r *resync) resyncOtherParties(c *fsmpb.Call) {
 	}
 }
 
-// addFound announces a call that began unseen.
+// addFound creates a call that began during a gap.
 func (r *resync) addFound(s *snapshotCall) {
 	if s.State == fsmpb.ConnectionState_STATE_UNKNOWN {
 		r.conflict = true
@@ -145,15 +142,15 @@ func (r *resync) addFound(s *snapshotCall) {
 	if d == nil {
 		d = r.newCall(s.Call)
 	}
-	d.c.Epoch = 0 // until all of it is compared
+	d.c.Epoch = 0 // until all its parties are verified
 	d.c.LinkedTo = cmp.Or(s.continues, r.endedWith(s.Linkage), lingered)
 	r.Counters.FoundCalls++
 	s.call = d.c
 	r.reconcile(d, s)
 }
 
-// expected is the call that the device was answered to have made, and of which nothing was heard
-// until now; nil if there is none, or no telling which.
+// expected returns the only call that a response announced for this caller and callee and that has
+// had no event, or nil.
 func (r *resync) expected(s *snapshotCall) *draft {
 	if r.Level < state.LevelExpectedCall || !state.IsParty(s.Calling, r.device) {
 		return nil
@@ -187,11 +184,11 @@ func (r *resync) endedWith(linkage string) (id uint64) {
 	return id
 }
 
-// reconcile makes a call what the snapshot says of it.
+// reconcile brings a call to the snapshot's state.
 func (r *resync) reconcile(d *draft, s *snapshotCall) {
 	c := d.c
 	if r.Level >= state.LevelCallIDReuse && r.lacksCaller(s, c) {
-		c.Calling = s.Calling // the name is another call's by now
+		c.Calling = s.Calling // the ID now belongs to another call
 		updateParty(&c.Called, s.Called)
 	}
 	completeParty(&c.Calling, s.Calling)
@@ -240,8 +237,8 @@ func (r *resync) lacksCaller(s *snapshotCall, c *fsmpb.Call) bool {
 	return s.Detailed && !c.Merged && state.BothKnown(s.Calling, c.Calling) && !slices.ContainsFunc(s.Parties, isCaller)
 }
 
-// farEnd gives a call that is new to us its other end, if the snapshot names it
-// and won't list it: nothing else will tell of an outside party.
+// farEnd adds the far party to a new call whose snapshot lists no parties, because no event will
+// report an external one.
 func (r *resync) farEnd(d *draft, s *snapshotCall) {
 	if s.Detailed || s.far == "" || s.far == r.device || state.IsParty(d.c.Calling, r.device) {
 		return
@@ -257,7 +254,7 @@ func (r *resync) farEnd(d *draft, s *snapshotCall) {
 	}
 }
 
-// reconcileParty brings one party to the state that the snapshot says.
+// reconcileParty brings one party to the snapshot's state.
 func (r *resync) reconcileParty(d *draft, p partyState) {
 	d.setSwitchDevice(p.device, p.written)
 	x := state.ConnOf(d.c, p.device)
@@ -284,7 +281,7 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 	d.reconstruct(held, p, caller)
 }
 
-// reconstruct tells the events that nobody heard by which a party came to its state.
+// reconstruct emits the missing events that lead a party from state held to its present state.
 func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller bool) {
 	for _, e := range StepsBetween(held, p.state, caller) {
 		d.c.Answered = d.c.Answered || e.Type == fsmpb.EventType_ESTABLISHED
@@ -292,8 +289,8 @@ func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller boo
 	}
 }
 
-// isFirstSnapshot: nobody has listened to the device before, so that what is found there
-// was not missed.
+// isFirstSnapshot reports whether the device has never been resynced, so that its calls predate its
+// monitor and were not missed.
 func (r *resync) isFirstSnapshot() bool {
 	return r.Level >= state.LevelFirstSnapshot && !r.current().Compared
 }
@@ -334,7 +331,7 @@ func StepsBetween(from, to fsmpb.ConnectionState, caller bool) []Step {
 	return nil
 }
 
-// conclude notes how the snapshot left the device.
+// conclude marks the device as verified, or leaves it for another try.
 func (r *resync) conclude() {
 	d := state.CopyDevice(r.current())
 	if r.conflict {
@@ -343,7 +340,7 @@ func (r *resync) conclude() {
 			r.devices.Put(d)
 			return
 		}
-		// It can't be proven right: say so and go on.
+		// No snapshot could settle the device: report the gap and continue.
 		r.Counters.LostReports++
 		r.EmitStatus(r.Switches.At(r.Switch), state.StatusMessagesLost, "device "+d.Id+" could not be compared with the switch", d.Id)
 	}
@@ -370,8 +367,7 @@ func (r *resync) conclude() {
 	r.calls.notify.Monitors.AnswerPending(d, false)
 }
 
-// allVerified tells whether each watched party of a call was compared with the
-// switch in this epoch.
+// allVerified reports whether each watched party of a call has been resynced in this epoch.
 func (r *resync) allVerified(c *fsmpb.Call) bool {
 	return !slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool {
 		d, ok := r.DeviceByID(c.Switch, x.Device)

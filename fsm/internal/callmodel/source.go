@@ -48,21 +48,21 @@ func (src *Source) NameEpoch() uint64 {
 	return src.Epoch
 }
 
-// endedAs reports whether a call ended in this epoch under a valid name. After a takeover, the
-// name of one that ended earlier may have been reused unseen.
+// endedAs reports whether a call ended in this epoch under a valid call ID. After a failover, the ID
+// of one that ended earlier may have been reused unseen.
 func (src *Source) endedAs(b *fsmpb.Tombstone, name string) bool {
 	return findCallID(b.GetNames(), src.Link.Name, name).GetEpoch() == src.NameEpoch() && (src.NameEpoch() == src.Epoch || b.Epoch == src.Epoch)
 }
 
-// PrivateEvent passes on what no standard describes.
+// PrivateEvent emits a vendor's private event.
 func (src *Source) PrivateEvent(e *fsmpb.PrivateEvent) {
-	told := &fsmpb.PrivateEvent{Via: src.DeviceID(src.Switch, e.Via), Private: e.Private}
-	told.Site = src.SiteAt(src.Switch, told.Via)
-	src.devices.EmitDeviceRecord(&fsmpb.Record{Switch: src.Switch, Kind: &fsmpb.Record_Private{Private: told}})
+	event := &fsmpb.PrivateEvent{Via: src.DeviceID(src.Switch, e.Via), Private: e.Private}
+	event.Site = src.SiteAt(src.Switch, event.Via)
+	src.devices.EmitDeviceRecord(&fsmpb.Record{Switch: src.Switch, Kind: &fsmpb.Record_Private{Private: event}})
 }
 
-// RequestSnapshots leaves it to snapshots of the devices to say what an event did that
-// can't be applied. A snapshot that was asked for before it settles nothing.
+// RequestSnapshots defers an event that cannot be applied to snapshots of the devices. Snapshots
+// that were requested before it settle nothing.
 func (src *Source) RequestSnapshots(devices ...string) {
 	for _, id := range devices {
 		if d, ok := src.DeviceByID(src.Switch, id); ok {

@@ -5,22 +5,21 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// What the stuck-call watch goes by. A switch tells nothing more of a call whose
-// end it lost, so a call that has been quiet for too long is asked about. How long
-// that is differs from device to device: a support desk holds longer than a
-// switchboard. Each device learns how long its connections stay in a state.
+// Stuck-call detection. A call whose end was lost has no more events, so the leader requests a
+// snapshot for one that has been silent too long. That time depends on the device: a support desk
+// holds longer than a switchboard. So each device keeps the average duration of each connection
+// state.
 
 const (
 	typicalWeight = 8   // one sample's share of the average is 1/8
-	TypicalEnough = 8   // samples before an average counts
+	TypicalEnough = 8   // samples before an average is used
 	typicalMost   = 255 // samples are counted up to here
-	stuckFactor   = 4   // so many times the average is too long,
-	StuckRange    = 8   // but no less than an eighth of the setting, and no more than 8 times it
+	stuckFactor   = 4   // the limit is this multiple of the average,
+	StuckRange    = 8   // within this factor of the setting
 )
 
-// StuckAfter is how long a connection of a device may be in a state, without an
-// event of its call, before the switch is asked whether it is still there. In ms;
-// 0: for ever.
+// StuckAfter is how long, in ms, a device's connection may stay in a state without an event before
+// the switch is asked about it; 0 means no limit.
 func StuckAfter(s *state.Data, d *fsmpb.Device, st fsmpb.ConnectionState) int64 {
 	limit, typical := int64(0), (*fsmpb.Typical)(nil)
 	switch st {
@@ -39,7 +38,8 @@ func StuckAfter(s *state.Data, d *fsmpb.Device, st fsmpb.ConnectionState) int64 
 	return min(max(stuckFactor*typical.Ms, limit/StuckRange), StuckRange*limit)
 }
 
-// carryDurations carries over what a connection knows of its states to its next state.
+// carryDurations copies a connection's longest time in each state to its successor, including the
+// state that ends now.
 func carryDurations(next, old *fsmpb.Connection, now int64) {
 	next.AlertingMs, next.QueuedMs, next.HeldMs, next.ConnectedMs = old.AlertingMs, old.QueuedMs, old.HeldMs, old.ConnectedMs
 	spent := now - old.SinceMs
@@ -55,8 +55,7 @@ func carryDurations(next, old *fsmpb.Connection, now int64) {
 	}
 }
 
-// recordDurations takes a connection that has ended into its device's averages. What nobody
-// saw end teaches nothing.
+// recordDurations adds an ended connection to its device's averages.
 func (t *Devices) recordDurations(d *fsmpb.Device, x *fsmpb.Connection) {
 	var all fsmpb.Connection
 	carryDurations(&all, x, t.TimeMS)

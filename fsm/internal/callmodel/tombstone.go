@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// retire ends a call. Its identifiers stay in a tombstone so that late facts find
-// it and change nothing; into is the call that it became, if it did.
+// retire replaces a call by a tombstone, which absorbs late events. into is its successor after a
+// merger, or 0.
 func (d *draft) retire(into uint64) {
 	d.calls.table.Delete(d.c.Id)
 	d.calls.IndexConnections(d.c.Switch, d.c.Id, d.stored, nil, !d.stuck && !d.lingered)
@@ -27,8 +27,7 @@ func (d *draft) retire(into uint64) {
 		d.calls.notify.Alarms.StuckCallCleared(d.c.Switch)
 	}
 	if into != 0 {
-		// Its parties go on in the other call: late facts about them under the
-		// retired name are late all the same.
+		// Its parties continue in the successor, but their events under the retired ID are late.
 		b.Gone = slices.Clone(b.Gone)
 		for _, x := range d.c.Connections {
 			b.Gone = append(b.Gone, &fsmpb.Connection{Device: x.Device, Epoch: d.Epoch, Ordinal: d.Ordinal,
@@ -40,14 +39,14 @@ func (d *draft) retire(into uint64) {
 	d.calls.notify.Monitors.CallEnded(d.c, into)
 }
 
-// ExpireIn sets when a live call that nobody watches is looked at again: one
-// that is on its way to its next device, or one that an answer announced.
+// ExpireIn sets the deadline of a live call without a watched party: one that is moving to its next
+// device, or that a response announced.
 func (t *Calls) ExpireIn(id uint64, ms int64) {
 	t.SetDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(id), t.TimeMS+ms)
 }
 
-// Expire is what happens at a TOMBSTONE deadline: the tombstone goes, or the
-// call that nobody came to watch ends.
+// Expire handles a TOMBSTONE deadline: it drops the tombstone, or ends a call that has no watched
+// party or only failed ones.
 func (t *Calls) Expire(id uint64) {
 	t.DropTombstone(id)
 	switch c, ok := t.Calls.Get(id); {
@@ -59,7 +58,7 @@ func (t *Calls) Expire(id uint64) {
 	}
 }
 
-// EndUnwatchedCalls ends the calls of a device in which nobody is watched any more.
+// EndUnwatchedCalls ends an unwatched device's calls that have no other watched party.
 func (t *Devices) EndUnwatchedCalls(sw, device string) {
 	d, ok := t.DeviceByID(sw, device)
 	if !ok || t.Watched(sw, device) {
@@ -73,12 +72,12 @@ func (t *Devices) EndUnwatchedCalls(sw, device string) {
 	}
 }
 
-// lingerMemory is how long a call that ended by lingering is remembered if its
-// switch never returns, in ms.
+// lingerMemory is how long the tombstone of a lingered call is kept if its switch never returns, in
+// ms.
 const lingerMemory = 24 * state.Hour
 
-// lingeredCall finds the newest call that ended by lingering and is, by its name or
-// its linkage ID, one that the switch still has at a device; 0 if there is none.
+// lingeredCall returns the call that ended with the linger time but that the switch still has at a
+// device, or 0.
 func (src *Source) lingeredCall(name, linkage, device string) uint64 {
 	b := src.Tombstones.At(src.CallFor(src.Link.Name, name))
 	if b.GetLingered() && b.Switch == src.Switch && CompareLinkage(b.Linkage, linkage) >= 0 && state.ConnIn(b.Gone, device) != nil {
@@ -87,8 +86,7 @@ func (src *Source) lingeredCall(name, linkage, device string) uint64 {
 	return 0
 }
 
-// expireLingered gives the calls that ended by lingering their usual time to be
-// remembered, once everything was compared with the switch again.
+// expireLingered gives lingered calls' tombstones the usual lifetime, once the resync is complete.
 func (t *Calls) expireLingered(sw string) {
 	s, ok := t.Switches.Get(sw)
 	if !ok || !s.Lingered {

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Variables are what applications keep on a call, whatever the switch knows of it.
+// Variables are call data that applications set and the switch need not know.
 
 // WithData is a call's data with settable data added. A variable without a value is removed.
 func (t *Calls) WithData(c *fsmpb.Call, want *fsmpb.CallData) *fsmpb.CallData {
@@ -26,7 +26,8 @@ func (t *Calls) WithData(c *fsmpb.Call, want *fsmpb.CallData) *fsmpb.CallData {
 	return is
 }
 
-// SetData adds to what rides on a call, and tells what that changed; false if it is too much.
+// SetData adds a client's data to a call and emits the change. It returns false if the data does not
+// fit.
 func (t *Calls) SetData(c *fsmpb.Call, device string, want *fsmpb.CallData) bool {
 	return t.putData(c, device, want, true)
 }
@@ -36,20 +37,20 @@ func (t *Calls) putData(c *fsmpb.Call, device string, want *fsmpb.CallData, byCl
 	if DataSize(is) > int(t.Settings.CallDataBytes) {
 		return false
 	}
-	if told := dataChanges(c.Data, is); proto.Size(told) > 0 {
+	if diff := dataChanges(c.Data, is); proto.Size(diff) > 0 {
 		d := t.internal(c.Switch).edit(c)
 		d.c.Data, d.byClient = is, byClient
 		if device == "" && len(c.Connections) > 0 {
 			device = c.Connections[0].Device
 		}
-		d.emitData(device, told)
+		d.emitData(device, diff)
 		d.put()
 	}
 	return true
 }
 
-// AddRequestData gives the call that a request made, or joined, the variables that came with it. The
-// switch knows nothing of them. A new call keeps what applications have set on it meanwhile.
+// AddRequestData gives the call that a request made or merged the request's variables, which the
+// switch does not carry. A new call keeps the values that applications have set meanwhile.
 func (t *Calls) AddRequestData(id uint64, data *fsmpb.CallData, made bool) {
 	c, ok := t.Calls.Get(id)
 	want, good := SettableData(&fsmpb.CallData{Variables: data.GetVariables(), Named: data.GetNamed()})
@@ -68,7 +69,8 @@ func (t *Calls) AddRequestData(id uint64, data *fsmpb.CallData, made bool) {
 	}
 }
 
-// SettableData is what of a call's data a client may set, in order; false if a variable has no good name.
+// SettableData returns the part of call data that a client may set, sorted, or false if a variable's
+// name is invalid.
 func SettableData(in *fsmpb.CallData) (*fsmpb.CallData, bool) {
 	out := &fsmpb.CallData{Correlator: in.GetCorrelator(), UserData: in.GetUserData(), AccountCode: in.GetAccountCode(),
 		Variables: mergeVariables(nil, in.GetVariables(), byName)}
@@ -79,8 +81,8 @@ func SettableData(in *fsmpb.CallData) (*fsmpb.CallData, bool) {
 	return out, !slices.ContainsFunc(slices.Concat(out.Variables, out.Named.GetVariables()), func(v *fsmpb.Variable) bool { return !state.ValidName(v.Name) })
 }
 
-// dataChanges is what tells of other data to those who know what was: variables that were taken away have
-// no value, and the named ones are told as a whole.
+// dataChanges returns the difference between two states of call data. A removed variable has no
+// value, and named variables are sent as a whole.
 func dataChanges(was, is *fsmpb.CallData) *fsmpb.CallData {
 	other := func(was, is []byte) []byte {
 		if bytes.Equal(was, is) {
@@ -88,24 +90,24 @@ func dataChanges(was, is *fsmpb.CallData) *fsmpb.CallData {
 		}
 		return is
 	}
-	told := &fsmpb.CallData{Correlator: other(was.GetCorrelator(), is.Correlator), UserData: other(was.GetUserData(), is.UserData),
+	diff := &fsmpb.CallData{Correlator: other(was.GetCorrelator(), is.Correlator), UserData: other(was.GetUserData(), is.UserData),
 		AccountCode: other(was.GetAccountCode(), is.AccountCode)}
 	for _, v := range was.GetVariables() {
-		told.Variables = append(told.Variables, &fsmpb.Variable{Name: v.Name})
+		diff.Variables = append(diff.Variables, &fsmpb.Variable{Name: v.Name})
 	}
-	told.Variables = slices.DeleteFunc(mergeVariables(told.Variables, is.Variables, byName), func(v *fsmpb.Variable) bool {
+	diff.Variables = slices.DeleteFunc(mergeVariables(diff.Variables, is.Variables, byName), func(v *fsmpb.Variable) bool {
 		return slices.ContainsFunc(was.GetVariables(), func(w *fsmpb.Variable) bool { return proto.Equal(v, w) })
 	})
 	if !proto.Equal(was.GetNamed(), is.Named) {
-		told.Named = cmp.Or(is.Named, new(fsmpb.VariableSet))
+		diff.Named = cmp.Or(is.Named, new(fsmpb.VariableSet))
 	}
-	return told
+	return diff
 }
 
-// withVariables adds a call's variables to what an event carried, for those to whom the call is new.
+// withVariables adds a call's variables to an event's data, for a party that joins.
 func withVariables(carried, of *fsmpb.CallData) *fsmpb.CallData {
 	if len(of.GetVariables()) == 0 && of.GetNamed() == nil {
-		return carried // as nearly always
+		return carried // the usual case
 	}
 	return MergeData(carried, &fsmpb.CallData{Variables: of.Variables, Named: of.Named})
 }

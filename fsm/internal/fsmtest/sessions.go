@@ -44,7 +44,7 @@ func (c *Client) Attached() bool {
 	return s.GetAttachment() == c.Attachment
 }
 
-// Resumes claims the monitor on 1000 and gives where its gap begins.
+// Resumes claims the monitor on 1000 and gives where its replay begins.
 func (c *Client) Resumes() fsm.Position {
 	c.R.T.Helper()
 	c.R.Take()

@@ -7,20 +7,17 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Linger: while no link of a switch is up its calls go on, for all that anybody
-// knows. They are kept for a time, unverified. If a link returns within it, they
-// are compared with the switch; if not, each call ends with its own events. A call
-// that the switch turns out to have after that is a new one, linked to the old.
+// While a switch has no working link, its calls are kept unverified for the linger time. If a link
+// returns in that time, they are resynced; otherwise each is cleared. A call that the switch still
+// has after that gets a new ID, linked to the old one.
 
-// DefaultLinger is how long a switch's calls are kept without a link if its option
-// "linger" doesn't say otherwise, in ms.
+// DefaultLinger is the default of a switch's option "linger", in ms.
 const DefaultLinger int64 = 30 * state.Second
 
 // LingerForever keeps the calls until a link returns.
 const LingerForever int64 = -1
 
-// Linger is how long a switch's calls are kept without a link: its option
-// "linger", a length of time in whole units like 90s or 1m30s, 0, or forever. In ms.
+// Linger is how long a switch's calls are kept without a link, in ms.
 func Linger(s *fsmpb.Switch) int64 {
 	for _, o := range s.GetSettings() {
 		if o.Name == "linger" {
@@ -32,11 +29,11 @@ func Linger(s *fsmpb.Switch) int64 {
 	return DefaultLinger
 }
 
-// maxLinger bounds the time in which calls linger.
+// maxLinger bounds the linger time.
 const maxLinger int64 = 7 * 24 * state.Hour
 
-// ParseLinger reads the option, into ms. It knows whole numbers of h, m, s and ms only:
-// the state machine must read it to the same length everywhere.
+// ParseLinger reads the option "linger" into ms: 0, forever, or whole numbers of h, m, s and ms. It
+// avoids time.ParseDuration, so that every release reads the same value.
 func ParseLinger(text string) (ms int64, ok bool) {
 	switch text {
 	case "":
@@ -68,7 +65,7 @@ func ParseLinger(text string) (ms int64, ok bool) {
 	return ms, true
 }
 
-// StartLinger starts the time of a switch that lost its link.
+// StartLinger starts the linger time of a switch that lost its link.
 func (t *Links) StartLinger(s *fsmpb.Switch) {
 	switch d := Linger(s); {
 	case d == LingerForever:
@@ -79,8 +76,7 @@ func (t *Links) StartLinger(s *fsmpb.Switch) {
 	}
 }
 
-// LingerExpired ends the calls of a switch that no link came back to: a part of them,
-// if there are many.
+// LingerExpired clears a batch of the calls of a switch whose link has not returned.
 func (t *Links) LingerExpired(sw string) {
 	s, ok := t.Switches.Get(sw)
 	if !ok || s.LinkUp {

@@ -53,9 +53,8 @@ func New(txn *state.Txn, w Tables, d Deps) *Links {
 	}
 }
 
-// Claim starts a new epoch of a link for the leader of a term. Nothing that
-// an earlier epoch said counts from here on, and everything of the switch is
-// unverified. Result.ID is the epoch.
+// Claim starts a new epoch of a link for the leader of a term. Facts of earlier epochs are refused
+// from now on, and all of the switch's devices are unverified. Result.ID is the epoch.
 func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	l, ok := t.Links.Get(c.Link)
 	s, found := t.Switches.Get(c.Switch)
@@ -94,17 +93,17 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	t.emit(l)
 	t.setStatus(s, state.StatusInitializing, "link claimed")
 	if t.Level >= state.LevelClaimEndsRoutes {
-		t.routes.EpochChanged(s.Name) // a router that selects now would do so on another association
+		t.routes.EpochChanged(s.Name) // a selection would now go out on another association
 	}
 	return state.Result{ID: epoch}
 }
 
-// SetUp notes that a link is up, or why it is down.
+// SetUp records that a link is up, or why it is down.
 func (t *Links) SetUp(l *fsmpb.Link, up bool, reason string) *fsmpb.Link {
 	return t.table.Edit(l, func(l *fsmpb.Link) { l.Up, l.SinceMs, l.Reason = up, t.TimeMS, reason })
 }
 
-// setStatus stores a switch with another status and tells its clients.
+// setStatus stores a switch with a new status and reports it to the clients.
 func (t *Links) setStatus(s *fsmpb.Switch, status, reason string) {
 	t.PutStatus(s, status)
 	t.EmitStatus(s, status, reason, "")
@@ -117,8 +116,8 @@ func (t *Links) PutStatus(s *fsmpb.Switch, status string) {
 	t.switchTable.Put(s)
 }
 
-// Report applies what the leader saw of its link. An epoch whose link went
-// down is over: the link must be claimed again.
+// Report applies the leader's report on its link. A link that goes down ends its epoch, and must be
+// claimed again.
 func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	l, ok := t.Links.Get(c.Link)
 	if !ok {
@@ -145,8 +144,7 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	l = t.SetUp(l, false, c.Reason)
 	s = proto.CloneOf(s)
 	s.LinkUp, s.Ready, s.DownReason = false, false, c.Reason
-	// Not disabled, which would tell clients that their monitors are gone: they
-	// live on and report nothing while the switch can't be reached.
+	// "disabled" would mean that the clients' monitors are gone, but they survive the outage.
 	t.emit(l)
 	t.setStatus(s, state.StatusPartiallyDisabled, c.Reason)
 	t.StartLinger(s)
@@ -154,15 +152,14 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	return state.Result{ID: c.Epoch}
 }
 
-// emit tells readers of the feed what became of a link.
+// emit emits a link's new state.
 func (t *Links) emit(l *fsmpb.Link) {
 	t.Emit(&fsmpb.Record{Switch: l.Switch, Kind: &fsmpb.Record_Link{Link: &fsmpb.LinkChange{
 		Link: l.Name, Up: l.Up, Node: l.Node, Epoch: l.Epoch, Priority: l.Priority, Reason: l.Reason,
 	}}})
 }
 
-// Ready tells the switch's clients that monitors are up and live calls
-// are verified or marked.
+// Ready reports to the switch's clients that monitors are up and live calls are verified or marked.
 func (t *Links) Ready(c *fsmpb.SwitchReady) state.Result {
 	s, ok := t.Switches.Get(c.Switch)
 	if !ok || c.Epoch == 0 || s.Epoch != c.Epoch || !s.LinkUp {
@@ -177,9 +174,9 @@ func (t *Links) Ready(c *fsmpb.SwitchReady) state.Result {
 	return state.Result{ID: c.Epoch}
 }
 
-// clientStatus is what clients are told while the link says status. Enabled is
-// the switch's own restart: it concerns the link's monitors, not the clients'.
-// overloadRelieved is about the moment: from then on all is normal.
+// clientStatus maps the switch's status to the one that clients receive. "enabled" means a restart
+// of the switch, which affects only the link's monitors; "overloadRelieved" is a transition to
+// normal.
 func clientStatus(status string) string {
 	switch status {
 	case "", state.StatusEnabled, state.StatusOverloadRelieved:
@@ -210,23 +207,21 @@ func (t *Links) SystemStatus(src *callmodel.Source, status string) {
 	if status == state.StatusEnabled || status == state.StatusDisabled {
 		t.monitorsLost(src.Switch)
 	}
-	// What ends an overload is told in the switch's own words, and both of them
-	// if it says so twice.
+	// The end of an overload is forwarded in the switch's own words, even if it is reported twice.
 	lifted := was == state.StatusOverloadRelieved && status == state.StatusNormal || status == state.StatusOverloadRelieved
 	reason := "the switch says " + status
-	switch heard := clientStatus(status); {
-	case !s.Ready || heard == s.Status && !lifted:
+	switch mapped := clientStatus(status); {
+	case !s.Ready || mapped == s.Status && !lifted:
 		t.switchTable.Put(s)
 	case status == state.StatusOverloadRelieved:
-		t.PutStatus(s, heard)
+		t.PutStatus(s, mapped)
 		t.EmitStatus(s, status, reason, "")
 	default:
-		t.setStatus(s, heard, reason)
+		t.setStatus(s, mapped, reason)
 	}
 }
 
-// monitorsLost takes the link's monitors for gone: enabled after a restart says
-// that none is outstanding, disabled that those that are report nothing more.
+// monitorsLost marks the link's monitors as gone, as "enabled" after a restart and "disabled" imply.
 func (t *Links) monitorsLost(sw string) {
 	t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return d.MonitoredEpoch != 0 }, func(d *fsmpb.Device) {
 		d.MonitoredEpoch, d.VerifiedEpoch, d.Tries = 0, 0, 0
@@ -234,8 +229,8 @@ func (t *Links) monitorsLost(sw string) {
 	t.unverifyCalls(sw)
 }
 
-// eventsLost makes everything of a switch unverified. Clients hear of it only
-// if the snapshots that follow can't prove the state right.
+// eventsLost makes all of a switch's devices and calls unverified. Clients receive messagesLost only
+// if the resync cannot settle a device.
 func (t *Links) eventsLost(sw string) {
 	if t.Relayed(sw) {
 		t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return !d.Gap && t.Reported(d) }, func(d *fsmpb.Device) { d.Gap = true })
@@ -254,8 +249,7 @@ func (t *Links) unverifyCalls(sw string) {
 	}
 }
 
-// Resync asks for new snapshots of one device, or of every watched
-// device of a switch.
+// Resync requests a snapshot of one device, or of every watched device of a switch.
 func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 	if _, ok := t.Switches.Get(c.Switch); !ok {
 		return state.Refuse("operation", "objectNotKnown", "resync switch %.40q: there is no such switch", c.Switch)
@@ -264,7 +258,7 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 		callmodel.MarkForResync(d)
 		d.Gap = t.Relayed(c.Switch)
 		if t.Level >= state.LevelResyncRetriesMonitor {
-			d.Refused, d.RefusedEpoch = false, 0 // its monitor is tried again
+			d.Refused, d.RefusedEpoch = false, 0 // retry its monitor
 		}
 	}
 	if c.Device == "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// MonitorChanged takes in what became of the link's monitor on a device.
+// MonitorChanged applies the start, refusal or end of the link's monitor on a device.
 func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) {
 	l := src.Link
 	epoch, id := t.EpochOf(l.Switch), t.DeviceID(l.Switch, m.Device)
@@ -16,7 +16,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		return
 	case known:
 		d = state.CopyDevice(d)
-	default: // its clients went while it was being started: known again until it is released
+	default: // its clients left while the monitor was starting: keep it until it is released
 		d = &fsmpb.Device{Switch: l.Switch, Id: id, Calls: t.CallsWith(l.Switch, id)}
 	}
 	if m.Unanswered && t.Level >= state.LevelUnansweredMonitor {
@@ -53,16 +53,16 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 	t.devices.CleanUp(d.Switch, d.Id)
 }
 
-// monitorUnanswered notes that the switch was asked to monitor a device and says nothing.
-// Clients don't wait for it: their monitors bring events once the switch answers.
-// If it leaves a second request unanswered, the device is out of service to them.
+// monitorUnanswered handles a MonitorStart that the switch has not answered. The clients' monitors
+// are confirmed, and get events once the switch answers. After a second unanswered request the
+// device is reported out of service.
 func (t *Links) monitorUnanswered(d *fsmpb.Device) {
 	for _, w := range t.monitors.PendingOn(d) {
 		t.monitors.Confirm(w, false)
 	}
-	told := d.Silent > 1
+	wasOut := d.Silent > 1
 	d.Silent = min(d.Silent+1, 2)
-	if !told && d.Silent > 1 {
+	if !wasOut && d.Silent > 1 {
 		t.devices.SetService(d, false)
 	}
 	t.devices.Put(d)

@@ -5,13 +5,12 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A switch that wants each of its events answered delivers it again if no answer
-// came: after a failover, on another link. It is answered only once it is
-// committed, so that nothing is lost, and the state remembers what it heard, so
-// that nothing counts twice.
+// Some switches redeliver an event until it is acknowledged, also on another link after a failover.
+// The driver acknowledges an event only once it is committed, and the state remembers its ID, so
+// that it is neither lost nor applied twice.
 
-// MaxSeenEvents bounds the events that are remembered, over all switches: many times
-// as many as can be unanswered at once.
+// MaxSeenEvents bounds the remembered event IDs of all switches. It far exceeds the number that can
+// be unacknowledged at once.
 const MaxSeenEvents = 16384
 
 // Obsolete reports whether an accepted fact must be ignored, because the switch has redelivered its
@@ -61,8 +60,8 @@ func (t *Links) outOfOrder(sw string, f *fsmpb.Fact) bool {
 // MaxSequence is followed by 1.
 const MaxSequence = 1<<31 - 1
 
-// Ahead is how far number b of a subscription is ahead of a, which is negative if it
-// is behind: the numbers are a circle from 1 to 2147483647.
+// Ahead is how far a subscription's sequence number b is ahead of a, or negative if it is behind.
+// The numbers wrap from MaxSequence to 1.
 func Ahead(a, b uint32) int {
 	d := int(b) - int(a)
 	switch {

@@ -11,7 +11,7 @@ import (
 // ClientPrefix begins the name in a client's entry of the audit log.
 const ClientPrefix = "client "
 
-// audit notes a request to record or listen in the audit log; 0: the request is no such.
+// audit adds a request to record or listen to the audit log, and returns the action's ID or 0.
 func (t *Intents) audit(s *fsmpb.Session, r *fsmpb.Request) uint64 {
 	if t.Level < state.LevelControl || !r.Audited {
 		return 0

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// SetCallData changes what rides on a call as a client wants it, and tells what that changed.
+// SetCallData changes a call's data at a client's request, and emits the change.
 func (t *Intents) SetCallData(a state.Requester, q *fsmpb.SetCallData) state.Result {
 	sw, x := a.Session.Switch, q.GetConnection()
 	c, ok := t.Calls.Get(t.calls.Successor(x.GetCall()))

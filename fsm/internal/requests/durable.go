@@ -80,7 +80,7 @@ func (t *Routes) offer(r *fsmpb.Route, why string) {
 // defaultRouteDue is when the default route must be taken.
 func defaultRouteDue(r *fsmpb.Route) int64 { return r.ReplyDueMs - min(r.WaitMs/4, defaultsMS) }
 
-// shareOf is the deadline of the first of some routers.
+// shareOf is the deadline of the first of several routers.
 func (t *Routes) shareOf(r *fsmpb.Route, routers int) int64 {
 	return t.TimeMS + max((defaultRouteDue(r)-t.TimeMS)/int64(routers), 1)
 }
@@ -140,7 +140,7 @@ func (t *Routes) resend(r *fsmpb.Route) {
 	}
 }
 
-// selectionSettled takes the outcome of a dialogue's selection.
+// selectionSettled applies the outcome of a dialogue's selection.
 func (t *Routes) selectionSettled(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, value string) {
 	r, ok := t.Routes.Get(i.Route)
 	if !ok || r.Intent != i.Id {
@@ -171,7 +171,7 @@ func (t *Routes) retry(r *fsmpb.Route) {
 	t.reroute(r, r.WaitMs)
 }
 
-// reported takes what a driver reports of a durable dialogue.
+// reported applies a driver's report on a durable dialogue.
 func (t *Routes) reported(r *fsmpb.Route, e *fsmpb.RouteEnded) {
 	switch r = proto.CloneOf(r); {
 	case e.Reroute:

@@ -8,23 +8,19 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// An intent that nobody may send any more, or that got no answer in time, is
-// settled from what the switch shows since: done if its effect is there, else
-// unknown. A link that is closed proves nothing: what was written on it may be on
-// its way still. Not done is what the leader says that never wrote it.
-
-// What only logs of older releases hold: no node of this one writes it. It goes when the
-// first level that a cluster can have is levelMended.
+// An intent that can no longer be sent, or that got no response in time, is settled from the state:
+// done if its effect is visible, otherwise unknown. A closed link proves nothing, because written
+// bytes may still be in flight. Only the leader that never wrote an intent can report it as not
+// done.
 
 // VerifyMS is how long after its deadline an intent waits for the snapshots of
 // its devices before its outcome counts as unknown.
 const VerifyMS = 5 * state.Second
 
-// EffectWaitMS is how long the effect of an intent that nobody can send any more may take
-// to show.
+// EffectWaitMS is how long the effect of an intent that can no longer be sent may take to appear.
 const EffectWaitMS = state.Second
 
-// effect is what the state says about a request.
+// effect is what the state shows of a request.
 type effect int
 
 const (
@@ -36,28 +32,26 @@ const (
 // effects looks for the effects of requests in the state.
 type effects struct{ *state.Data }
 
-// SettleAll settles what the present state shows of a switch's intents. It
-// is to be called when a device was verified and when the link said something
-// about itself.
+// SettleAll settles a switch's orphaned and overdue intents where the state allows. It runs after a
+// device's resync and after a link has closed.
 func (t *Intents) SettleAll(sw string) {
 	t.routes.EpochChanged(sw)
 	for _, i := range t.OfSwitch(sw) {
-		i, _ = t.Intents.Get(i.Id) // the one before may have taken a call from it
+		i, _ = t.Intents.Get(i.Id) // settling the previous one may have changed it
 		if i.Overdue || t.orphaned(i) {
 			t.settleByState(i, false)
 		}
 	}
 }
 
-// orphaned tells whether nobody may send an intent any more: its term or its
-// epoch is over.
+// orphaned reports whether an intent's term or epoch has ended, so that it can no longer be sent.
 func (t *Intents) orphaned(i *fsmpb.Intent) bool {
 	s := t.Switches.At(i.Switch)
 	return i.Term < t.Links.At(s.GetLink()).GetTerm() || i.Epoch < s.GetEpoch()
 }
 
-// settleByState settles an intent if its effect decides it, or if this is its
-// last chance.
+// settleByState settles an intent if its effect decides it. With last set, it settles it in any
+// case.
 func (t *Intents) settleByState(i *fsmpb.Intent, last bool) {
 	what := unclear
 	if t.effects.verified(i) {
@@ -73,16 +67,16 @@ func (t *Intents) settleByState(i *fsmpb.Intent, last bool) {
 	}
 }
 
-// Expedite moves an intent's deadline up, as nobody can send it any more, or answer it.
+// Expedite brings forward the deadline of an intent that can no longer be sent or answered.
 func (t *Intents) Expedite(i *fsmpb.Intent) {
 	if due := t.TimeMS + EffectWaitMS; t.Level >= state.LevelEarlyEffect && !i.Overdue && due < i.DueMs {
 		t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(i.Id), due)
 	}
 }
 
-// Expire is what happens when an intent got no answer. Until its deadline its effect
-// is the answer, if the state shows it. At the deadline its devices are asked for a
-// snapshot, and what that shows decides. At the second deadline it is unknown.
+// Expire handles the deadline of an intent without a response. Before its final deadline, a visible
+// effect settles it. At that deadline its devices are resynced, and the result decides. VerifyMS
+// later its outcome is unknown.
 func (t *Intents) Expire(id uint64) {
 	i, ok := t.Intents.Get(id)
 	if !ok {
@@ -101,11 +95,11 @@ func (t *Intents) Expire(id uint64) {
 		}
 		return
 	}
-	fresh := t.orphaned(i) // then the devices were verified since, or are being verified
+	fresh := t.orphaned(i) // its devices have been or are being resynced
 	i = t.table.Edit(i, func(i *fsmpb.Intent) { i.Overdue = true })
 	t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(id), t.TimeMS+VerifyMS)
 	if !clientService(i.Request.GetService()) {
-		t.settle(i, fsmpb.OutcomeResult_OUTCOME_UNKNOWN, "", "", nil) // nobody waits for it
+		t.settle(i, fsmpb.OutcomeResult_OUTCOME_UNKNOWN, "", "", nil) // no client waits for it
 		return
 	}
 	if !fresh && t.effects.of(i) != visible {
@@ -114,8 +108,8 @@ func (t *Intents) Expire(id uint64) {
 	t.settleByState(i, len(t.effects.devices(i)) == 0)
 }
 
-// changedSince tells whether what an intent's effect shows at has changed since it was asked
-// for: a call that is connected as before is no sign that it was taken back from hold.
+// changedSince reports whether an intent's connection has changed since the request. A connection
+// that stayed connected is no sign of a retrieval.
 func (t effects) changedSince(i *fsmpb.Intent) bool {
 	switch i.Request.GetService() {
 	case fsmpb.Service_ANSWER_CALL, fsmpb.Service_RETRIEVE_CALL, fsmpb.Service_HOLD_CALL, fsmpb.Service_ALTERNATE_CALL:
@@ -133,7 +127,7 @@ func (t *Intents) unverify(i *fsmpb.Intent) {
 	}
 }
 
-// devices lists the devices that an intent's effect shows at.
+// devices lists the devices at which an intent's effect would show.
 func (t effects) devices(i *fsmpb.Intent) []string {
 	r := i.Request
 	var ids []string
@@ -150,8 +144,7 @@ func (t effects) devices(i *fsmpb.Intent) []string {
 	return ids
 }
 
-// verified tells whether a snapshot of this epoch settled each device that an
-// intent concerns.
+// verified reports whether all of an intent's devices have been resynced in this epoch.
 func (t effects) verified(i *fsmpb.Intent) bool {
 	return !slices.ContainsFunc(t.devices(i), func(id string) bool {
 		d, ok := t.DeviceByID(i.Switch, id)
@@ -159,7 +152,7 @@ func (t effects) verified(i *fsmpb.Intent) bool {
 	})
 }
 
-// conn finds a connection; nil if it isn't there.
+// conn returns a connection, or nil.
 func (t effects) conn(x *fsmpb.Conn) *fsmpb.Connection {
 	return state.ConnOf(t.Calls.At(x.GetCall()), x.GetDevice())
 }
@@ -194,7 +187,7 @@ func (t effects) of(i *fsmpb.Intent) effect {
 			return t.leftCall(r.First)
 		case t.isInCall(i.Switch, r.First, r.Destination):
 			return visible
-		case first != fsmpb.ConnectionState_NULL: // nothing happened to who is where he was
+		case first != fsmpb.ConnectionState_NULL: // the requesting party is still in the call
 			return absent
 		}
 	case fsmpb.Service_SET_AGENT_STATE, fsmpb.Service_SET_DO_NOT_DISTURB, fsmpb.Service_SET_FORWARDING:
@@ -213,12 +206,12 @@ func visibleIf(is bool) effect {
 	return absent
 }
 
-// merged tells whether a call became another one.
+// merged reports whether a call was retired into another.
 func (t effects) merged(x *fsmpb.Conn) bool {
 	return t.Tombstones.At(x.GetCall()).GetInto() != 0
 }
 
-// leftCall: the device is gone and the call goes on.
+// leftCall looks for a call that continues without the device.
 func (t effects) leftCall(x *fsmpb.Conn) effect {
 	if t.Calls.At(x.GetCall()) == nil {
 		return unclear // the caller may have hung up
@@ -226,13 +219,13 @@ func (t effects) leftCall(x *fsmpb.Conn) effect {
 	return visibleIf(t.conn(x) == nil)
 }
 
-// isInCall tells whether a dialled device has a part in a call.
+// isInCall reports whether a dialled device is in a call.
 func (t effects) isInCall(sw string, x *fsmpb.Conn, dialled string) bool {
 	return dialled != "" && state.ConnOf(t.Calls.At(x.GetCall()), t.DeviceID(sw, dialled)) != nil
 }
 
-// joined looks at the two calls of a transfer or a conference: did one become
-// the other (or both a third), with the device in it or not?
+// joined looks for the merger of a request's two calls, with the controller in the result only after
+// a conference.
 func (t effects) joined(r *fsmpb.Request) effect {
 	for _, x := range []*fsmpb.Conn{r.First, r.Second} {
 		if !t.merged(x) {
@@ -250,8 +243,7 @@ func (t effects) joined(r *fsmpb.Request) effect {
 	return unclear
 }
 
-// callingDevice is the device that a request lets make a call; empty for requests that
-// make none.
+// callingDevice is the device for which a request makes a call, or "".
 func callingDevice(r *fsmpb.Request) string {
 	switch r.GetService() {
 	case fsmpb.Service_MAKE_CALL:
@@ -283,7 +275,7 @@ func (t effects) callMade(i *fsmpb.Intent) (effect, uint64) {
 	}
 	for id, b := range t.Tombstones.From(i.LastCall + 1) {
 		if beganAfter(id, i) && b.Switch == i.Switch {
-			found = unclear // it may have come and gone
+			found = unclear // the call may have started and ended
 		}
 	}
 	return found, 0
@@ -298,7 +290,7 @@ func (t effects) madeConn(i *fsmpb.Intent) *fsmpb.Conn {
 	return nil
 }
 
-// claimCall keeps the call that a request made from being taken for another one's.
+// claimCall prevents the call that one request made from counting as another's effect.
 func (t *Intents) claimCall(by *fsmpb.Intent, call uint64) {
 	if device := callingDevice(by.Request); t.Level >= state.LevelOneRequestPerCall && device != "" && call != 0 {
 		for _, i := range t.OfSwitch(by.Switch) {
@@ -309,9 +301,8 @@ func (t *Intents) claimCall(by *fsmpb.Intent, call uint64) {
 	}
 }
 
-// FeaturesReported is for when the switch has told an agent's state or a feature of a device:
-// the requests that are about it learn whether it is as they want it. What the switch
-// doesn't tell is not off, but unknown.
+// FeaturesReported records whether the requests that set the reported features have taken effect. A
+// feature that the switch has not reported is unknown, not off.
 func (t *Intents) FeaturesReported(d *fsmpb.Device, report callmodel.FeatureReport) {
 	if t.Level < state.LevelReportedFeatures {
 		return
@@ -340,8 +331,7 @@ func covers(r callmodel.FeatureReport, q *fsmpb.Request) bool {
 	return false
 }
 
-// feature compares a device's agent, do not disturb or forwarding with what
-// was asked for.
+// feature compares a device's agent, do not disturb or forwarding with a request.
 func (t effects) feature(i *fsmpb.Intent) effect {
 	r := i.Request
 	d, ok := t.DeviceByID(i.Switch, r.Device)
@@ -373,24 +363,24 @@ func (t effects) feature(i *fsmpb.Intent) effect {
 	return visibleIf(!on)
 }
 
-// provedByClosing tells whether an intent without an effect counts as not done, because
-// its connection is closed.
+// provedByClosing reports whether an intent without an effect counts as not done because its link
+// has closed. That rule is wrong, and applies only to old logs.
 func (t *Intents) provedByClosing(i *fsmpb.Intent) bool {
 	return t.Level < state.LevelCloseProvesNothing && i.OldLinkClosed && t.TimeMS >= i.DueMs
 }
 
-// beganAfter tells whether a call began after an intent, which it may be the effect of. The IDs of calls that
-// came from an island are higher than those that the cluster gives later.
+// beganAfter reports whether a call began after an intent. Calls from an island have higher IDs than
+// the cluster's later ones, and do not count.
 func beganAfter(call uint64, after *fsmpb.Intent) bool {
 	return call > after.LastCall && state.OfIsland(call) == state.OfIsland(after.Id)
 }
 
-// relayedWaitMS is how long a relayed request waits for its response before a visible effect stands in
-// for it. It is longer than lateMS, because only the switch's response is complete, and shorter
-// than the 5 s that T-Servers wait.
+// relayedWaitMS is how long a relayed request waits for its response before a visible effect stands
+// in for it. It is longer than EffectWaitMS, because only the switch's response is complete, and
+// shorter than the 5 s that T-Servers wait.
 const relayedWaitMS = 3 * state.Second
 
-// checkInterval is the time between two looks for an intent's effect.
+// checkInterval is the time between two checks for an intent's effect.
 func checkInterval(i *fsmpb.Intent) int64 {
 	if i.Request.GetRelay() != nil {
 		return relayedWaitMS
@@ -398,9 +388,7 @@ func checkInterval(i *fsmpb.Intent) int64 {
 	return EffectWaitMS
 }
 
-// EpochClosed notes that an epoch's connection was seen closed. Below levelMended that
-// proved that nothing more could be executed through it; in truth what was written on it
-// may be on its way still.
+// EpochClosed records that an epoch's connection has closed. Only old logs contain such reports.
 func (t *Intents) EpochClosed(sw string, epoch uint64) {
 	for _, i := range t.OfSwitch(sw) {
 		if i.Epoch == epoch && !i.OldLinkClosed {

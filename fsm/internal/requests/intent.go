@@ -11,13 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// An intent is a committed request. Only the leader of the term that committed
-// it may send it, in the epoch that it carries, before its deadline; nobody
-// sends it again.
+// An intent is a committed request. Only the leader of its term may send it: once, in its epoch, and
+// before its deadline.
 
-// What a client is told of a request whose outcome nobody will ever know: it may
-// have been carried out. CSTA has no word for that; operation/generic is the one
-// value that every client reads as "an error that the server can't specify".
+// The error for a request whose outcome is unknown, and which may have been carried out. CSTA has no
+// value for that; every client reads operation/generic as an unspecified error.
 const (
 	unknownCategory = "operation"
 	unknownValue    = "generic"
@@ -35,8 +33,7 @@ type Intents struct {
 	auditLog AuditLog
 }
 
-// Request turns what a client asks of the switch into an intent, unless it is
-// certain that the switch can't do it.
+// Request turns a client's request into an intent, unless it is certain to fail.
 func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	relayed := t.Level >= state.LevelRelay && in.GetRelay() != nil
 	needsRelay, needsEmulation := in.GetService() == fsmpb.Service_RELAYED, in.GetService() >= fsmpb.Service_PLAY_MESSAGE
@@ -57,7 +54,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	case wrong != "":
 		return refuse("operation", wrong)
 	case t.Level >= state.LevelRequestAge && a.SentMS != 0 && a.SentMS+t.Settings.IntentMs <= t.TimeMS:
-		// It waited for a leader for too long: its client has given up, or asked again.
+		// It waited too long for a leader: its client has given up or repeated it.
 		return refuse("performanceManagement", "generic")
 	case t.Intents.Len() >= int(t.Settings.Intents):
 		return refuse("subscribedResourceAvailability", "outstandingReqLimitExceeded")
@@ -74,8 +71,8 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	}, a.SentMS)}
 }
 
-// reject refuses what was asked of the switch, or of a call's data if r is nil. The answer says what it was:
-// its client may be on another connection by now.
+// reject refuses a request, or a change of call data if r is nil. The reply includes the request,
+// because its client may be on another connection by now.
 func (t *Intents) reject(a state.Requester, r *fsmpb.Request, category, value string) state.Result {
 	if t.Level < state.LevelCisco {
 		return t.Fail(a, category, value)
@@ -87,8 +84,7 @@ func (t *Intents) reject(a state.Requester, r *fsmpb.Request, category, value st
 	return state.Result{}
 }
 
-// clientService tells whether clients may ask for a service: any that we know
-// but those of routing, which go through a dialogue.
+// clientService reports whether clients may request a service: any but those of routing dialogues.
 func clientService(s fsmpb.Service) bool {
 	switch s {
 	case fsmpb.Service_SERVICE_NONE, fsmpb.Service_ROUTE_SELECT, fsmpb.Service_ROUTE_REJECT, fsmpb.Service_ROUTE_END:
@@ -98,7 +94,7 @@ func clientService(s fsmpb.Service) bool {
 	return known
 }
 
-// resolve gives our devices their own IDs.
+// resolve replaces aliases by device IDs.
 func (t *Intents) resolve(sw string, r *fsmpb.Request) {
 	for _, c := range []*fsmpb.Conn{r.First, r.Second} {
 		if c.GetDevice() != "" {
@@ -110,8 +106,7 @@ func (t *Intents) resolve(sw string, r *fsmpb.Request) {
 	}
 }
 
-// check tells which operation error of CSTA answers a request that can't be right,
-// whatever the switch would say; empty: none.
+// check returns the CSTA operation error for a request that cannot be valid, or "".
 func (t *Intents) check(sw string, r *fsmpb.Request) string {
 	if r.Data != nil && proto.Size(r.Data) > int(t.Settings.CallDataBytes) || r.Service == fsmpb.Service_ASSOCIATE_DATA && !t.dataFits(r) {
 		return "valueOutOfRange"
@@ -137,10 +132,9 @@ func (t *Intents) check(sw string, r *fsmpb.Request) string {
 	return ""
 }
 
-// checkConn refuses a call that isn't there, one that the switch can't control
-// any more, and a device that has no part in it if the call is verified; unless noConn is
-// empty: then the service is about the call. We minted the call's ID: without a live call
-// no switch can know what is meant.
+// checkConn returns noCall for an unknown call, whose ID no switch could translate, and an error for
+// a call that the switch no longer controls. It returns noConn for a device that is not in a
+// verified call; noConn is "" for services on a whole call.
 func (t *Intents) checkConn(sw string, x *fsmpb.Conn, noCall, noConn string) string {
 	c, ok := t.Calls.Get(x.GetCall())
 	switch {
@@ -156,14 +150,14 @@ func (t *Intents) checkConn(sw string, x *fsmpb.Conn, noCall, noConn string) str
 	return ""
 }
 
-// Add mints an intent. Its time counts from when it was asked for, if that is known.
-func (t *Intents) Add(i *fsmpb.Intent, askedMS int64) uint64 {
+// Add stores a new intent. Its deadline counts from sentMS, if that is not 0.
+func (t *Intents) Add(i *fsmpb.Intent, sentMS int64) uint64 {
 	t.Counters.Intent++
 	i.Id = t.Counters.Intent
 	i.Term, i.Epoch, i.Index = t.Term, t.EpochOf(i.Switch), t.Index
 	i.DueMs = t.TimeMS + t.Settings.IntentMs
-	if t.Level >= state.LevelRequestAge && askedMS != 0 {
-		i.DueMs = min(i.DueMs, askedMS+t.Settings.IntentMs)
+	if t.Level >= state.LevelRequestAge && sentMS != 0 {
+		i.DueMs = min(i.DueMs, sentMS+t.Settings.IntentMs)
 	}
 	i.LastCall = t.Counters.Call
 	t.table.Put(i)
@@ -171,8 +165,8 @@ func (t *Intents) Add(i *fsmpb.Intent, askedMS int64) uint64 {
 	return i.Id
 }
 
-// scheduleCheck has the state looked at for an intent's effect a second from now, and at its
-// deadline: some switches do what they are asked, tell of it, and never answer.
+// scheduleCheck sets the next check for an intent's effect. Some switches carry out a request and
+// send its events, but never respond.
 func (t *Intents) scheduleCheck(i *fsmpb.Intent) {
 	due := i.DueMs
 	if t.Level >= state.LevelEarlyEffect {
@@ -181,14 +175,13 @@ func (t *Intents) scheduleCheck(i *fsmpb.Intent) {
 	t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(i.Id), due)
 }
 
-// mayGetResponse tells whether the switch may still answer an intent.
+// mayGetResponse reports whether the switch may still respond to an intent.
 func (t *Intents) mayGetResponse(i *fsmpb.Intent) bool {
 	l := t.Links.At(t.Switches.At(i.Switch).GetLink())
 	return !i.Overdue && !i.Sent && i.Term >= l.GetTerm() && t.TimeMS < i.DueMs
 }
 
-// Sent notes that a link ended on which an intent was written, without an
-// answer.
+// Sent records that an intent was written on a link that closed without a response.
 func (t *Intents) Sent(c *fsmpb.IntentSent) state.Result {
 	if i, ok := t.Intents.Get(c.Intent); ok && i.Epoch == c.Epoch && !i.Sent {
 		t.Expedite(t.table.Edit(i, func(i *fsmpb.Intent) { i.Sent = true }))
@@ -196,9 +189,8 @@ func (t *Intents) Sent(c *fsmpb.IntentSent) state.Result {
 	return state.Result{}
 }
 
-// Outcome takes in the switch's answer to an intent. A call that it names and
-// that no event named yet gets its ID here, so that the client's answer and the
-// events to come agree.
+// Outcome applies the switch's response to an intent. A call that the response names first gets its
+// ID here, so that the reply and later events agree.
 func (t *Intents) Outcome(l *fsmpb.Link, o *fsmpb.Outcome) {
 	i, ok := t.Intents.Get(o.Intent)
 	if !ok || i.Switch != l.Switch {
@@ -222,7 +214,7 @@ func (t *Intents) Outcome(l *fsmpb.Link, o *fsmpb.Outcome) {
 	t.settle(i, o.Result, o.Category, o.Value, done)
 }
 
-// translateConn puts a connection of an answer into our names.
+// translateConn gives a response's connection Holdline's IDs.
 func (t *Intents) translateConn(l *fsmpb.Link, i *fsmpb.Intent, x *fsmpb.SwitchConn) *fsmpb.Conn {
 	if x == nil {
 		return nil
@@ -243,8 +235,8 @@ func (t *Intents) translateItem(l *fsmpb.Link, x *fsmpb.ListItem) *fsmpb.NewConn
 	}
 }
 
-// Resolved settles an intent that the leader knows not to get an answer on
-// the link, or hands on one that an earlier leader knows not to have written.
+// Resolved settles an intent that can get no response on the link, or passes one that an earlier
+// leader has not written to the present leader.
 func (t *Intents) Resolved(c *fsmpb.IntentResolved) state.Result {
 	i, ok := t.Intents.Get(c.Intent)
 	switch {
@@ -257,8 +249,7 @@ func (t *Intents) Resolved(c *fsmpb.IntentResolved) state.Result {
 	return state.Result{}
 }
 
-// settle drops an intent and answers its client. Requests in routing dialogues
-// have nobody to answer.
+// settle removes an intent and replies to its client, if it has one.
 func (t *Intents) settle(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, value string, done *fsmpb.RequestDone) {
 	switch result {
 	case fsmpb.OutcomeResult_DONE:
@@ -297,13 +288,13 @@ func (t *Intents) settle(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, 
 	}}})
 }
 
-// Drop drops an intent without an outcome.
+// Drop removes an intent without an outcome.
 func (t *Intents) Drop(id uint64) {
 	t.table.Delete(id)
 	t.ClearDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(id))
 }
 
-// affectedCalls are the calls that a request made, or has become one or is about to.
+// affectedCalls returns the call that a request made, or the calls that it names, following mergers.
 func (t *Intents) affectedCalls(r *fsmpb.Request, done *fsmpb.RequestDone) []uint64 {
 	if callingDevice(r) != "" {
 		return []uint64{done.GetConnection().GetCall()}
@@ -312,12 +303,10 @@ func (t *Intents) affectedCalls(r *fsmpb.Request, done *fsmpb.RequestDone) []uin
 	return slices.Compact([]uint64{first, second})
 }
 
-// OfSwitch lists the intents of a switch, oldest first. They may be settled
-// meanwhile.
+// OfSwitch collects a switch's intents, oldest first.
 func (t *Intents) OfSwitch(sw string) []*fsmpb.Intent { return state.OfSwitch(t.Intents.Values(), sw) }
 
-// resolveCalls finds the calls that a request's connections with a device alone mean:
-// ECMA-269 permits connection IDs that give no more.
+// resolveCalls completes connection IDs that have only a device, which ECMA-269 permits.
 func (t *Intents) resolveCalls(sw string, r *fsmpb.Request) {
 	if t.Level < state.LevelDeviceOnlyConnection {
 		return
@@ -330,9 +319,8 @@ func (t *Intents) resolveCalls(sw string, r *fsmpb.Request) {
 	}
 }
 
-// Meant is the device's only call in which its connection is in one of the states, or
-// else the device's only call at all: whether that one will do is the switch's to judge.
-// 0: there is none, or more than one.
+// Meant returns the device's only call in one of the states, or else its only call, which the switch
+// may then reject. It returns 0 if there is none or several.
 func Meant(s *state.Data, sw, device string, states ...fsmpb.ConnectionState) uint64 {
 	all := s.CallsWith(sw, s.DeviceID(sw, device))
 	fit := slices.DeleteFunc(slices.Clone(all), func(id uint64) bool {
@@ -346,8 +334,7 @@ func Meant(s *state.Data, sw, device string, states ...fsmpb.ConnectionState) ui
 	return 0
 }
 
-// expectedStates is the state of the connection that a service is about, if it is about one
-// in some state only.
+// expectedStates returns the connection states that a service applies to, or nil for all.
 func expectedStates(s fsmpb.Service) []fsmpb.ConnectionState {
 	switch s {
 	case fsmpb.Service_CLEAR_CONNECTION, fsmpb.Service_CLEAR_CALL:
@@ -362,8 +349,8 @@ func expectedStates(s fsmpb.Service) []fsmpb.ConnectionState {
 	return []fsmpb.ConnectionState{fsmpb.ConnectionState_CONNECTED}
 }
 
-// resolveExternalParty has a call compared with the switch if a request is about a party outside whose
-// connection had no name yet: the snapshot tells it.
+// resolveExternalParty resyncs a call if a request is about an external party whose connection has
+// no name yet. The snapshot supplies the name.
 func (t *Intents) resolveExternalParty(x *fsmpb.Conn) {
 	c := t.Calls.At(x.GetCall())
 	if t.Level < state.LevelExternalParties || !callmodel.Unnamed(t.Data, c, x.GetDevice()) {

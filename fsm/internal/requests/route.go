@@ -12,9 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A routing dialogue asks one router at a time, the first that registered first.
-// The switch's reply time is shared out so that every further router and the
-// configured default still come before it is over.
+// A routing dialogue asks one router at a time, in the order of registration. The switch's reply
+// time is divided so that every router and the default route get a turn.
 
 const (
 	reasonTimeout = "operation/routeingTimerExpired"
@@ -56,15 +55,15 @@ func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
 	t.askNext(r, reasonTimeout)
 }
 
-// replyTime is how long a switch waits for a route, if it says how long.
-func (t *Routes) replyTime(told int32) int64 {
-	if told > 0 {
-		return int64(told)
+// replyTime is the switch's reply time if it names one, or else the configured one.
+func (t *Routes) replyTime(ms int32) int64 {
+	if ms > 0 {
+		return int64(ms)
 	}
 	return t.Settings.RouteMs
 }
 
-// resolveParty gives a party the ID of its device, if it came with an alias.
+// resolveParty returns a party with its alias resolved.
 func (t *Routes) resolveParty(sw string, p *fsmpb.Party) *fsmpb.Party {
 	if p.GetKind() != fsmpb.Party_DEVICE {
 		return p
@@ -74,7 +73,7 @@ func (t *Routes) resolveParty(sw string, p *fsmpb.Party) *fsmpb.Party {
 	return p
 }
 
-// bySwitchRoute finds the dialogue that the switch names so in the link's epoch.
+// bySwitchRoute finds a dialogue by the switch's ID for it.
 func (t *Routes) bySwitchRoute(l *fsmpb.Link, name string) (*fsmpb.Route, bool) {
 	for _, r := range state.OfSwitch(t.Routes.Values(), l.Switch) {
 		if (r.Durable || r.Epoch == l.Epoch) && r.SwitchRoute == name {
@@ -97,13 +96,13 @@ func (t *Routes) askNext(r *fsmpb.Route, why string) {
 		t.selectDefault(r, why)
 		return
 	}
-	// One share for each router left, and one for the default's way to the switch.
+	// One share for each remaining router, and one for sending the default route.
 	share := max(r.ReplyDueMs-t.TimeMS, 0) / int64(len(next)+1)
 	r.Registration, r.Tried = next[0].Id, append(slices.Clone(r.Tried), next[0].Id)
 	t.ask(r, next[0].Session, t.TimeMS+max(share, 1))
 }
 
-// ask puts a dialogue that waits for a router until due, and tells the router.
+// ask stores a dialogue that waits for a router until due, and emits the RouteRequest.
 func (t *Routes) ask(r *fsmpb.Route, session uint64, due int64) {
 	r.DueMs = due
 	t.put(r)
@@ -129,8 +128,7 @@ func serves(g *fsmpb.RouteRegistration, r *fsmpb.Route) bool {
 	return g.Switch == r.Switch && (g.Device == "" || g.Device == r.Device)
 }
 
-// routersLeft lists the routers that can be asked: registered for the route
-// point by an attachment that is still there, and not asked yet.
+// routersLeft lists the connected routers of a dialogue's route point that have not been asked yet.
 func (t *Routes) routersLeft(r *fsmpb.Route) []*fsmpb.RouteRegistration {
 	var left []*fsmpb.RouteRegistration
 	point, _ := t.DeviceByID(r.Switch, r.Device)
@@ -159,8 +157,8 @@ func (t *Routes) selectDefault(r *fsmpb.Route, why string) {
 	t.choose(r, &fsmpb.Intent{Request: &fsmpb.Request{Destination: to}})
 }
 
-// DefaultRoute is the number by which a route point's site dials the first of its defaults that
-// isn't known to be out of reach; empty: there is none.
+// DefaultRoute is the number by which a route point's site dials the first of its default routes
+// that may be reachable, or "".
 func (t *Routes) DefaultRoute(point *fsmpb.Device) string {
 	for i, to := range append([]string{point.GetDefaultRoute()}, point.GetFurtherRoutes()...) {
 		sw, id := point.GetSwitch(), to
@@ -175,7 +173,7 @@ func (t *Routes) DefaultRoute(point *fsmpb.Device) string {
 	return ""
 }
 
-// Routable tells whether a device can take calls, as far as the cluster knows.
+// Routable reports whether a device can take calls, as far as the cluster knows.
 func Routable(s *state.Data, d *fsmpb.Device) bool {
 	if d.ServiceFrom != fsmpb.ServiceFrom_FROM_SWITCH && s.Level >= state.LevelSites {
 		return d.Service == fsmpb.ServiceState_IN_SERVICE
@@ -183,7 +181,8 @@ func Routable(s *state.Data, d *fsmpb.Device) bool {
 	return d.Service != fsmpb.ServiceState_SERVICE_OUT && !s.SiteLost(s.SiteOf(d))
 }
 
-// DialledAs is the number by which a site calls a device: its own, unless it has another one there.
+// DialledAs is the number by which a site calls a device: number, unless the device has another one
+// for that site.
 func DialledAs(d *fsmpb.Device, site, number string) string {
 	for _, x := range d.GetDialledAs() {
 		if at, other, ok := strings.Cut(x, ":"); ok && at == site {
@@ -193,8 +192,8 @@ func DialledAs(d *fsmpb.Device, site, number string) string {
 	return number
 }
 
-// choose sends a selection to the switch. The dialogue stays until the switch
-// says that it is over, or is forgotten after the time that it may take for that.
+// choose commits a selection as an intent. The dialogue stays until the switch ends it, or its
+// deadline.
 func (t *Routes) choose(r *fsmpb.Route, i *fsmpb.Intent) {
 	q := i.Request
 	q.Service, q.Device, q.SwitchRoute, i.Switch = cmp.Or(q.Service, fsmpb.Service_ROUTE_SELECT), r.Device, r.SwitchRoute, r.Switch
@@ -209,8 +208,7 @@ func (t *Routes) choose(r *fsmpb.Route, i *fsmpb.Intent) {
 	t.put(r)
 }
 
-// end ends a dialogue from our side: the switch does with the call what it
-// does without routers.
+// end ends a dialogue without a selection, which leaves the call to the switch.
 func (t *Routes) end(r *fsmpb.Route, why string) {
 	if r.Durable {
 		r.Registration = 0
@@ -223,8 +221,7 @@ func (t *Routes) end(r *fsmpb.Route, why string) {
 	t.Drop(r.Id)
 }
 
-// emitOver tells the router that is being asked that the dialogue goes on
-// without it.
+// emitOver emits a dialogue's end or progress for the router that is being asked.
 func (t *Routes) emitOver(r *fsmpb.Route, over *fsmpb.RouteOver) {
 	if r.Registration == 0 {
 		return
@@ -236,7 +233,7 @@ func (t *Routes) emitOver(r *fsmpb.Route, over *fsmpb.RouteOver) {
 	t.Emit(&fsmpb.Record{Switch: r.Switch, Kind: &fsmpb.Record_RouteOver{RouteOver: over}})
 }
 
-// Answer obeys a router once. One that isn't being asked changes nothing.
+// Answer applies the first message of the router that is being asked, and refuses any other.
 func (t *Routes) Answer(s *fsmpb.Session, q *fsmpb.RouteAnswer) state.Result {
 	r, ok := t.Routes.Get(q.Route)
 	if !ok || r.Selected || t.Registrations.At(r.Registration).GetSession() != s.Id {
@@ -260,7 +257,7 @@ func (t *Routes) Answer(s *fsmpb.Session, q *fsmpb.RouteAnswer) state.Result {
 	if t.passOn(r, s, q) {
 		return state.Result{ID: t.Counters.Intent}
 	}
-	if q.Kind != fsmpb.RouteAnswer_END { // which has no answer (ECMA-269, Route End)
+	if q.Kind != fsmpb.RouteAnswer_END { // Route End has no response (ECMA-269)
 		t.emitOver(r, &fsmpb.RouteOver{Reason: q.Reason})
 	}
 	t.askNext(r, q.Reason)
@@ -283,7 +280,7 @@ func (t *Routes) passOn(r *fsmpb.Route, s *fsmpb.Session, q *fsmpb.RouteAnswer) 
 	return true
 }
 
-// Expire is what happens at a dialogue's deadline.
+// Expire handles a dialogue's deadline.
 func (t *Routes) Expire(id uint64) {
 	r, ok := t.Routes.Get(id)
 	if !ok {
@@ -295,14 +292,14 @@ func (t *Routes) Expire(id uint64) {
 	}
 	t.emitOver(r, &fsmpb.RouteOver{Reason: reasonTimeout})
 	if r.Selected {
-		t.Drop(id) // the switch never said that it is over
+		t.Drop(id) // the switch never ended it
 		return
 	}
 	t.askNext(proto.CloneOf(r), reasonTimeout)
 }
 
-// RouterLeft goes on with the dialogues in which a session's registration (any
-// of its registrations, if 0) is being asked: its client is gone.
+// RouterLeft moves on the dialogues that wait for a registration, or for any of a session's if that
+// is 0.
 func (t *Routes) RouterLeft(session, registration uint64) {
 	for _, r := range slices.Collect(t.Routes.Values()) {
 		if r.Registration == 0 || r.Selected {
@@ -315,8 +312,7 @@ func (t *Routes) RouterLeft(session, registration uint64) {
 	}
 }
 
-// Ended takes in what the switch says of a dialogue: which route it used,
-// that it wants another one, or that the dialogue is over.
+// Ended applies the switch's RouteUsed, ReRoute or RouteEnd.
 func (t *Routes) Ended(l *fsmpb.Link, e *fsmpb.RouteEnded) {
 	r, ok := t.bySwitchRoute(l, e.SwitchRoute)
 	if !ok {
@@ -336,9 +332,8 @@ func (t *Routes) Ended(l *fsmpb.Link, e *fsmpb.RouteEnded) {
 	}
 }
 
-// reroute has the router that selected select again: in the same dialogue, so
-// that it is told ReRoute and no new RouteRequest. If it was the default that
-// didn't do, nothing better is left.
+// reroute asks the router that selected for another destination, with ReRoute in the same dialogue.
+// If the default route failed, the dialogue ends.
 func (t *Routes) reroute(r *fsmpb.Route, wait int64) {
 	g, ok := t.Registrations.Get(r.Registration)
 	r.Selected, r.ReplyDueMs = false, t.TimeMS+wait
@@ -355,8 +350,8 @@ func (t *Routes) reroute(r *fsmpb.Route, wait int64) {
 	}
 }
 
-// EpochChanged ends the dialogues of earlier epochs: the switch forgot them with
-// the association.
+// EpochChanged ends the dialogues of earlier epochs, which ended with their association, and resends
+// durable ones.
 func (t *Routes) EpochChanged(sw string) {
 	for _, r := range state.OfSwitch(t.Routes.Values(), sw) {
 		if r.Durable {

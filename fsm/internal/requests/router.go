@@ -8,10 +8,10 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Clients register as routers of a route point, or of all of a switch. The
-// leader registers the device at the switch while a registration of ours stands.
+// Clients register as routers of a route point or of a whole switch. The leader keeps the device
+// registered at the switch while any client's registration exists.
 
-// operationError is the category of refusals that no waiting mends.
+// operationError is the category of refusals that a retry cannot fix.
 const operationError = "operation"
 
 // Routers changes the clients' route registrations.
@@ -22,8 +22,8 @@ type Routers struct {
 	routes  *Routes
 }
 
-// Register answers at once if the switch's registration for the device is
-// up already. One that the session's earlier attachment made is taken up again.
+// Register registers a router. It replies at once if the device is already registered at the switch,
+// and reuses a registration of the session's earlier attachment.
 func (t *Routers) Register(a state.Requester, device string) state.Result {
 	sw := a.Session.Switch
 	if device != "" {
@@ -76,7 +76,7 @@ func (t *Routers) Cancel(a state.Requester, id uint64) state.Result {
 	return state.Result{ID: id}
 }
 
-// SwitchResponded takes in what became of the registration at the switch.
+// SwitchResponded applies the result of a registration at the switch.
 func (t *Routers) SwitchResponded(l *fsmpb.Link, u *fsmpb.RouterUp) {
 	device := ""
 	if u.Device != "" {
@@ -86,8 +86,8 @@ func (t *Routers) SwitchResponded(l *fsmpb.Link, u *fsmpb.RouterUp) {
 		switch {
 		case r.Device != device:
 		case !r.Pending && u.Category == operationError:
-			// It was up once, and the switch won't have it again. Any other refusal
-			// passes: the leader goes on trying.
+			// The switch refuses to renew the registration for good. After any other refusal the
+			// leader retries.
 			t.Emit(&fsmpb.Record{Switch: r.Switch, Kind: &fsmpb.Record_RouteOver{RouteOver: &fsmpb.RouteOver{
 				Registration: r.Id, Session: r.Session, Reason: u.Category + "/" + u.Value,
 			}}})
@@ -108,7 +108,7 @@ func (t *Routers) OfSession(session uint64) []*fsmpb.RouteRegistration {
 	return slices.DeleteFunc(slices.Collect(t.Registrations.Values()), func(r *fsmpb.RouteRegistration) bool { return r.Session != session })
 }
 
-// Drop ends a registration. What it was being asked goes to the next one.
+// Drop ends a registration. Its dialogues go to the next router.
 func (t *Routers) Drop(r *fsmpb.RouteRegistration) {
 	if _, ok := t.Registrations.Get(r.Id); !ok {
 		return
@@ -120,8 +120,8 @@ func (t *Routers) Drop(r *fsmpb.RouteRegistration) {
 	t.routes.RouterLeft(r.Session, r.Id)
 }
 
-// Reattach gives a session's registrations to its new attachment, and
-// tells whether some wait to be claimed.
+// Reattach gives a session's registrations to its new attachment, and reports whether some wait to
+// be claimed.
 func (t *Routers) Reattach(s *fsmpb.Session) (unclaimed bool) {
 	for _, r := range t.OfSession(s.Id) {
 		switch {

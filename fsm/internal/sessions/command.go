@@ -5,10 +5,9 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Command applies one command of an attached client. Each is answered by one
-// Reply record, now or later, except what a router says in a dialogue: CSTA has
-// no answer to that. A Refusal in the Result says that the command was not taken
-// in at all; its ID is then the ordinal of the last one that was.
+// Command applies one command of an attached client. Each gets one Reply record, now or later,
+// except a router's message in a dialogue, to which CSTA has no response. A Refusal means that the
+// command was not accepted at all; Result.ID is then the last accepted ordinal.
 func (t *Sessions) Command(c *fsmpb.ClientCommand) state.Result {
 	s, ok := t.Sessions.Get(c.Session)
 	switch {
@@ -43,8 +42,7 @@ func (t *Sessions) Command(c *fsmpb.ClientCommand) state.Result {
 			return t.intents.SetCallData(a, b.SetCallData)
 		}
 	case *fsmpb.ClientCommand_RouteAnswer:
-		// Its number was taken in, whatever comes of it: a late answer is no
-		// fault of the attachment.
+		// The ordinal is accepted either way: a late selection is no protocol error.
 		if r := t.routes.Answer(s, b.RouteAnswer); r.Err == nil {
 			return r
 		}

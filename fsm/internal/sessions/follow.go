@@ -5,11 +5,10 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A call-type monitor follows each call that its device got a part in, until the
-// call ends, also after the device left. A monitor on a call follows that call
-// and what becomes of it.
+// A call-type monitor follows each call that its device joins until the call ends, even after the
+// device has left. A monitor on a call follows that call and its successors.
 
-// followExisting lets a monitor that came up follow the calls that are there already.
+// followExisting makes a new monitor follow the calls that already exist.
 func (t *Monitors) followExisting(m *fsmpb.Monitor) {
 	calls := []uint64{m.Call}
 	if m.Device != "" {
@@ -25,8 +24,8 @@ func (t *Monitors) followExisting(m *fsmpb.Monitor) {
 	}
 }
 
-// CallEnded tells the monitors on a call that it ended, or moves them to the call
-// that it became. The caller unites the followers of both (joinFollowers).
+// CallEnded stops the monitors on a call that ended, or moves them to its successor. The model
+// merges the two calls' followers.
 func (t *Monitors) CallEnded(c *fsmpb.Call, into uint64) {
 	for _, x := range c.Followers {
 		m, ok := t.Monitors.Get(x)

@@ -7,19 +7,18 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A client that says who it is may still be one of several, as two T-Servers on one
-// host are. So it gets a session of its name that nobody holds, else one of its own.
-// Whether a holder is there only its connection can tell. Therefore the first entry of a
-// client that finds sessions held has the holders asked for a sign of life, and is refused
-// as Held. The next one comes when all have answered or their time is over, and names
-// those that haven't.
+// Several clients may have one identity, as two T-Servers on one host do. A client gets a session of
+// its identity that no connection holds, or else a new one. Only a holder's own connection can show
+// that it is alive. So the first OpenSession that finds held sessions has their holders probed, and
+// is refused as Held. The second follows when all have responded or timed out, and lists those that
+// have not.
 
-// Twins went together if this many ms lie between what the one and the other missed
-// first: signs of life, which say how far a client was told, come every 10 s.
+// sameFailureMS is the time within which clients of one identity count as disconnected by the same
+// failure. It equals the interval of the heartbeats that commit their positions.
 const sameFailureMS = 10 * state.Second
 
-// Candidates sorts the sessions of the client's name: those that nobody holds, and those that
-// may be held. Those whose clients showed that they are there are neither.
+// Candidates splits the sessions of a client's identity into free ones and those that may be held.
+// Sessions whose holders have responded to the probe are in neither list.
 func Candidates(s *state.Data, c *fsmpb.OpenSession) (free, held []*fsmpb.Session) {
 	since := c.Since
 	if since == 0 {
@@ -27,20 +26,20 @@ func Candidates(s *state.Data, c *fsmpb.OpenSession) (free, held []*fsmpb.Sessio
 	}
 	all := s.SessionsOf(c.Switch, c.Identity)
 	for _, o := range all {
-		if o.AttachedMs != 0 && o.Nonce == c.GetAttach().GetNonce() { // the command comes again
+		if o.AttachedMs != 0 && o.Nonce == c.GetAttach().GetNonce() { // proposed again
 			return []*fsmpb.Session{o}, nil
 		}
 	}
 	var doubtful []*fsmpb.Session
 	for _, o := range all {
 		switch gone := slices.Contains(c.Gone, o.Attachment); {
-		case o.AttachedMs == 0: // it was made for an association that has not needed it yet
+		case o.AttachedMs == 0: // created for an association that has not used it yet
 		case o.Attachment != 0 && o.Answered > since && !unconfirmed(s, o):
 		case o.Attachment != 0 && o.Answered > since && !gone:
 			doubtful = append(doubtful, o)
 		case o.Attachment != 0 && !gone:
 			held = append(held, o)
-		case o.Behind != nil && s.TimeMS-disconnectedMS(s, o) <= sameFailureMS: // its twin is back: both are known to have gone
+		case o.Behind != nil && s.TimeMS-disconnectedMS(s, o) <= sameFailureMS: // its HA peer is back, so both had disconnected
 			return []*fsmpb.Session{o}, nil
 		default:
 			free = append(free, o)
@@ -64,12 +63,11 @@ func NeedsProbe(s *state.Data, o *fsmpb.Session) bool {
 	return s.Level >= state.LevelHolders && o.Asked < o.Answered
 }
 
-// byName finds the session of a client that says who it is and no more; nil if it needs a
-// new one. left is another one that the session is to take up. The command ends with end,
-// if that is set.
+// byName finds the session of a client that gives only its identity, or nil if it needs a new one.
+// left is an earlier session for s to take up. If end is set, it is the command's result.
 func (t *Sessions) byName(c *fsmpb.OpenSession) (s, left *fsmpb.Session, end *state.Result) {
 	if s = t.Sessions.At(c.Own); c.Own != 0 && s == nil {
-		return nil, nil, &state.Result{} // it is over
+		return nil, nil, &state.Result{} // the session has ended
 	}
 	if c.Attach == nil || s.GetAttachedMs() != 0 {
 		return s, nil, nil
@@ -86,8 +84,8 @@ func (t *Sessions) byName(c *fsmpb.OpenSession) (s, left *fsmpb.Session, end *st
 	return s, left, nil
 }
 
-// findVacant finds the session of the client's name that it comes back to; nil if there is
-// none. held is the log index at which holders were asked, if that isn't known yet.
+// findVacant returns the session that a client comes back to, or nil. While a probe is outstanding,
+// held is the log index of that probe.
 func (t *Sessions) findVacant(c *fsmpb.OpenSession) (s *fsmpb.Session, held uint64) {
 	free, holders := Candidates(t.Data, c)
 	switch {
@@ -109,9 +107,9 @@ func (t *Sessions) findVacant(c *fsmpb.OpenSession) (s *fsmpb.Session, held uint
 	return t.mostRecentlyLeft(free), 0
 }
 
-// mostRecentlyLeft chooses the session that was left last: its client is the likeliest to be
-// back. Twins that went together, as when the node under both died, can't be told apart:
-// both are told again from where the one that heard less was.
+// mostRecentlyLeft chooses the session that was left last, because its client is the most likely to
+// return. HA peers that disconnected together cannot be told apart, so both replay from the earlier
+// of their positions.
 func (t *Sessions) mostRecentlyLeft(free []*fsmpb.Session) *fsmpb.Session {
 	slices.SortStableFunc(free, func(a, b *fsmpb.Session) int {
 		return state.PositionOf(b.Delivered).Compare(state.PositionOf(a.Delivered))
@@ -131,17 +129,17 @@ func (t *Sessions) mostRecentlyLeft(free []*fsmpb.Session) *fsmpb.Session {
 	return free[0]
 }
 
-// disconnectedMS is when the first thing happened that a session's client was not told.
+// disconnectedMS is the time of the first record that a session's client has not received.
 func disconnectedMS(s *state.Data, o *fsmpb.Session) int64 {
 	ms := s.TimeMS
 	if err := s.Feed.After(state.PositionOf(o.Delivered), func(r *fsmpb.Record) bool { ms = r.TimeMs; return false }); err != nil {
-		return 0 // too long ago
+		return 0 // no longer in the feed
 	}
 	return ms
 }
 
-// deliveredTo is up to where a session's client was told on each of its monitors. One that was there for long had
-// taken back what it wants of those that it had before.
+// deliveredTo is the position up to which a client has received the events of all its monitors.
+// Unclaimed monitors do not count if the client stayed long enough to claim them.
 func (t *Sessions) deliveredTo(s *fsmpb.Session) state.Position {
 	p := state.PositionOf(s.Delivered)
 	stayed := t.Level >= state.LevelCisco && disconnectedMS(t.Data, s)-s.AttachedMs > sameFailureMS
@@ -153,8 +151,8 @@ func (t *Sessions) deliveredTo(s *fsmpb.Session) state.Position {
 	return p
 }
 
-// takeUp gives a session that was made for an association what another one of its
-// client's name has, and ends that one.
+// takeUp moves the monitors and registrations of an earlier session to an association's new session,
+// and ends the earlier one.
 func (t *Sessions) takeUp(s, from *fsmpb.Session) {
 	for _, m := range t.MonitorsOf(from.Id, 0) {
 		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) { m.Session = s.Id })

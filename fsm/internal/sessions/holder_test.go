@@ -25,7 +25,7 @@ func opens(identity, nonce string) *fsmpb.OpenSession {
 }
 
 // Two T-Servers of one name are there: neither gets the other's session.
-func TestTwins(t *testing.T) {
+func TestHAPeers(t *testing.T) {
 	r := newSharedStand(t)
 	a := r.Come(opens("ts", "a"))
 	b := opens("ts", "b")
@@ -41,12 +41,12 @@ func TestTwins(t *testing.T) {
 		t.Errorf("still waits for %v", held)
 	}
 	b.Gone = []uint64{a.Attachment} // the time was over, and the answer was first
-	twin := r.Come(b)
-	if twin.Session == a.Session || !a.Attached() {
+	peer := r.Come(b)
+	if peer.Session == a.Session || !a.Attached() {
 		t.Fatal("a client that answered lost its session")
 	}
-	if again := r.Come(b); *again != *twin {
-		t.Errorf("the same entry gave %+v, then %+v", twin, again)
+	if again := r.Come(b); *again != *peer {
+		t.Errorf("the same entry gave %+v, then %+v", peer, again)
 	}
 	third := opens("ts", "c")
 	r.Held(third)
@@ -90,9 +90,9 @@ func TestHolderOfADeadNode(t *testing.T) {
 	}
 }
 
-// Twins that lose their connections together may get each other's session: nothing may be
+// HA peers that lose their connections together may get each other's session: nothing may be
 // missing for either. One that left long before isn't mistaken for the one that is back.
-func TestTwinsComeBack(t *testing.T) {
+func TestHAPeersComeBack(t *testing.T) {
 	for name, apart := range map[string]int64{"together": 100, "one left before": 60_000} {
 		t.Run(name, func(t *testing.T) {
 			r := newSharedStand(t)
@@ -148,9 +148,9 @@ func TestTwinsComeBack(t *testing.T) {
 	}
 }
 
-// A twin that stays away leaves its session behind. It isn't for the other one, which would
+// An HA peer that stays away leaves its session behind. It isn't for the other one, which would
 // be told again what it heard long ago.
-func TestTwinStaysAway(t *testing.T) {
+func TestHAPeerStaysAway(t *testing.T) {
 	r := newSharedStand(t)
 	a := r.Come(opens("ts", "a"))
 	o := opens("ts", "b")
@@ -182,7 +182,7 @@ func TestTwinStaysAway(t *testing.T) {
 }
 
 // What a client had monitored on an earlier connection, and doesn't want any more, says nothing of how far it was told.
-func TestTwinsWithALeftOverMonitor(t *testing.T) {
+func TestHAPeersWithALeftOverMonitor(t *testing.T) {
 	r := newSharedStand(t)
 	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelCisco })
 	r.Monitored("1001")
@@ -264,9 +264,9 @@ func TestAssociationTakesUpASession(t *testing.T) {
 	}
 }
 
-// The first twin's command is committed, its answer is lost, and it comes again: the other
+// The first peer's command is committed, its answer is lost, and it comes again: the other
 // one's session stays free.
-func TestTwinComesBackTwice(t *testing.T) {
+func TestHAPeerComesBackTwice(t *testing.T) {
 	r := newSharedStand(t)
 	a := r.Come(opens("ts", "a"))
 	o := opens("ts", "b")

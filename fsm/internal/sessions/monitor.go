@@ -9,8 +9,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/streams"
 )
 
-// A client's monitor is ours; the upstream monitor of its device at the switch
-// is shared by all clients and re-created in each link epoch.
+// A client's monitor exists only in Holdline. The device's monitor at the switch is shared by all
+// clients, and belongs to a link epoch.
 
 // Monitors changes the clients' monitors.
 type Monitors struct {
@@ -23,8 +23,7 @@ type Monitors struct {
 	routers *requests.Routers
 }
 
-// start claims an equal monitor that the client's earlier connection
-// left, or makes a new one.
+// start claims an equal monitor of the client's earlier connection, or creates one.
 func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result {
 	sw := a.Session.Switch
 	m := &fsmpb.Monitor{
@@ -73,21 +72,21 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 		return state.Result{ID: m.Xref}
 	}
 	t.Confirm(m, false)
-	if d.Silent > 1 { // the others hear it again, which changes nothing for them
+	if d.Silent > 1 { // other clients get a harmless duplicate
 		t.devices.EmitFeature(sw, &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: d.Id, Reconstructed: true})
 	}
 	return state.Result{ID: m.Xref}
 }
 
-// Bounds of the monitors on one device or call, each of which is looked at when another one
-// comes: of all clients, and of one, so that none keeps the others out.
+// Limits of the monitors on one device or call, which every MonitorStart scans: in total, and per
+// client so that none can exclude the others.
 const (
 	MonitorsPerDevice          = 2048
 	monitorsPerDeviceAndClient = MonitorsPerDevice / 2
 )
 
-// clientAtLimit tells whether a client has as many monitors in all its sessions as four of them may have. That
-// takes a look at all sessions, and so is asked for a session's first monitor and each 256th.
+// clientAtLimit reports whether a client has SessionsFull sessions' worth of monitors. The check
+// scans all sessions, so it runs only for a session's first monitor and each 256th.
 func (t *Monitors) clientAtLimit(s *fsmpb.Session) bool {
 	if t.Level < state.LevelClientMonitorLimit || t.MonitorCounts.At(s.Id)%256 != 0 {
 		return false
@@ -101,11 +100,11 @@ func (t *Monitors) clientAtLimit(s *fsmpb.Session) bool {
 	return all >= SessionsFull*t.Settings.MonitorsPerSession
 }
 
-// SessionsFull is how many of a client's sessions may have as many monitors as there may be.
+// SessionsFull is how many sessions' worth of monitors one client may have.
 const SessionsFull = 4
 
-// objectAtLimit tells whether a device or a call has as many monitors as it may have. Since feature
-// level 6 calls are bounded, too, and a client is one however many sessions it has.
+// objectAtLimit reports whether a device or call has reached a monitor limit. From LevelOperators,
+// calls are limited too, and a client's sessions count together.
 func (t *Monitors) objectAtLimit(m *fsmpb.Monitor) bool {
 	all, own, client := 0, 0, t.ClientOf(t.Sessions.At(m.Session).GetIdentity())
 	count := func(o *fsmpb.Monitor) {
@@ -151,14 +150,13 @@ func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
 	return nil, false
 }
 
-// claim gives an unclaimed monitor to the session's present attachment. The
-// events of the gap follow the answer: the session replays the feed from
-// resume_from up to the answer's position.
+// claim gives an unclaimed monitor to the session's present attachment. After the response, the
+// connection replays the feed from resume_from to the response's position.
 func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) state.Result {
 	from := state.PositionOf(m.ResumeFrom)
 	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true}
 	if a.Session.SnapshotResume {
-		from = t.Feed.Last() // the client asks for snapshots instead
+		from = t.Feed.Last() // the client takes snapshots instead
 	} else if from.Before(t.Feed.Floor()) {
 		from, started.GapLost = t.Feed.Floor(), true
 	}
@@ -172,8 +170,7 @@ func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) sta
 	return state.Result{ID: m.Xref}
 }
 
-// Confirm answers a MonitorStart. existing tells whether we know all calls
-// that the object had before.
+// Confirm answers a MonitorStart. existing means that the object's earlier calls are all known.
 func (t *Monitors) Confirm(m *fsmpb.Monitor, existing bool) {
 	m = t.table.Edit(m, func(m *fsmpb.Monitor) {
 		m.Pending, m.Started = false, t.NextPosition()
@@ -186,8 +183,8 @@ func (t *Monitors) Confirm(m *fsmpb.Monitor, existing bool) {
 	t.signOns.MonitorStarted(m)
 }
 
-// noteService says with a monitor where its device is in service, if somebody has to sign on for
-// it: that was told long before.
+// noteService adds the device's private data to a response, and the service state and site of a DN
+// that needs a sign-on, whose events preceded this monitor.
 func (t *Monitors) noteService(started *fsmpb.MonitorStarted) {
 	d, ok := t.DeviceByID(started.Monitor.Switch, started.Monitor.Device)
 	started.Private = d.GetMonitorPrivate()
@@ -196,7 +193,7 @@ func (t *Monitors) noteService(started *fsmpb.MonitorStarted) {
 	}
 }
 
-// stop ends a monitor on its client's demand.
+// stop ends a monitor at its client's request.
 func (t *Monitors) stop(a state.Requester, xref uint64) state.Result {
 	m, ok := t.own(a, xref)
 	if !ok {
@@ -217,13 +214,13 @@ func (t *Monitors) changeFilter(a state.Requester, c *fsmpb.ChangeFilter) state.
 	return state.Result{ID: c.Xref}
 }
 
-// own finds a monitor that the asking client knows of.
+// own finds a confirmed monitor of the requesting session.
 func (t *Monitors) own(a state.Requester, xref uint64) (*fsmpb.Monitor, bool) {
 	m, ok := t.Monitors.Get(xref)
 	return m, ok && m.Session == a.Session.Id && !m.Pending
 }
 
-// end drops a monitor and what it held.
+// end removes a monitor and releases its device.
 func (t *Monitors) end(m *fsmpb.Monitor) {
 	if _, ok := t.Monitors.Get(m.Xref); !ok {
 		return

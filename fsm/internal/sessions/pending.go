@@ -8,16 +8,16 @@ import (
 // SnapshotWaitMS is how long a MonitorStart waits for its device's first snapshot.
 const SnapshotWaitMS = 2000
 
-// AnswerPending answers the MonitorStarts that wait for a device: once its monitor at
-// the switch is up, and the calls that are there already are known. Until then what
-// happens to them can't be told. A snapshot that takes too long holds nobody up: late.
-func (t *Monitors) AnswerPending(d *fsmpb.Device, late bool) {
+// AnswerPending answers a device's pending MonitorStarts once its monitor at the switch is up and
+// its existing calls are known, so that later events refer to known calls. If timedOut is set, the
+// snapshot has timed out and is not awaited.
+func (t *Monitors) AnswerPending(d *fsmpb.Device, timedOut bool) {
 	list := t.PendingOn(d)
 	if len(list) == 0 || !t.Reported(d) {
 		return
 	}
 	key := state.DeviceKey(d.Switch, d.Id)
-	if t.Level >= state.LevelMonitorAwaitsSnapshot && !t.Verified(d) && !late {
+	if t.Level >= state.LevelMonitorAwaitsSnapshot && !t.Verified(d) && !timedOut {
 		if !Awaited(t.Data, d) {
 			t.SetDeadline(fsmpb.DeadlineKind_COMPARISON, key, t.TimeMS+SnapshotWaitMS)
 		}
@@ -29,13 +29,13 @@ func (t *Monitors) AnswerPending(d *fsmpb.Device, late bool) {
 	}
 }
 
-// Awaited tells whether a client's MonitorStart waits for a device's snapshot.
+// Awaited reports whether a client's MonitorStart waits for a device's snapshot.
 func Awaited(s *state.Data, d *fsmpb.Device) bool {
 	_, waits := s.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_COMPARISON, state.DeviceKey(d.Switch, d.Id)))
 	return waits
 }
 
-// Waiting is the session of which a MonitorStart waits for a device; 0: there is none.
+// Waiting returns a session whose MonitorStart on a device is pending, or 0.
 func Waiting(s *state.Data, d *fsmpb.Device) uint64 {
 	for _, xref := range state.Under(&s.DeviceMonitors, state.DeviceKey(d.Switch, d.Id)+state.Sep) {
 		if m := s.Monitors.At(xref); m.GetPending() {
@@ -45,7 +45,7 @@ func Waiting(s *state.Data, d *fsmpb.Device) uint64 {
 	return 0
 }
 
-// PendingOn lists the monitors that wait for the device's upstream monitor.
+// PendingOn lists the monitors that wait for the device's monitor at the switch.
 func (t *Monitors) PendingOn(d *fsmpb.Device) (ms []*fsmpb.Monitor) {
 	for m := range t.MonitorsOn(d.Switch, d.Id) {
 		if m.Pending {
@@ -55,7 +55,7 @@ func (t *Monitors) PendingOn(d *fsmpb.Device) (ms []*fsmpb.Monitor) {
 	return ms
 }
 
-// RejectPending passes the switch's refusal on to the clients that wait.
+// RejectPending forwards the switch's refusal of a monitor to the waiting clients.
 func (t *Monitors) RejectPending(d *fsmpb.Device, category, value string) {
 	for _, w := range t.PendingOn(d) {
 		t.Fail(t.RequesterOf(w), category, value)
@@ -63,8 +63,7 @@ func (t *Monitors) RejectPending(d *fsmpb.Device, category, value string) {
 	}
 }
 
-// LinkDown answers the clients that wait for a monitor or a routing registration at
-// a switch that lost its link, as it answers those that ask for one from now on.
+// LinkDown rejects the pending monitors and route registrations of a switch that lost its link.
 func (t *Monitors) LinkDown(sw string) {
 	if t.Level < state.LevelRejectOnLinkDown {
 		return

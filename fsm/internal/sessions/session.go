@@ -11,12 +11,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A session outlives the connections of its client. At any time at most one
-// connection is its attachment; its monitors are claimed, one by one, by
-// MonitorStarts of that attachment, or all at once if the client resumed the
-// session by its ID.
+// A session outlives its client's connections. At most one connection is its attachment at a time.
+// That attachment claims the session's monitors one by one with MonitorStarts, or all at once if it
+// resumed the session by its ID.
 
-// The life of a session without a sign of life, in ms.
+// How long a session lives without a heartbeat, in ms.
 const (
 	defaultLife = state.Minute
 	minLife     = state.Second
@@ -34,18 +33,18 @@ type Sessions struct {
 	routers  *requests.Routers
 }
 
-// fewSessions is how many a client may have in any case.
+// fewSessions is how many sessions a client keeps even when the table is full.
 const fewSessions = 8
 
-// Open finds a client's session: by its ID if the client resumes an
-// explicit one, else by who the client is. Without one it makes it.
+// Open finds a client's session, by its ID if the client resumes an explicit one and otherwise by
+// its identity, or creates one.
 func (t *Sessions) Open(c *fsmpb.OpenSession) state.Result {
 	if t.Switches.At(c.Switch) == nil {
 		return state.Refuse("operation", "objectNotKnown", "open a session: no switch %.40q", c.Switch)
 	}
 	s, ok := t.Sessions.Get(c.Resume)
 	resuming := c.Resume != 0 && ok && s.Explicit && s.Switch == c.Switch
-	var left *fsmpb.Session // by the client, to be taken up by s
+	var left *fsmpb.Session // an earlier session for s to take up
 	switch {
 	case resuming:
 	case c.Identity == "" || len(c.Identity) > state.MaxName:
@@ -96,8 +95,8 @@ func (t *Sessions) Open(c *fsmpb.OpenSession) state.Result {
 	return state.Result{ID: s.Id}
 }
 
-// makeRoom ends a session for another one: of the same client the one that has been away longest, or one of the
-// client that has the most, if that has far more. So nobody keeps others out.
+// makeRoom ends one session when the table is full: the same client's longest-detached one, or else
+// one of a client that has far more. So no client can exclude the others.
 func (t *Sessions) makeRoom(c *fsmpb.OpenSession) {
 	name := func(s *fsmpb.Session) string { return s.Switch + state.Sep + t.ClientOf(s.Identity) }
 	own, count, most := c.Switch+state.Sep+t.ClientOf(c.Identity), make(map[string]int), ""
@@ -119,7 +118,7 @@ func (t *Sessions) makeRoom(c *fsmpb.OpenSession) {
 	if count[most] < 2*(count[own]+1)+fewSessions {
 		return
 	}
-	var last *fsmpb.Session // best one that nobody is connected to
+	var last *fsmpb.Session // preferably a detached one
 	for s := range t.Sessions.Values() {
 		if name(s) == most && (last == nil || s.Attachment == 0 || last.Attachment != 0) {
 			last = s
@@ -128,16 +127,15 @@ func (t *Sessions) makeRoom(c *fsmpb.OpenSession) {
 	t.End(last.Id, "its client has the most sessions of all, and another client needs one")
 }
 
-// renew gives a session, which the caller owns and puts, its full life again.
+// renew restarts the life of a session, which the caller owns and stores.
 func (t *Sessions) renew(s *fsmpb.Session) {
 	s.DueMs = t.TimeMS + s.LifeMs
 	t.SetDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(s.Id), s.DueMs)
 }
 
-// Attach binds a session to one connection. What the earlier attachment
-// had claimed is unclaimed from here on, except for a client that resumes the
-// session and so holds its cross reference IDs already: all its monitors are
-// claimed, and each is replayed from its own resume_from.
+// Attach binds a session to one connection, which leaves its monitors unclaimed. A client that
+// resumes the session by ID still has its cross-reference IDs, so all its monitors are claimed, and
+// each replays from its own resume_from.
 func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 	s, ok := t.Sessions.Get(c.Session)
 	switch {
@@ -178,10 +176,9 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 	return state.Result{ID: s.Attachment}
 }
 
-// reattachMonitors gives a session's monitors to its new attachment and tells whether
-// some wait to be claimed. Those that never came up go: their client, which
-// still waits for the answer of a lost connection, asks again. The others are told
-// again from behind, if that is set and earlier.
+// reattachMonitors gives a session's monitors to its new attachment, and reports whether some wait
+// to be claimed. Pending ones end, because the client will repeat their requests. The others replay
+// from behind, if that is set and earlier.
 func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (unclaimed bool) {
 	all := t.MonitorsOf(s.Id, 0)
 	for _, m := range all {
@@ -192,7 +189,7 @@ func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (u
 	for _, m := range all {
 		m, ok := t.Monitors.Get(m.Xref)
 		if !ok {
-			continue // it was pending, or on a call that only that one kept alive
+			continue // it was pending, or its call ended with a pending one
 		}
 		unclaimed = !s.Resuming
 		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) {
@@ -213,8 +210,8 @@ func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (u
 	return unclaimed
 }
 
-// resumesFrom is up to where a monitor's client was told. One that was told up to a
-// point after the monitor's (re)start has had the whole gap before it.
+// resumesFrom is the position up to which a monitor's client has received its events. A client that
+// got past the monitor's start has also received the replay that follows it.
 func resumesFrom(s *fsmpb.Session, m *fsmpb.Monitor) state.Position {
 	if d := state.PositionOf(s.Delivered); m.Claimed && !d.Before(state.PositionOf(m.Started)) {
 		return d
@@ -228,18 +225,17 @@ func (t *Sessions) emit(s *fsmpb.Session, kind fsmpb.SessionChange_Kind, reason 
 	}}})
 }
 
-// Detach notes that a session's connection is gone. One that is no longer
-// the attachment changes nothing.
+// Detach records that a session's connection has closed. An earlier attachment changes nothing.
 func (t *Sessions) Detach(c *fsmpb.DetachSession) state.Result {
 	s, ok := t.Sessions.Get(c.Session)
 	if ok && c.Attachment == 0 && s.AttachedMs == 0 && t.Level >= state.LevelSharedIdentity {
-		return t.End(c.Session, c.Reason) // nobody else knows it
+		return t.End(c.Session, c.Reason) // never attached, so no client can resume it
 	}
 	if !ok || c.Attachment == 0 || s.Attachment != c.Attachment {
 		return state.Result{}
 	}
 	if t.Level >= state.LevelCisco && !s.Explicit && s.Resumed == 0 && s.LastOrdinal == 0 {
-		return t.End(c.Session, c.Reason) // its client asked for nothing: it must not come back to this one instead of its own
+		return t.End(c.Session, c.Reason) // unused: its client must not return to it instead of its real session
 	}
 	t.emit(s, fsmpb.SessionChange_DETACHED, c.Reason)
 	t.table.Edit(s, func(s *fsmpb.Session) {
@@ -252,8 +248,7 @@ func (t *Sessions) Detach(c *fsmpb.DetachSession) state.Result {
 	return state.Result{}
 }
 
-// NodeRestarted detaches what was attached to a node's last process, which nobody can ask any
-// more.
+// NodeRestarted detaches the sessions that were attached to a node's previous process.
 func (t *Sessions) NodeRestarted(node string) {
 	t.EndIslandSessions(node)
 	for _, s := range slices.Collect(t.Sessions.Values()) {
@@ -263,8 +258,8 @@ func (t *Sessions) NodeRestarted(node string) {
 	}
 }
 
-// Progress moves the delivered positions forward and counts as a sign of
-// life, so that the sessions of a node that died end by themselves.
+// Progress advances the delivered positions. It is also the sessions' heartbeat, so the sessions of
+// a dead node expire.
 func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 	for _, i := range c.Items {
 		s, ok := t.Sessions.Get(i.GetSession())
@@ -284,9 +279,8 @@ func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 	return state.Result{}
 }
 
-// End ends a session with all that it holds. Requests of it that are
-// under way go on without anybody to answer. If it has many monitors, the rest of them
-// ends with the deadline of a session without an identity, which no client finds.
+// End ends a session with its monitors and registrations. Its pending requests continue without a
+// reply. Monitors beyond one batch stay in a session without an identity, which expires at once.
 func (t *Sessions) End(id uint64, reason string) state.Result {
 	s, ok := t.Sessions.Get(id)
 	if !ok {
@@ -316,7 +310,7 @@ func (t *Sessions) End(id uint64, reason string) state.Result {
 	return state.Result{}
 }
 
-// ExpireClient ends the sessions of a client that operators deleted.
+// ExpireClient makes the sessions of a deleted client expire at once.
 func (t *Sessions) ExpireClient(identity string) {
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		if t.ClientOf(s.Identity) == identity {
@@ -326,8 +320,8 @@ func (t *Sessions) ExpireClient(identity string) {
 	}
 }
 
-// EndUnclaimed ends the monitors and routers that the client didn't ask for
-// again in time: a part of them, if there are many.
+// EndUnclaimed ends a batch of the monitors that the client did not claim in time, and finally its
+// unclaimed registrations.
 func (t *Sessions) EndUnclaimed(id uint64) {
 	s, ok := t.Sessions.Get(id)
 	if !ok {
@@ -347,8 +341,8 @@ func (t *Sessions) EndUnclaimed(id uint64) {
 	t.routers.DropUnclaimed(s)
 }
 
-// NewTerm gives sessions a grace time: without a leader nobody could hear a
-// client's sign of life, nor a client claim its monitors.
+// NewTerm extends the sessions' deadlines: without a leader, no heartbeat or claim could be
+// committed.
 func (t *Sessions) NewTerm() {
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		t.table.Edit(s, t.renew)
@@ -361,8 +355,8 @@ func (t *Sessions) NewTerm() {
 	}
 }
 
-// EndIslandSessions ends the sessions that clients had at a node with the switches that it serves alone: they may have been on its
-// island since, whose process may have ended, and what they were told there nobody here knows.
+// EndIslandSessions ends a node's sessions on the switches that it serves as an island. Their
+// clients may have received an island's events, which the cluster does not know.
 func (t *Sessions) EndIslandSessions(node string) {
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		if s.Node == node && t.Switches.At(s.Switch).GetIsland() == node {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Reconfigured is for after it changed whose word counts for a DN's service.
+// Reconfigured restarts a DN's sign-ons after its service_from or owner clients have changed.
 func (t *SignOns) Reconfigured(was, d *fsmpb.Device) *fsmpb.Device {
 	if was.ServiceFrom != d.ServiceFrom || !slices.Equal(was.OwnerClients, d.OwnerClients) {
 		t.EndAll(d)
@@ -29,7 +29,7 @@ func (t *SignOns) Reconfigured(was, d *fsmpb.Device) *fsmpb.Device {
 	return t.Devices.At(state.DeviceKey(d.Switch, d.Id))
 }
 
-// UpdateService makes a DN's site and its service what its sign-ons say, and tells.
+// UpdateService derives a DN's site and service state from its sign-ons, and emits the change.
 func (t *SignOns) UpdateService(sw, id string) {
 	d, ok := t.DeviceByID(sw, id)
 	if !ok || t.Level < state.LevelSites || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
@@ -42,7 +42,7 @@ func (t *SignOns) UpdateService(sw, id string) {
 		}
 	}
 	service := fsmpb.ServiceState_SERVICE_OUT
-	// A client has signOnGrace to move to another node. Its sign-on ends by itself after that.
+	// A client has the Grace time to move to another node, after which its sign-on ends.
 	graced := t.Level >= state.LevelNodeLoss && d.ServiceFrom == fsmpb.ServiceFrom_FROM_CLIENT && t.Island == nil
 	if newest != nil && (graced || !t.CutOff(newest.Site)) {
 		service = fsmpb.ServiceState_IN_SERVICE
@@ -57,9 +57,9 @@ func (t *SignOns) UpdateService(sw, id string) {
 			ch.Left = d.SignedOnAt
 		}
 	} else if d.Service == fsmpb.ServiceState_IN_SERVICE {
-		ch.Site = d.SignedOnAt // whose clients know it to be in service
+		ch.Site = d.SignedOnAt // the site whose clients believe it in service
 	}
-	unknown := d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN && d.Monitors == 0 // and to nobody
+	unknown := d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN && d.Monitors == 0 // no client knew an earlier state
 	same := d.Service == service && ch.Left == ""                                 // out of service before and after
 	t.devices.Edit(d, func(d *fsmpb.Device) { d.SignedOnAt, d.Service = newest.GetSite(), service })
 	if !same && !unknown {

@@ -9,17 +9,16 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A DN whose service doesn't come from its switch is in service while somebody is signed on
-// for it: its phone is registered, an owner client monitors it, an agent's channel is open.
-// The site of the newest sign-on owns the DN; that one goes on or comes again changes
-// nothing, so a DN doesn't move to and fro between two phones.
+// A DN whose service state does not come from its switch is in service while it has a sign-on. The
+// site of the newest sign-on owns the DN. A refresh does not make a sign-on newer, so a DN with two
+// phones does not move back and forth.
 
 const (
 	// maxLife bounds the time for which a sign-on lasts without a refresh, in ms.
 	maxLife = 24 * state.Hour
-	// MaxSignOns bounds the sign-ons of one DN; the oldest goes.
+	// MaxSignOns bounds the sign-ons of one DN; the oldest is dropped.
 	MaxSignOns = 16
-	// Grace is how long the DNs of a client stay in service without its connection.
+	// Grace is how long a disconnected client's DNs stay in service.
 	Grace = 15 * state.Second
 )
 
@@ -35,8 +34,8 @@ func New(txn *state.Txn, table state.Writer[string, *fsmpb.SignOn], devices *cal
 	return &SignOns{Txn: txn, table: table, devices: devices}
 }
 
-// Apply takes in what began, goes on or ended. What is said of a DN that takes its service
-// from elsewhere changes nothing.
+// Apply starts, refreshes or ends sign-ons. It ignores a DN that takes its service state from
+// another source.
 func (t *SignOns) Apply(c *fsmpb.SignOns) state.Result {
 	if t.Level < state.LevelSites {
 		return state.Refuse("operation", "serviceNotSupported", "sign on for DNs: the cluster is at feature level %d and that needs %d; install the newer release on all nodes first", t.Level, state.LevelSites)
@@ -57,7 +56,7 @@ func (t *SignOns) Apply(c *fsmpb.SignOns) state.Result {
 	return state.Result{}
 }
 
-// refresh begins a sign-on, or has it go on.
+// refresh starts or extends a sign-on.
 func (t *SignOns) refresh(o *fsmpb.SignOn) {
 	key := state.SignOnKey(o)
 	old := t.SignOns.At(key)
@@ -93,22 +92,22 @@ func (t *SignOns) End(key string) {
 	}
 }
 
-// EndAll ends what keeps a device in service: it is no longer theirs to say.
+// EndAll removes all sign-ons of a device.
 func (t *SignOns) EndAll(d *fsmpb.Device) {
 	for _, o := range slices.Collect(t.SignOnsOf(d)) {
 		t.drop(state.SignOnKey(o))
 	}
 }
 
-// SignsOn tells whether a client's monitor on a DN puts it into service. T-Servers monitor all
-// DNs, so only those do that the DN names.
+// SignsOn reports whether a client's monitor puts a DN into service. T-Servers monitor all DNs, so
+// only the DN's owner clients count.
 func SignsOn(d *fsmpb.Device, identity string) bool {
 	return d.GetServiceFrom() == fsmpb.ServiceFrom_FROM_CLIENT &&
 		slices.ContainsFunc(d.OwnerClients, func(name string) bool { return "client:"+name == identity })
 }
 
-// MonitorStarted puts a DN into service if the monitor is that of an owner client. Its site is that of
-// the node that the client is connected to.
+// MonitorStarted puts a DN into service if the monitor is an owner client's. Its site is that of the
+// client's node.
 func (t *SignOns) MonitorStarted(m *fsmpb.Monitor) {
 	s := t.Sessions.At(m.Session)
 	if d, ok := t.DeviceByID(m.Switch, m.Device); ok && t.Level >= state.LevelSites && SignsOn(d, t.ClientOf(s.GetIdentity())) {
@@ -116,8 +115,8 @@ func (t *SignOns) MonitorStarted(m *fsmpb.Monitor) {
 	}
 }
 
-// MonitorEnded takes a DN out of service if the monitor was the last one of an owner client. A
-// client is one, however many sessions it has.
+// MonitorEnded takes a DN out of service if the monitor was an owner client's last, over all its
+// sessions.
 func (t *SignOns) MonitorEnded(m *fsmpb.Monitor) {
 	by := t.Sessions.At(m.Session).GetIdentity()
 	key := state.DeviceKey(m.Switch, m.Device) + state.Sep + by
@@ -128,7 +127,8 @@ func (t *SignOns) MonitorEnded(m *fsmpb.Monitor) {
 	}
 }
 
-// followClient has a DN go to where its client has a connection left, if it has none at the DN's site.
+// followClient moves a DN to a site where its client is still connected, if the client has left the
+// DN's site.
 func (t *SignOns) followClient(o *fsmpb.SignOn) {
 	var last *fsmpb.Monitor
 	for m := range t.MonitorsOn(o.Switch, o.Device) {
@@ -145,7 +145,7 @@ func (t *SignOns) followClient(o *fsmpb.SignOn) {
 	}
 }
 
-// holds tells whether a connected client monitors a device.
+// holds reports whether a connected client monitors a device.
 func (t *SignOns) holds(sw, device, identity string) bool {
 	return state.Any(t.MonitorsOn(sw, device), func(m *fsmpb.Monitor) bool {
 		s := t.Sessions.At(m.Session)
@@ -153,15 +153,14 @@ func (t *SignOns) holds(sw, device, identity string) bool {
 	})
 }
 
-// ClientLeft gives a client without a connection its time to come back.
+// ClientLeft starts a disconnected client's Grace time.
 func (t *SignOns) ClientLeft(s *fsmpb.Session) {
 	if state.Any(state.Keys(state.Under(&t.SignOnsByOwner, s.Identity+state.Sep)), func(string) bool { return true }) {
 		t.SetDeadline(fsmpb.DeadlineKind_CLIENT_GONE, s.Identity, t.TimeMS+Grace)
 	}
 }
 
-// ClientExpired takes the DNs out of service that a client kept there and doesn't monitor any more: a part
-// of them, if there are many.
+// ClientExpired ends a batch of a client's sign-ons for DNs that it no longer monitors.
 func (t *SignOns) ClientExpired(identity string) {
 	n := 0
 	for _, k := range slices.Collect(state.Keys(state.Under(&t.SignOnsByOwner, identity+state.Sep))) {
@@ -182,7 +181,7 @@ func (t *SignOns) ClientExpired(identity string) {
 	}
 }
 
-// SiteRenamed has those follow who signed on at a site that has another name now: its last node says so.
+// SiteRenamed moves a site's sign-ons when its last node reports another site name.
 func (t *SignOns) SiteRenamed(from, to string, known bool) {
 	if t.Level < state.LevelSites || !known || from == to || state.Any(t.Nodes.Values(), func(n *fsmpb.Node) bool { return t.SiteOfNode(n.Id) == from }) {
 		return
@@ -195,8 +194,8 @@ func (t *SignOns) SiteRenamed(from, to string, known bool) {
 	}
 }
 
-// ImportFromIsland takes over a sign-on of an island, unless somebody signed on for the DN elsewhere since the cut,
-// after the sign-on with the number since.
+// ImportFromIsland imports an island's sign-on, unless the DN has a sign-on at another site that is
+// newer than number since.
 func (t *SignOns) ImportFromIsland(o *fsmpb.SignOn, since uint64) {
 	d, ok := t.DeviceByID(o.Switch, o.Device)
 	expired := o.DueMs != 0 && o.DueMs <= t.TimeMS
@@ -204,12 +203,12 @@ func (t *SignOns) ImportFromIsland(o *fsmpb.SignOn, since uint64) {
 	if !ok || d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH || expired || state.Any(t.SignOnsOf(d), moved) {
 		return
 	}
-	if t.SignOns.At(state.SignOnKey(o)) == nil && o.Order <= since { // it ended here, and went on there: it is as old as it was
+	if t.SignOns.At(state.SignOnKey(o)) == nil && o.Order <= since { // it expired here but continued there, and keeps its age
 		t.table.Put(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, DueMs: o.DueMs, Order: o.Order})
 		t.UpdateService(o.Switch, o.Device)
 	}
 	t.refresh(&fsmpb.SignOn{Switch: o.Switch, Device: o.Device, By: o.By, Site: o.Site, DueMs: o.DueMs})
-	if o.DueMs == 0 { // its client has its time to come back
+	if o.DueMs == 0 { // a client's sign-on
 		t.SetDeadline(fsmpb.DeadlineKind_CLIENT_GONE, o.By, t.TimeMS+Grace)
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// IslandIndex is the index that the log of a node's island begins at, if it begins at a log time.
-// None does if no switch names the node: 0.
+// IslandIndex is the first log index of an island that a node starts at a log time, or 0 if the node
+// serves no switch as an island.
 func IslandIndex(s *state.Data, node string, timeMS int64) uint64 {
 	var number uint64
 	for sw := range s.AloneOn(node) {
@@ -25,16 +25,16 @@ func IslandIndex(s *state.Data, node string, timeMS int64) uint64 {
 	return first + seconds%islandSeconds*IslandIDs
 }
 
-// Bounds of one part of what an island hands over.
+// Limits of one part of an island's state.
 const (
 	partCalls = state.BatchLimit
 	partBytes = 128 << 10
 )
 
-// Homeward is what an island hands over to the cluster, of which this node has a copy: the calls of its switches
-// and its site's sign-ons, in commands for the cluster's log. The last of them has the cluster take in all others.
+// Homeward returns the commands that import an island's calls and its site's sign-ons into the
+// cluster, given the node's copy of the cluster's state. The last command starts the import.
 func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
-	node, id := s.Island.Node, s.Index // which rises with each attempt
+	node, id := s.Island.Node, s.Index // the index rises with each attempt
 	part := func(n int) *fsmpb.IslandPart {
 		return &fsmpb.IslandPart{Node: node, Island: id, N: uint32(n), SignOn: s.Island.SignOn}
 	}
@@ -61,7 +61,7 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 		}
 	}
 	for _, o := range cluster.SignOns.All() {
-		if _, still := s.SignOns.Get(state.SignOnKey(o)); o.Site == site && o.SaidMs <= s.Island.SinceMs && !still { // else it went on at another node there
+		if _, still := s.SignOns.Get(state.SignOnKey(o)); o.Site == site && o.SaidMs <= s.Island.SinceMs && !still { // a later refresh came through another node of the site
 			p := room(o)
 			p.SignedOff = append(p.SignedOff, o)
 		}

@@ -9,13 +9,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Healing merges nothing. An island's parts are kept until one entry says that they are all; from then on
-// they are taken in, some with each entry, whoever leads. Meanwhile nobody drives the switches.
+// Healing merges nothing. An island's parts are stored until EndIsland confirms that they are
+// complete. They are then imported one per entry, whichever node leads. Meanwhile the switches'
+// links cannot be claimed.
 
 // maxParts bounds the parts of one island's state.
 const maxParts = 4096
 
-// Part keeps a part, and forgets those of an earlier attempt.
+// Part stores a part, and drops those of an earlier attempt.
 func (t *Islands) Part(p *fsmpb.IslandPart) state.Result {
 	switch valid := state.OfIsland(p.Island) && p.N > 0 && p.N <= maxParts; {
 	case t.Level < state.LevelSites || t.Island != nil || !valid:
@@ -36,12 +37,12 @@ func (t *Islands) Part(p *fsmpb.IslandPart) state.Result {
 	return state.Result{}
 }
 
-// partsOf lists what a node handed over, in order.
+// partsOf lists a node's stored parts in order.
 func (t *Islands) partsOf(node string) []*fsmpb.IslandPart {
 	return slices.Collect(state.Values(state.Under(&t.IslandParts.Tree, node+state.Sep)))
 }
 
-// DropParts forgets parts of which the rest will never come: their node's process is gone.
+// DropParts drops an incomplete set of parts whose node's process has exited.
 func (t *Islands) DropParts(node string) {
 	if !t.IslandArriving(node) {
 		for _, p := range t.partsOf(node) {
@@ -50,7 +51,7 @@ func (t *Islands) DropParts(node string) {
 	}
 }
 
-// End begins to take in what an island handed over, if all of it is there.
+// End starts the import of an island, if all its parts are stored.
 func (t *Islands) End(c *fsmpb.EndIsland) state.Result {
 	n, ok := t.Nodes.Get(c.Node)
 	switch parts := t.partsOf(c.Node); {
@@ -63,14 +64,14 @@ func (t *Islands) End(c *fsmpb.EndIsland) state.Result {
 	}
 	t.nodeTable.Edit(n, func(n *fsmpb.Node) { n.IslandTakenIn = c.Island })
 	for s := range t.AloneOn(c.Node) {
-		t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name) // takeIn begins it anew
+		t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name) // Import restarts it
 	}
 	t.SetDeadline(fsmpb.DeadlineKind_ISLAND, c.Node, t.TimeMS)
 	return state.Result{}
 }
 
-// Import takes in some of what a node's island handed over: first all goes that the cluster has in its place. Clients
-// begin anew: what happened meanwhile isn't in the feed.
+// Import does one step of an island's import. It first discards the cluster's calls and sessions of
+// those switches, because the feed lacks what happened meanwhile.
 func (t *Islands) Import(node string) {
 	parts := t.partsOf(node)
 	switch {
@@ -89,8 +90,8 @@ func (t *Islands) Import(node string) {
 	t.SetDeadline(fsmpb.DeadlineKind_ISLAND, node, t.TimeMS)
 }
 
-// discardBatch drops some of the calls of a node's switches, without a word, and then sessions. It tells whether there
-// were any.
+// discardBatch silently drops a batch of the calls of a node's switches, or then of their sessions.
+// It reports whether there were any.
 func (t *Islands) discardBatch(node string) bool {
 	n := 0
 	for _, c := range slices.Collect(t.Calls.Values()) {
@@ -116,7 +117,7 @@ func (t *Islands) discardBatch(node string) bool {
 
 func (t *Islands) importPart(p *fsmpb.IslandPart) {
 	for _, c := range p.Calls {
-		if t.Switches.At(c.Switch).GetIsland() == p.Node { // it may have been released meanwhile
+		if t.Switches.At(c.Switch).GetIsland() == p.Node { // the configuration may have changed meanwhile
 			t.importCall(c)
 		}
 	}
@@ -128,8 +129,8 @@ func (t *Islands) importPart(p *fsmpb.IslandPart) {
 	}
 }
 
-// importCall puts a call of an island in the place of the cluster's. What facts of the island's links left
-// in it says nothing here: their epochs were not the cluster's.
+// importCall stores an island's call without its stamps, because the island's epochs are not the
+// cluster's.
 func (t *Islands) importCall(c *fsmpb.Call) {
 	t.calls.DropTombstone(c.Id)
 	c = proto.CloneOf(c)
@@ -143,5 +144,5 @@ func (t *Islands) importCall(c *fsmpb.Call) {
 	t.calls.Put(c)
 	t.relay.Adopt(c)
 	t.calls.IndexConnections(c.Switch, c.Id, nil, c.Connections, false)
-	t.calls.ExpireIn(c.Id, t.Settings.TombstoneMs) // for clients to come and watch it
+	t.calls.ExpireIn(c.Id, t.Settings.TombstoneMs) // time for clients to monitor it
 }

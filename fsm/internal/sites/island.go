@@ -13,18 +13,17 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// An island is a node that was cut off from the others and goes on alone with the switches
-// that name it. It has a log of its own, which begins with the state that the node last applied
-// and with a BeginIsland. When it hears the others again, its calls on those switches take the
-// place of the cluster's: nobody else could change them. See healing.go.
+// An island is a partitioned node that serves its own switches alone. Its log starts from the node's
+// last applied state with a BeginIsland. When the partition heals, its calls on those switches
+// replace the cluster's, which no other node could change (healing.go).
 
-// Below that an index has the number that the cluster gave to a switch and its island, and the second
-// in which the island began. 4096 IDs and entries a second are more than an island ever needs.
+// The lower bits of an island's index hold its number and the second in which it began. An island
+// never needs 4096 IDs or entries per second.
 const (
 	IslandNumbers = 1 << 9
 	islandSeconds = 1 << 31
 	IslandIDs     = 1 << 12
-	islandEpoch   = 1_767_225_600 // 2026-01-01: the seconds count from there
+	islandEpoch   = 1_767_225_600 // 2026-01-01, from which the seconds count
 )
 
 // Islands starts an island's state, and imports it into the cluster's afterwards.
@@ -44,8 +43,7 @@ type Islands struct {
 	sites        *Sites
 }
 
-// Begin makes the state that of a node that is alone. Its clients associate again, and monitor
-// again what they did.
+// Begin turns the state into an island's. Its clients must associate and start their monitors again.
 func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
 	if !state.OfIsland(t.Index) || t.Island != nil {
 		return state.Refuse("operation", "requestIncompatibleWithObject", "begin an island: that is done in a log of its own")
@@ -73,11 +71,10 @@ func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
 	return state.Result{ID: t.Index}
 }
 
-// discardClients ends what clients had on the other side, without a word: nobody is there to hear it.
-// The calls stay, though nobody monitors them.
+// discardClients silently drops the cluster's sessions, monitors and requests. The calls stay.
 func (t *Islands) discardClients() {
 	for s := range t.Sessions.Values() {
-		t.signOns.ClientLeft(s) // an owner client has its time to come here
+		t.signOns.ClientLeft(s) // an owner client may reconnect here
 	}
 	for _, table := range t.clientTables {
 		table.Clear()
@@ -105,7 +102,7 @@ func (t *Islands) discardClients() {
 	}
 }
 
-// awaitLink has a switch wait for the island's own link to it, and its calls for their clients.
+// awaitLink makes a switch wait for the island's link, and its calls for their clients.
 func (t *Islands) awaitLink(s *fsmpb.Switch, behind bool) {
 	t.disconnect(s, state.StatusPartiallyDisabled)
 	if behind {
@@ -120,7 +117,7 @@ func (t *Islands) awaitLink(s *fsmpb.Switch, behind bool) {
 	}
 }
 
-// disableSwitch takes a switch out of service that the island doesn't serve.
+// disableSwitch takes a switch that the island does not serve out of service.
 func (t *Islands) disableSwitch(s *fsmpb.Switch) {
 	t.disconnect(s, state.StatusDisabled)
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
@@ -143,7 +140,7 @@ func (t *Islands) disconnect(s *fsmpb.Switch, status string) {
 	t.links.PutStatus(s, status)
 }
 
-// discardCalls forgets the calls of a switch without a word.
+// discardCalls silently drops a switch's calls.
 func (t *Islands) discardCalls(sw string) {
 	for _, c := range state.OfSwitch(t.Calls.Values(), sw) {
 		t.calls.Discard(c)

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Sites are where nodes run and DNs are. One whose nodes the leader no longer reaches is cut
-// off: what is signed on there can't be reached from here, and is out of service.
+// A site is partitioned when the leader reaches none of its nodes. The DNs that are signed on there
+// are then out of service.
 
 // Sites tracks which nodes, and so which sites, the leader reaches.
 type Sites struct {
@@ -23,7 +23,7 @@ type Sites struct {
 	sessions  *sessions.Sessions
 }
 
-// NodesReached takes in whom the leader reaches.
+// NodesReached records which nodes the leader has lost or reaches again.
 func (t *Sites) NodesReached(c *fsmpb.NodesReached) state.Result {
 	if c.Term != t.Term || t.Level < state.LevelSites {
 		return state.Refuse("operation", "requestIncompatibleWithObject", "nodes reached: only the leader of the present term can tell")
@@ -62,14 +62,14 @@ func (t *Sites) setReachable(id string, is bool) {
 		return
 	}
 	t.sessions.EndIslandSessions(id)
-	for _, s := range slices.Collect(t.Sessions.Values()) { // whose clients are as far away as the node
+	for _, s := range slices.Collect(t.Sessions.Values()) { // these clients are as unreachable as their node
 		if s.Node == id && s.Attachment != 0 {
 			t.signOns.ClientLeft(s)
 		}
 	}
 }
 
-// Partitioned says of each site that has nodes whether it is cut off.
+// Partitioned reports for each site with nodes whether it is partitioned.
 func (t *Sites) Partitioned() map[string]bool {
 	off := make(map[string]bool)
 	for n := range t.Nodes.Values() {
@@ -79,7 +79,7 @@ func (t *Sites) Partitioned() map[string]bool {
 	return off
 }
 
-// Changed has the DNs of each site follow that was cut off or is there again.
+// Changed schedules UpdateService for each site whose reachability differs from before.
 func (t *Sites) Changed(before map[string]bool) {
 	if t.Level < state.LevelSites {
 		return
@@ -97,8 +97,8 @@ func (t *Sites) Changed(before map[string]bool) {
 	}
 }
 
-// UpdateService brings the service of a site's DNs in line, after the one that the key names: a
-// part of them, if there are many.
+// UpdateService updates the service state of a batch of a site's DNs, from the one that the key
+// names.
 func (t *Sites) UpdateService(key string) {
 	site, after, _ := strings.Cut(key, state.Sep)
 	var some []string

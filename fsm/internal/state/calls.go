@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// callChanged keeps by what a call is found.
+// callChanged maintains the indexes of calls.
 func (s *Data) callChanged(old, c *fsmpb.Call) {
 	s.indexTraits(old, c)
 	if old == nil {
@@ -23,14 +23,14 @@ func (s *Data) tombstoneChanged(old, b *fsmpb.Tombstone) {
 	s.indexCallIDs(nameOfRetired, cmp.Or(b, old).Call, old.GetNames(), b.GetNames())
 }
 
-// A name may have been of several calls. It leads to the newest live one, else to the
+// Several calls may have had one switch's call ID. It leads to the newest live one, or else to the
 // newest retired one.
 const (
 	nameOfLive    = "1"
 	nameOfRetired = "0"
 )
 
-// indexCallIDs gives a call other names.
+// indexCallIDs replaces a call's entries in the index of call IDs.
 func (s *Data) indexCallIDs(kind string, id uint64, old, names []*fsmpb.CallName) {
 	if slices.EqualFunc(old, names, func(a, b *fsmpb.CallName) bool { return a.Link == b.Link && a.Call == b.Call }) {
 		return
@@ -44,14 +44,14 @@ func (s *Data) indexCallIDs(kind string, id uint64, old, names []*fsmpb.CallName
 	}
 }
 
-// callIDKey is what a link calls a call, and the call that bears the name.
+// callIDKey is the index key of a link, a switch's call ID and the call that has it.
 func callIDKey(n *fsmpb.CallName, kind string, id uint64) string {
 	var b [96]byte
 	name := append(append(append(append(b[:0], n.Link...), Sep...), n.Call...), Sep...)
 	return string(padded(append(name, kind...), id, idDigits))
 }
 
-// CallFor finds the call that a link names so, live or retired; 0 if there is none.
+// CallFor returns the live or retired call with a switch's call ID on a link, or 0.
 func (s *Data) CallFor(link, call string) (id uint64) {
 	var b [96]byte
 	name := append(append(append(append(b[:0], link...), Sep...), call...), Sep...)
@@ -64,8 +64,7 @@ func (s *Data) CallFor(link, call string) (id uint64) {
 	return id
 }
 
-// CallsWith lists the live calls in which a device has a part, ascending: for a
-// device that was not in the state until now.
+// CallsWith scans for a device's live calls, by ID. Use Device.Calls where the device exists.
 func (s *Data) CallsWith(sw, device string) []uint64 {
 	var ids []uint64
 	for id, c := range s.Calls.All() {
@@ -93,7 +92,7 @@ func (s *Data) Followers(c *fsmpb.Call, devices []string) []uint64 {
 	return slices.Compact(out)
 }
 
-// MergeFollowers unites the followers of two calls that became one.
+// MergeFollowers unites the followers of two merged calls.
 func MergeFollowers(a, b []uint64) []uint64 {
 	out := slices.Concat(a, b)
 	slices.Sort(out)

@@ -7,11 +7,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Data is all that is replicated, and what is worked out from it.
+// Data is the replicated state and the indexes derived from it.
 type Data struct {
 	ClusterID  string
 	Seeding    bool
-	Generation uint64 // counts the times that the cluster was begun anew with one node
+	Generation uint64 // counts recoveries from a single node
 	Index      uint64 // last applied entry
 	Term       uint64
 	TimeMS     int64
@@ -21,8 +21,8 @@ type Data struct {
 	Hash       uint64
 	HashIndex  uint64
 
-	ClientsChanged uint64        // the entry that last changed a client; 0: there never was any
-	Island         *fsmpb.Island // whose this state is; nil: the cluster's
+	ClientsChanged uint64        // the entry that last changed a client, or 0
+	Island         *fsmpb.Island // nil in the cluster's state
 
 	Settings *fsmpb.Settings // immutable
 	Counters *fsmpb.Counters // the machine's own; a view holds a copy
@@ -30,7 +30,7 @@ type Data struct {
 	Switches      Table[string, *fsmpb.Switch]
 	Links         Table[string, *fsmpb.Link]
 	Nodes         Table[string, *fsmpb.Node]
-	Devices       Table[string, *fsmpb.Device] // by deviceKey
+	Devices       Table[string, *fsmpb.Device] // by DeviceKey
 	Calls         Table[uint64, *fsmpb.Call]
 	Tombstones    Table[uint64, *fsmpb.Tombstone] // by call ID
 	Sessions      Table[uint64, *fsmpb.Session]
@@ -46,32 +46,32 @@ type Data struct {
 	Plans         Table[uint64, *fsmpb.Plan] // one at most
 	Steps         Table[uint32, *fsmpb.Step] // of the plan
 	Alarms        Table[uint64, *fsmpb.Alarm]
-	SignOns       Table[string, *fsmpb.SignOn] // by signOnKey
+	SignOns       Table[string, *fsmpb.SignOn] // by SignOnKey
 	IslandParts   Table[string, *fsmpb.IslandPart]
 	RelayedCalls  Table[uint64, *fsmpb.RelayedCall]
 	Feed          Feed
 
-	// Worked out from the tables, as they change.
-	Aliases         Tree[string, string]   // deviceKey of an alias → device ID
-	signedOn        Tree[string, string]   // deviceKey of an agent, and device → device ID
-	callIDs         Tree[string, uint64]   // bearerKey → call ID, live and retired
+	// Derived from the tables as they change.
+	Aliases         Tree[string, string]   // DeviceKey of an alias → device ID
+	signedOn        Tree[string, string]   // DeviceKey of an agent, and device → device ID
+	callIDs         Tree[string, uint64]   // callIDKey → call ID, live and retired
 	identities      Tree[string, uint64]   // switch, identity and session → session
-	DeviceMonitors  Tree[string, uint64]   // deviceKey and xref → xref of a device monitor
+	DeviceMonitors  Tree[string, uint64]   // DeviceKey and xref → xref of a device monitor
 	sessionMonitors Tree[string, uint64]   // session and xref → xref
 	MonitorCounts   Tree[uint64, uint32]   // session → number of its monitors
-	SeenByID        Tree[string, uint64]   // heardKey → seq
-	deadlineOrder   Tree[string, string]   // deadlines by dueKey → key in deadlines
-	roster          Tree[string, string]   // groupKey and device ID → deviceKey
+	SeenByID        Tree[string, uint64]   // EventKey → seq
+	deadlineOrder   Tree[string, string]   // dueKey → key in Deadlines
+	roster          Tree[string, string]   // groupKey and device ID → DeviceKey
 	tallies         Tree[string, Tally]    // by groupKey
 	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
-	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and signOnKey
-	DevicesBySite   Tree[string, struct{}] // site and deviceKey of the DNs that it owns
+	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
+	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
 	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
-	callIDChanges   uint64                 // counts changes of names and bound on this node: see lookup
-	streams         Tree[string, uint64]   // deviceKey and relayed call → relayed call, while the device has a connection
-	Sited           int                    // switches and devices that say where they are
+	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
+	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
+	Sited           int                    // number of switches and devices with a site
 	LastProbe       uint64                 // the newest Session.Asked
-	traits          Tree[string, uint64]   // traitKey → call ID; the machine's own, a view doesn't read it
+	traits          Tree[string, uint64]   // trait and call ID → call ID; views do not read it
 }
 
 // BaseLevel is the feature level of a new cluster.
@@ -113,7 +113,7 @@ func (s *Data) init() {
 	s.traits.clear()
 }
 
-// stored is a table as copies, snapshots and the state hash see it.
+// stored is what views, Raft snapshots and the state hash need of a table.
 type stored interface {
 	fork()
 	adopt(from any)
@@ -122,15 +122,15 @@ type stored interface {
 	load(proto.Message) bool
 }
 
-// tables lists the tables in the order of the snapshot: switches before devices, whose
-// lists go by the switch's epoch. Their places are part of the hash.
+// tables lists the tables in snapshot order: switches precede devices, whose indexes depend on them.
+// The order is part of the hash.
 func (s *Data) tables() [tableCount]stored {
 	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
 		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
 		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls}
 }
 
-// index is worked out from the tables.
+// index is derived from the tables.
 type index interface {
 	clear()
 	equal(other any) bool
@@ -138,13 +138,13 @@ type index interface {
 	adopt(from any)
 }
 
-// indexes lists what views have of the indexes.
+// indexes lists the indexes that views share.
 func (s *Data) indexes() [16]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams}
 }
 
-// Plan gives the plan that there is, if one is.
+// Plan returns the configuration plan, if there is one.
 func (s *Data) Plan() (*fsmpb.Plan, bool) {
 	for _, p := range s.Plans.All() {
 		return p, true

@@ -8,13 +8,13 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// BatchLimit is how much one entry does of what comes due for thousands: so many calls or
-// monitors end, or deadlines pass. It takes Apply a few milliseconds; the rest is due at once.
+// BatchLimit bounds the calls, monitors or deadlines that one entry expires, which keeps Apply
+// within a few milliseconds. The rest is due at once.
 const BatchLimit = 256
 
-// The classes of deadlines, in the order in which they pass when many are due.
+// The classes of deadlines, in the order in which they expire when many are due.
 const (
-	urgent     = "0" // a client or the switch waits for what happens then
+	urgent     = "0" // a client or the switch is waiting
 	background = "1"
 )
 
@@ -49,8 +49,8 @@ func NextDeadline(s *Data) (next *fsmpb.Deadline, ok bool) {
 	return next, next != nil
 }
 
-// Due lists deadlines that have passed at a log time, as many as one entry should
-// bring: first those that somebody waits for, each class by time.
+// Due lists as many of the deadlines that have passed at a log time as one entry should expire:
+// urgent ones first, each class by time.
 func Due(s *Data, timeMS int64) (list []*fsmpb.Deadline) {
 	work := 0
 	for _, class := range []string{urgent, background} {
@@ -67,7 +67,7 @@ func Due(s *Data, timeMS int64) (list []*fsmpb.Deadline) {
 	return list
 }
 
-// workOf is how much happens when a deadline passes, as atOnce counts it.
+// workOf is a deadline's share of BatchLimit.
 func (s *Data) workOf(d *fsmpb.Deadline) int {
 	switch d.Kind {
 	case fsmpb.DeadlineKind_SESSION, fsmpb.DeadlineKind_UNCLAIMED_MONITORS:
@@ -112,7 +112,7 @@ func DeadlineKey(kind fsmpb.DeadlineKind, key string) string {
 	return string(append(append(padded(b[:0], uint64(kind), 2), Sep...), key...))
 }
 
-// dueKey sorts a deadline, of which k is the key: by its class, and then by its time.
+// dueKey orders the deadline with key k by class, then by time.
 func dueKey(d *fsmpb.Deadline, k string) string {
 	var b [96]byte
 	return string(append(append(padded(append(b[:0], classOf(d.Kind)...), uint64(max(d.DueMs, 0)), 20), Sep...), k...))

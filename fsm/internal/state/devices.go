@@ -13,7 +13,7 @@ func (s *Data) Device(sw, id string) (*fsmpb.Device, bool) {
 	return s.Devices.Get(DeviceKey(sw, s.DeviceID(sw, id)))
 }
 
-// DeviceID resolves an alias; an unknown name stays as it is.
+// DeviceID resolves an alias, and returns any other ID unchanged.
 func (s *Data) DeviceID(sw, id string) string {
 	if to, ok := s.Aliases.Get(DeviceKey(sw, id)); ok {
 		return to
@@ -34,7 +34,7 @@ func (s *Data) DevicesOf(sw string) iter.Seq[*fsmpb.Device] {
 	return Values(Under(&s.Devices.Tree, sw+Sep))
 }
 
-// deviceChanged lists a device under its aliases, and where there is something to do for it.
+// deviceChanged maintains the indexes of devices.
 func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	for _, a := range old.GetAliases() {
 		if k := DeviceKey(old.Switch, a); s.Aliases.At(k) == old.Id {
@@ -52,7 +52,7 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	s.regroup(is.Switch, is.Id, membershipsOf(old, s.Wanted(old)), membershipsOf(d, s.Wanted(d)))
 }
 
-// agentsChanged lists a device under the agents who are signed on there.
+// agentsChanged indexes a device under its logged-on agents.
 func (s *Data) agentsChanged(old, d *fsmpb.Device) {
 	for _, a := range old.GetAgents() {
 		if a.LoggedOn {
@@ -66,7 +66,7 @@ func (s *Data) agentsChanged(old, d *fsmpb.Device) {
 	}
 }
 
-// AgentAt is the device at which an agent is signed on; empty: none.
+// AgentAt is the device at which an agent is logged on, or "".
 func (s *Data) AgentAt(sw, agent string) string {
 	for _, device := range Under(&s.signedOn, DeviceKey(sw, agent)+Sep) {
 		return device
@@ -74,29 +74,30 @@ func (s *Data) AgentAt(sw, agent string) string {
 	return ""
 }
 
-// Wanted tells whether clients want a device watched: it, or all that its switch has.
+// Wanted reports whether a device needs a monitor at the switch: a client monitors it, or the whole
+// switch is monitored.
 func (s *Data) Wanted(d *fsmpb.Device) bool {
 	return d.GetMonitors() > 0 || d.GetProvisioned() && s.Switches.At(d.Switch).GetWatched()
 }
 
-// Reported tells whether the switch sends us the device's events.
+// Reported reports whether the device's monitor at the switch is up.
 func (s *Data) Reported(d *fsmpb.Device) bool {
 	return d.MonitoredEpoch != 0 && d.MonitoredEpoch == MonitorEpoch(s.Switches.At(d.Switch))
 }
 
-// Verified tells whether a snapshot settled the device in this epoch.
+// Verified reports whether a snapshot settled the device in this epoch.
 func (s *Data) Verified(d *fsmpb.Device) bool {
 	return d.VerifiedEpoch != 0 && d.VerifiedEpoch == s.EpochOf(d.Switch)
 }
 
-// Watched tells whether the switch reports on a device, or will again: a client
-// wants it, or its upstream monitor is up.
+// Watched reports whether a device is Wanted or Reported: the switch sends its events, or will
+// again.
 func (s *Data) Watched(sw, device string) bool {
 	d, ok := s.DeviceByID(sw, device)
 	return ok && (s.Wanted(d) || s.Reported(d))
 }
 
-// External tells whether a device is none of the switch's that we know.
+// External reports whether a device is not one of the switch's known devices.
 func (s *Data) External(sw, device string) bool {
 	return s.Devices.At(DeviceKey(sw, device)) == nil
 }

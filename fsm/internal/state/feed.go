@@ -10,8 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// ErrCursorTooOld says that records after the cursor are already gone: the
-// reader needs the full state first.
+// ErrCursorTooOld means that the feed has dropped records after a position.
 var ErrCursorTooOld = errors.New("cursor too old: the feed no longer holds what followed it; read the full state and go on from its position")
 
 const feedChunk = 512
@@ -20,11 +19,11 @@ const feedChunk = 512
 // and bytes. A Feed taken from a View never changes.
 type Feed struct {
 	chunks [][]storedRecord // each feedChunk long
-	first  int              // records of chunks[0] that are gone
+	first  int              // dropped records of chunks[0]
 	filled int              // records in the last chunk; they are never changed
 	count  int
 	bytes  uint64
-	floor  Position // records up to here are gone
+	floor  Position // records up to here are dropped
 	last   Position
 	seq    uint64 // records ever emitted
 	shared bool   // a view holds the outer slice
@@ -32,9 +31,9 @@ type Feed struct {
 	room   []byte // for the encodings of the next records
 }
 
-// storedRecord is a record with its encoding, which the state hash and snapshots need. What
-// is older than feedWarm is kept by its encoding alone: it is seldom read, and takes
-// a fifth of the memory.
+// storedRecord is a record with its encoding, which the state hash and Raft snapshots need. Records
+// older than feedWarm are seldom read, and keep only the encoding, which takes a fifth of the
+// memory.
 type storedRecord struct {
 	record  *fsmpb.Record // nil: only encoded
 	at      Position
@@ -44,7 +43,7 @@ type storedRecord struct {
 	hash    uint64
 }
 
-// feedWarm is the number of chunks whose records are kept as they are.
+// feedWarm is the number of chunks whose records stay decoded.
 const feedWarm = 16
 
 // read gives the record.
@@ -53,7 +52,7 @@ func (k *storedRecord) read() *fsmpb.Record {
 		return k.record
 	}
 	r := new(fsmpb.Record)
-	_ = proto.Unmarshal(k.encoded, r) // which we encoded
+	_ = proto.Unmarshal(k.encoded, r) // append encoded it
 	return r
 }
 
@@ -186,7 +185,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 	f.last = k.at
 }
 
-// feedRoom is what is made at once for the encodings of records.
+// feedRoom is the size of the buffers that hold the encodings of records.
 const feedRoom = 32 << 10
 
 func (f *Feed) encode(r *fsmpb.Record) []byte {
@@ -196,7 +195,7 @@ func (f *Feed) encode(r *fsmpb.Record) []byte {
 	}
 	b := f.room[:n:n]
 	f.room = f.room[n:]
-	_, _ = r.MarshalToSizedBufferVT(b) // fails for no message of ours
+	_, _ = r.MarshalToSizedBufferVT(b) // cannot fail for these messages
 	return b
 }
 
@@ -213,7 +212,7 @@ func (f *Feed) cool(i int) {
 	f.chunks[i-1] = cold
 }
 
-// own makes the outer slice ours alone, if a view shares it.
+// own copies the outer slice if a view shares it.
 func (f *Feed) own() {
 	if f.shared {
 		f.chunks = append(make([][]storedRecord, 0, len(f.chunks)+1), f.chunks...)
@@ -237,7 +236,7 @@ func (f *Feed) trim(records uint32, bytes uint64) {
 	}
 }
 
-// forget drops all records: whatever a reader was told before p, it needs the full state.
+// forget drops all records and moves the floor to p.
 func (f *Feed) forget(p Position) {
 	f.trim(0, 0)
 	f.floor, f.last = p, p
@@ -266,7 +265,7 @@ func (p Position) Compare(q Position) int {
 	return cmp.Or(cmp.Compare(p.Index, q.Index), cmp.Compare(p.Offset, q.Offset))
 }
 
-// Before tells whether p comes before q.
+// Before reports whether p comes before q.
 func (p Position) Before(q Position) bool { return p.Compare(q) < 0 }
 
 func (p Position) String() string { return fmt.Sprintf("%d.%d", p.Index, p.Offset) }

@@ -2,16 +2,12 @@ package state
 
 import "cmp"
 
-// The state hash is a sum over all objects, so that it doesn't depend on their
-// order and only those that changed since the last one are encoded again.
-//
-// What changed waits before it is hashed: a call that changes with each event, and
-// is over before the next hash is taken, is never encoded for it. It must not wait
-// for too long either, or the log would stand still while the hash is taken. So an
-// object is hashed once it has not changed for about as many entries as are left
-// until then, a few with each entry.
+// The state hash is a sum over all objects, so it does not depend on their order, and only changed
+// objects are encoded again. Hashing is deferred, so that a call that starts and ends between two
+// hashes is never encoded. It is also spread over the entries, so that taking the hash does not
+// stall the log: an object is hashed once it has been unchanged for about as many entries as remain.
 
-// sums holds what the state hash is worked out from.
+// sums holds the parts of the state hash.
 type sums struct {
 	total uint64
 	parts [tableCount]tableSum
@@ -43,18 +39,18 @@ const (
 	tableRelayedCall
 	tableCount
 
-	// What is hashed beside the tables.
+	// The kinds that are hashed besides the tables.
 	kindHeader = 100
 	kindRecord = 101
 )
 
 // tableSum brings a table's share of the sum up to date.
 type tableSum interface {
-	// turn has what changed until now wait for add, unless it changes again.
+	// turn queues the objects that have changed so far.
 	turn()
-	// waiting is how many objects wait for add.
+	// waiting is the number of queued objects.
 	waiting() int
-	// add takes up to n waiting objects into the sum.
+	// add hashes n queued objects into the sum, except those that have changed again.
 	add(total uint64, n int) uint64
 }
 
@@ -71,7 +67,7 @@ func (t *Table[K, V]) share(kind byte) tableSum {
 	return &tableShare[K, V]{kind: kind, table: t, each: make(map[K]uint64, t.Len())}
 }
 
-// The order in which a map yields the keys makes no difference to a sum.
+// turn ranges over a map, whose order does not affect a sum.
 func (s *tableShare[K, V]) turn() {
 	if len(s.table.dirty) == 0 {
 		return
@@ -81,12 +77,12 @@ func (s *tableShare[K, V]) turn() {
 	}
 	if len(s.table.dirty) <= maxCleared {
 		clear(s.table.dirty)
-	} else { // clearing one that was large once costs every time
+	} else { // clearing a map that was once large stays slow
 		s.table.dirty = make(map[K]struct{})
 	}
 }
 
-// maxCleared is the size of a set that is cleared instead of made anew.
+// maxCleared is the largest set that is cleared instead of replaced.
 const maxCleared = 4096
 
 func (s *tableShare[K, V]) waiting() int { return len(s.wait) }
@@ -94,7 +90,7 @@ func (s *tableShare[K, V]) waiting() int { return len(s.wait) }
 func (s *tableShare[K, V]) add(total uint64, n int) uint64 {
 	for _, k := range s.wait[:n] {
 		if _, again := s.table.dirty[k]; again {
-			continue // its turn will come
+			continue // the next turn queues it again
 		}
 		total -= s.each[k]
 		v, ok := s.table.Get(k)
@@ -113,13 +109,12 @@ func (s *tableShare[K, V]) add(total uint64, n int) uint64 {
 	return total
 }
 
-// hashBatch is how many objects are hashed with one entry at most, so that the log
-// is not held up. What is left over is hashed when the hash is taken.
+// hashBatch bounds the objects hashed per entry, so that the log is not delayed. The rest is hashed
+// when the hash is taken.
 const hashBatch = 512
 
-// keepUp hashes some of what has changed. left is the number of entries until the
-// hash is taken. Turns are half as far from each other each time: after 512
-// entries, when 256 are left, 128 and so on.
+// keepUp hashes some of the changed objects. left is the number of entries until the hash is taken.
+// The turns are at 512 entries left, then 256, 128 and so on.
 func (x *sums) keepUp(left uint64) {
 	if left&(left-1) == 0 {
 		x.turn()
@@ -131,7 +126,7 @@ func (x *sums) keepUp(left uint64) {
 	if n == 0 {
 		return
 	}
-	// Until the next turn, which is when half of what is left is over.
+	// Spread the work over the entries until the next turn.
 	n = min(n/int(max(left/2, 1))+1, hashBatch)
 	for _, p := range x.parts {
 		some := min(n, p.waiting())
@@ -146,7 +141,7 @@ func (x *sums) turn() {
 	}
 }
 
-// newSums prepares the sums of a state of which nothing has been hashed.
+// newSums returns the sums of a state that has not been hashed yet.
 func newSums(s *Data) (x sums) {
 	for kind, t := range s.tables() {
 		x.parts[kind] = t.share(byte(kind))

@@ -10,8 +10,8 @@ const Sep = "\x00"
 // MaxName bounds the length of a name or a device ID, in bytes.
 const MaxName = 256
 
-// ValidName tells whether a text can name an object: the keys of the tables are
-// joined with NUL.
+// ValidName reports whether a string can name an object. It must not contain NUL, which separates
+// the parts of a key.
 func ValidName(s string) bool {
 	return s != "" && len(s) <= MaxName && !strings.Contains(s, Sep)
 }
@@ -20,14 +20,13 @@ func DeviceKey(sw, id string) string { return sw + Sep + id }
 
 func Decimal(id uint64) string { return strconv.FormatUint(id, 10) }
 
-// idDigits is the length of an idKey.
+// idDigits is the length of an IDKey.
 const idDigits = 20
 
-// IDKey writes an ID so that texts sort as the IDs do.
+// IDKey formats an ID so that strings sort as IDs do.
 func IDKey(id uint64) string { return string(padded(nil, id, idDigits)) }
 
-// padded appends a number with zeros before it, up to a width: Apply writes keys
-// for each event.
+// padded appends a zero-padded number. It avoids fmt, because Apply builds keys for each event.
 func padded(b []byte, n uint64, width int) []byte {
 	var digits [20]byte
 	text := strconv.AppendUint(digits[:0], n, 10)

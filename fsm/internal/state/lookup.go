@@ -6,11 +6,11 @@ import "github.com/holdline/holdline/fsm/fsmpb"
 // event's call several times, and an index search costs a key and a walk through a large tree.
 type lookup struct {
 	link, name string
-	renames    uint64 // data.renames at the search
+	renames    uint64 // Data.callIDChanges at the search
 	id         uint64
 }
 
-// Get returns the remembered result, unless the name or an index has changed: then it searches.
+// get returns the remembered result, or searches if the ID or an index has changed.
 func (l *lookup) get(link, name string, renames uint64, search func() uint64) uint64 {
 	if name == "" || l.name != name || l.link != link || l.renames != renames {
 		*l = lookup{link, name, renames, search()}
@@ -18,7 +18,7 @@ func (l *lookup) get(link, name string, renames uint64, search func() uint64) ui
 	return l.id
 }
 
-// CallFor is data.named for Apply. Views cannot remember a search, because goroutines share them.
+// CallFor is Data.CallFor with a cache. Views have none, because goroutines share them.
 func (t *Txn) CallFor(link, call string) uint64 {
 	return t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
 }

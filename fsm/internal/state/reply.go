@@ -2,15 +2,15 @@ package state
 
 import "github.com/holdline/holdline/fsm/fsmpb"
 
-// Requester is who waits for the answer to a command.
+// Requester identifies the client command that a reply belongs to.
 type Requester struct {
-	Session *fsmpb.Session // nil: it is over
+	Session *fsmpb.Session // nil if it has ended
 	Ordinal uint64
 	Invoke  uint32
-	SentMS  int64 // when; 0: not known
+	SentMS  int64 // when the client sent it, or 0
 }
 
-// RequesterOf is who waits for a monitor, or for a registration of a router.
+// RequesterOf returns the requester of a pending monitor or route registration.
 func (t *Txn) RequesterOf(w interface {
 	GetSession() uint64
 	GetOrdinal() uint64
@@ -19,22 +19,22 @@ func (t *Txn) RequesterOf(w interface {
 	return Requester{Session: t.Sessions.At(w.GetSession()), Ordinal: w.GetOrdinal(), Invoke: w.GetInvoke()}
 }
 
-// Reply answers a command, unless its session is over.
-func (t *Txn) Reply(a Requester, r *fsmpb.Reply) {
-	if s := a.Session; s != nil {
-		r.Session, r.Attachment, r.Ordinal, r.Invoke = s.Id, s.Attachment, a.Ordinal, a.Invoke
+// Reply emits a command's reply, unless its session has ended.
+func (t *Txn) Reply(q Requester, r *fsmpb.Reply) {
+	if s := q.Session; s != nil {
+		r.Session, r.Attachment, r.Ordinal, r.Invoke = s.Id, s.Attachment, q.Ordinal, q.Invoke
 		t.Emit(&fsmpb.Record{Switch: s.Switch, Kind: &fsmpb.Record_Reply{Reply: r}})
 	}
 }
 
-// Succeed answers a command that took effect on the object id.
-func (t *Txn) Succeed(a Requester, id uint64) Result {
-	t.Reply(a, new(fsmpb.Reply))
+// Succeed replies to a command that took effect on object id.
+func (t *Txn) Succeed(q Requester, id uint64) Result {
+	t.Reply(q, new(fsmpb.Reply))
 	return Result{ID: id}
 }
 
-// Fail answers a command with a CSTAErrorCode.
-func (t *Txn) Fail(a Requester, category, value string) Result {
-	t.Reply(a, &fsmpb.Reply{Category: category, Value: value})
+// Fail replies to a command with a CSTAErrorCode.
+func (t *Txn) Fail(q Requester, category, value string) Result {
+	t.Reply(q, &fsmpb.Reply{Category: category, Value: value})
 	return Result{}
 }

@@ -4,30 +4,28 @@ import "fmt"
 
 // Categories of the refusal of a fact.
 const (
-	// OrdinalSkipped says that facts before this one are missing: Result.ID is the last
-	// ordinal that was applied, propose again from the next one.
+	// OrdinalSkipped means that earlier facts are missing. Result.ID is the last ordinal applied:
+	// propose again from the next. The value is part of the protocol between nodes.
 	OrdinalSkipped = "gap"
-	// FactStale says that the fact's epoch is over: nothing more of it counts.
+	// FactStale means that the fact's epoch has ended.
 	FactStale = "stale"
 )
 
-// Result is what became of one command of an entry.
+// Result is the outcome of one command.
 type Result struct {
-	// ID is what the command minted or found: a link epoch, a session or
-	// attachment, a monitor, an intent.
+	// ID is what the command created or found: an epoch, session, attachment, monitor or intent.
 	ID uint64
-	// Err is nil if the command took effect or was a repetition of one that did.
+	// Err is nil if the command took effect, now or when it was first proposed.
 	Err *Refusal
-	// Again tells a repeated fact.
+	// Again marks a fact that had already been applied.
 	Again bool
 }
 
-// Refusal says why a command changed nothing. Category and Value are those of a
-// CSTAErrorCode (ECMA-323); Text is for operators.
+// Refusal explains why a command changed nothing. Category and Value are those of a CSTAErrorCode
+// (ECMA-323); Text is for operators.
 type Refusal struct{ Category, Value, Text string }
 
-// Gap tells that commands of the same source before this one are missing:
-// Result.ID is the last ordinal that was taken.
+// Gap reports that the command skipped an ordinal. Result.ID is the last one accepted.
 func (r *Refusal) Gap() bool { return r.Category == OrdinalSkipped || r.Value == "invalidMsgID" }
 
 func (r *Refusal) Error() string { return r.Category + "/" + r.Value + ": " + r.Text }
@@ -35,8 +33,8 @@ func (r *Refusal) Error() string { return r.Category + "/" + r.Value + ": " + r.
 // SessionHeld is the value of a refusal that is Held.
 const SessionHeld = "sessionHeld"
 
-// Held tells that others hold sessions of a client's name and were asked whether they
-// are there. Result.ID is the log index at which they were.
+// Held reports that other connections hold the sessions of a client's identity and are being probed.
+// Result.ID is the log index of the probe.
 func (r *Refusal) Held() bool { return r.Value == SessionHeld }
 
 func Refuse(category, value, format string, args ...any) Result {

@@ -159,9 +159,7 @@ func (s *Data) membersExcept(prefix, but string, yield func(*fsmpb.Device) bool)
 	return true
 }
 
-// Unwatched yields the devices of a switch whose upstream monitor is not as it
-// should be in the switch's present epoch: wanted and not up, or up and due for
-// release.
+// Unwatched yields a switch's devices whose monitor must be started or stopped in the present epoch.
 func (s *Data) Unwatched(sw string) iter.Seq[*fsmpb.Device] {
 	return func(yield func(*fsmpb.Device) bool) {
 		now := s.Switches.At(sw)

@@ -11,7 +11,8 @@ func Any[V any](seq iter.Seq[V], fits func(V) bool) bool {
 	return false
 }
 
-// OfSwitch lists what belongs to a switch. It may be changed meanwhile.
+// OfSwitch collects a switch's objects, so that their table may change while the caller ranges over
+// them.
 func OfSwitch[V interface{ GetSwitch() string }](all iter.Seq[V], sw string) (list []V) {
 	for v := range all {
 		if v.GetSwitch() == sw {

@@ -18,11 +18,11 @@ func (s *Data) sessionChanged(old, o *fsmpb.Session) {
 	s.LastProbe = max(s.LastProbe, o.Asked)
 }
 
-// Seat stands in an identity before what tells clients of one name apart whom their protocol tells apart.
-// Where it counts how much a client has, they are one.
+// Seat separates a client's name from the part of its identity that distinguishes its instances.
+// Limits apply to all instances together.
 const Seat = "#"
 
-// ClientOf is an identity without its seat. Before feature level 8 there are none.
+// ClientOf is an identity without its seat.
 func (s *Data) ClientOf(identity string) string {
 	if s.Level >= LevelCisco {
 		identity, _, _ = strings.Cut(identity, Seat)
@@ -30,11 +30,10 @@ func (s *Data) ClientOf(identity string) string {
 	return identity
 }
 
-// identityKey is what the keys of all sessions of a name begin with.
+// identityKey is the key prefix of an identity's sessions.
 func identityKey(sw, identity string) string { return sw + Sep + identity + Sep }
 
-// SessionsOf lists the sessions of the clients of one name, by ID. Before feature level 4 there
-// is one at most.
+// SessionsOf lists an identity's sessions by ID.
 func (s *Data) SessionsOf(sw, identity string) (list []*fsmpb.Session) {
 	for _, id := range Under(&s.identities, identityKey(sw, identity)) {
 		if o, ok := s.Sessions.Get(id); ok && o.Identity == identity {
@@ -44,7 +43,7 @@ func (s *Data) SessionsOf(sw, identity string) (list []*fsmpb.Session) {
 	return list
 }
 
-// monitorChanged keeps whose monitors there are, and on which devices.
+// monitorChanged maintains the indexes of monitors.
 func (s *Data) monitorChanged(old, m *fsmpb.Monitor) {
 	if m.GetPending() {
 		s.pendingMonitors.put(m.Switch+Sep+IDKey(m.Xref), m.Xref)
@@ -74,8 +73,7 @@ func (s *Data) monitorChanged(old, m *fsmpb.Monitor) {
 
 func watcherKey(m *fsmpb.Monitor) string { return DeviceKey(m.Switch, m.Device) + Sep + IDKey(m.Xref) }
 
-// MonitorsOf lists a session's monitors by cross reference ID, the first most of them if that
-// isn't 0. They may be changed meanwhile.
+// MonitorsOf collects a session's monitors by cross-reference ID, up to most if that is not 0.
 func (s *Data) MonitorsOf(session uint64, most int) (list []*fsmpb.Monitor) {
 	for _, xref := range Under(&s.sessionMonitors, IDKey(session)) {
 		if m, ok := s.Monitors.Get(xref); ok {
@@ -96,7 +94,8 @@ func (s *Data) PendingMonitors(sw string) (list []*fsmpb.Monitor) {
 	return list
 }
 
-// MonitorsOn yields the monitors on a device, by cross reference ID; those on everything if it is empty.
+// MonitorsOn yields the monitors on a device by cross-reference ID, or those on the whole switch if
+// device is empty.
 func (s *Data) MonitorsOn(sw, device string) iter.Seq[*fsmpb.Monitor] {
 	return func(yield func(*fsmpb.Monitor) bool) {
 		for _, xref := range Under(&s.DeviceMonitors, DeviceKey(sw, device)+Sep) {

@@ -14,9 +14,8 @@ const (
 	Hour   = 60 * Minute
 )
 
-// setting is one of the replicated limits and times: its name as operators
-// write it, its default, and the least and the most that it may be. A value of
-// zero stands for the default.
+// setting describes one replicated limit or time-out: its name, default and range. Zero selects the
+// default.
 type setting struct {
 	name            string
 	at              any // a field of Settings

@@ -18,13 +18,12 @@ func (s *Data) signOnChanged(old, o *fsmpb.SignOn) {
 	}
 }
 
-// SignOnsOf yields what keeps a DN in service.
+// SignOnsOf yields the sign-ons that keep a DN in service.
 func (s *Data) SignOnsOf(d *fsmpb.Device) iter.Seq[*fsmpb.SignOn] {
 	return Values(Under(&s.SignOns.Tree, DeviceKey(d.GetSwitch(), d.GetId())+Sep))
 }
 
-// SiteOf is the site that a device belongs to; empty: none. One that somebody has to sign on for
-// belongs to where that was done last.
+// SiteOf is a device's site, or "". A DN that needs a sign-on belongs to the site of its newest one.
 func (s *Data) SiteOf(d *fsmpb.Device) string {
 	if d.GetServiceFrom() != fsmpb.ServiceFrom_FROM_SWITCH {
 		return d.SignedOnAt
@@ -32,8 +31,8 @@ func (s *Data) SiteOf(d *fsmpb.Device) string {
 	return cmp.Or(d.GetSite(), s.Switches.At(d.GetSwitch()).GetSite())
 }
 
-// SitesOf are the sites that a call belongs to, sorted: those of its devices, now or before, and of the
-// queue or route point that it was called at or came from last.
+// SitesOf lists a call's sites in order: those of its present and former parties, and of the queue
+// or route point that was called or last redirected it.
 func (s *Data) SitesOf(c *fsmpb.Call) []string {
 	all := slices.Clone(c.Sites)
 	for _, x := range c.Connections {
@@ -76,10 +75,10 @@ func (s *Data) SiteAt(sw, device string) string {
 	return s.SiteOf(d)
 }
 
-// hasSite tells whether calls of a device may belong to a site because of what it says itself.
+// hasSite reports whether a device has a site of its own.
 func hasSite(d *fsmpb.Device) bool { return d.GetSite() != "" || d.GetSignedOnAt() != "" }
 
-// countSites keeps whether there are sites at all: nearly all clusters do without.
+// countSites maintains Sited, so that clusters without sites skip all work for them.
 func (s *Data) countSites(before, now bool) {
 	if now && !before {
 		s.Sited++
@@ -88,7 +87,7 @@ func (s *Data) countSites(before, now bool) {
 	}
 }
 
-// ownerChanged keeps which DNs a site owns.
+// ownerChanged maintains DevicesBySite.
 func (s *Data) ownerChanged(old, d *fsmpb.Device) {
 	s.countSites(hasSite(old), hasSite(d))
 	if old.GetSignedOnAt() == d.GetSignedOnAt() {
@@ -102,15 +101,16 @@ func (s *Data) ownerChanged(old, d *fsmpb.Device) {
 	}
 }
 
-// SiteOfNode is where a node runs.
+// SiteOfNode is a node's site.
 func (s *Data) SiteOfNode(id string) string { return cmp.Or(s.Nodes.At(id).GetSite(), "default") }
 
-// CutOff tells whether no node of a site can be reached: also if it has none, for somebody signed on there.
+// CutOff reports whether the leader reaches no node of a site, including a site without nodes.
 func (s *Data) CutOff(site string) bool {
 	return !Any(s.Nodes.Values(), func(n *fsmpb.Node) bool { return s.SiteOfNode(n.Id) == site && !n.CutOff })
 }
 
-// SiteLost tells whether a site has nodes and neither they nor a switch there can be reached. Switches may stand where no node is.
+// SiteLost reports whether a site has nodes, and neither they nor a switch there can be reached. A
+// site may have switches but no nodes.
 func (s *Data) SiteLost(site string) bool {
 	if s.Level >= LevelNodeLoss && Any(s.Switches.Values(), func(sw *fsmpb.Switch) bool { return sw.Site == site && sw.LinkUp }) {
 		return false
@@ -118,15 +118,15 @@ func (s *Data) SiteLost(site string) bool {
 	return s.CutOff(site) && Any(s.Nodes.Values(), func(n *fsmpb.Node) bool { return s.SiteOfNode(n.Id) == site })
 }
 
-// FirstIslandID is the first of the indexes of islands' logs, which the cluster's own never reaches.
-// An island's IDs go on from the index that it begins at, so that by an ID or a position
-// one sees whose it is. Both stay below 2^53: JSON's numbers end there.
+// FirstIslandID is the lowest log index of an island, which the cluster's log never reaches. An
+// island's IDs count on from its first index, so an ID or position shows its origin. Both stay below
+// 2^53, the limit of JSON's numbers.
 const FirstIslandID = 1 << 52
 
-// OfIsland tells whether an ID or an index is an island's.
+// OfIsland reports whether an ID or an index is an island's.
 func OfIsland(id uint64) bool { return id >= FirstIslandID }
 
-// AloneOn yields the switches that a node serves alone while it is cut off.
+// AloneOn yields the switches that a node serves as an island.
 func (s *Data) AloneOn(node string) iter.Seq[*fsmpb.Switch] {
 	return func(yield func(*fsmpb.Switch) bool) {
 		for sw := range s.Switches.Values() {
@@ -137,7 +137,7 @@ func (s *Data) AloneOn(node string) iter.Seq[*fsmpb.Switch] {
 	}
 }
 
-// IslandArriving tells whether the cluster is taking in what a node's island handed over.
+// IslandArriving reports whether the cluster is importing a node's island.
 func (s *Data) IslandArriving(node string) bool {
 	_, is := s.Deadlines.Get(DeadlineKey(fsmpb.DeadlineKind_ISLAND, node))
 	return is

@@ -59,7 +59,7 @@ type snapshotWriter struct {
 	err     error
 }
 
-// fields are the numbers that an Item has for what the state hash has other ones for.
+// fields maps the state hash's kinds to the field numbers of an Item.
 var fields = map[byte]protowire.Number{
 	tableSwitch: 1, tableLink: 2, tableNode: 3, tableDevice: 4, tableCall: 5, tableTombstone: 6, tableSession: 7, tableMonitor: 8,
 	tableIntent: 9, tableRegistration: 10, tableRoute: 11, tableDeadline: 12, kindRecord: 13, tableHeard: 20,
@@ -77,7 +77,7 @@ func (t *Table[K, V]) write(w *snapshotWriter, kind byte) {
 	}
 }
 
-// item writes an Item that holds an object, of which the encoding is there.
+// item writes an Item that holds an encoded object.
 func (w *snapshotWriter) item(kind byte, encoded []byte) {
 	w.items++
 	w.objects += hashOf(kind, encoded)
@@ -101,8 +101,8 @@ func (w *snapshotWriter) flush() {
 	}
 }
 
-// maxItem bounds the encoded size of one object of a snapshot, in bytes. Log
-// entries are bounded by 256 KiB; an object gathers from several.
+// maxItem bounds the encoded size of one object, in bytes. An object may grow over several log
+// entries of up to 256 KiB each.
 const maxItem = 16 << 20
 
 // ReadSnapshot makes a store from a Raft snapshot.
@@ -184,7 +184,7 @@ func (r *snapshotReader) read(m proto.Message) error {
 	}
 	r.buf = binary.AppendUvarint(r.buf[:0], size)
 	head := len(r.buf)
-	// Grow with what really comes, not with what the length claims.
+	// Grow with the bytes that arrive, not with the claimed length.
 	body := io.LimitedReader{R: r.r, N: int64(size)}
 	for body.N > 0 {
 		n := min(body.N, 64<<10)

@@ -36,14 +36,14 @@ func MonitorEpoch(sw *fsmpb.Switch) uint64 { return cmp.Or(sw.GetMonitorEpoch(),
 // NameEpoch is the epoch of the switch's call IDs that are valid now; 0 if it has no epoch.
 func NameEpoch(sw *fsmpb.Switch) uint64 { return cmp.Or(sw.GetNameEpoch(), sw.GetEpoch()) }
 
-// LinkUp tells whether a switch has a link that is up.
+// LinkUp reports whether a switch has a link that is up.
 func (s *Data) LinkUp(sw string) bool {
 	now := s.Switches.At(sw)
 	return now.GetEpoch() != 0 && now.GetLinkUp()
 }
 
-// LinkUsable tells whether requests can reach the switch: a link is claimed, and by
-// the leader of the present term. An earlier leader's epoch is about to end.
+// LinkUsable reports whether requests can reach the switch: the leader of the present term has
+// claimed a link. An earlier leader's epoch is about to end.
 func (s *Data) LinkUsable(sw string) bool {
 	l, ok := s.Links.Get(s.Switches.At(sw).GetLink())
 	return s.LinkUp(sw) && ok && l.Term >= s.Term
@@ -58,8 +58,8 @@ func (s *Data) Emulates(sw string) bool {
 	return s.Level >= LevelControl && protocol != "" && protocol != "csta"
 }
 
-// MonitorsAll tells whether a switch's monitor_all setting is in force: its provisioned
-// devices are monitored whether or not a client requests it.
+// MonitorsAll reports whether a switch's monitor_all setting is in force: its provisioned devices
+// are monitored whether or not a client requests it.
 func (s *Data) MonitorsAll(sw *fsmpb.Switch) bool {
 	return s.Level >= LevelMonitorAll && slices.ContainsFunc(sw.GetSettings(), func(o *fsmpb.Option) bool {
 		return o.Name == "monitor_all" && o.Value == "true"

@@ -10,21 +10,20 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Table is an ordered map of immutable objects. A copy costs one pointer and
-// stays as it was while the original goes on; the original remembers which keys
-// changed since the last state hash.
+// Table is an ordered map of immutable objects. A copy takes constant time and is unaffected by
+// later changes. The original tracks the keys that changed since they were last hashed.
 type Table[K cmp.Ordered, V Message] struct {
 	Tree[K, V]
 	key     func(V) K
-	changed func(old, now V) // keeps what is worked out from the table; either may be nil
-	dirty   map[K]struct{}   // nil in a copy
+	changed func(old, now V) // maintains the indexes; either argument may be nil
+	dirty   map[K]struct{}   // unused in a view
 }
 
 func newTable[K cmp.Ordered, V Message](key func(V) K, changed func(old, now V)) Table[K, V] {
 	return Table[K, V]{Tree: Tree[K, V]{new(btree.Map[K, V])}, key: key, changed: changed, dirty: make(map[K]struct{})}
 }
 
-// adopt takes over a copy of another table's objects.
+// adopt replaces the objects by a copy of another table's.
 func (t *Table[K, V]) adopt(from any) { t.m = from.(*Table[K, V]).m.Copy() }
 
 func (t *Table[K, V]) put(v V) {
@@ -48,7 +47,7 @@ func (t *Table[K, V]) delete(k K) {
 	}
 }
 
-// load puts an object of a snapshot; false if it isn't one of this table.
+// load stores an object of a Raft snapshot, or returns false if it belongs to another table.
 func (t *Table[K, V]) load(m proto.Message) bool {
 	v, ok := m.(V)
 	if ok {
@@ -81,8 +80,8 @@ func (w Writer[K, V]) Clear() {
 	}
 }
 
-// Tree is an ordered map. One that is no table is worked out from tables, and neither in
-// the snapshot nor in the hash.
+// Tree is an ordered map. One that is not part of a Table is an index, and is neither stored nor
+// hashed.
 type Tree[K cmp.Ordered, V any] struct{ m *btree.Map[K, V] }
 
 func (x *Tree[K, V]) clear() { x.m = new(btree.Map[K, V]) }
@@ -103,7 +102,7 @@ func (x *Tree[K, V]) equal(other any) bool {
 
 func (x *Tree[K, V]) Get(k K) (V, bool) { return x.m.Get(k) }
 
-func (x *Tree[K, V]) At(k K) V { v, _ := x.m.Get(k); return v } // zero: there is none
+func (x *Tree[K, V]) At(k K) V { v, _ := x.m.Get(k); return v } // the zero value if absent
 
 func (x *Tree[K, V]) put(k K, v V) { x.m.Set(k, v) }
 
@@ -111,7 +110,7 @@ func (x *Tree[K, V]) delete(k K) { x.m.Delete(k) }
 
 func (x *Tree[K, V]) Len() int { return x.m.Len() }
 
-// All yields everything in the order of the keys. Nothing must change meanwhile.
+// All yields the entries in key order. The tree must not change meanwhile.
 func (x *Tree[K, V]) All() iter.Seq2[K, V] { return func(y func(K, V) bool) { x.m.Scan(y) } }
 
 // Values yields the values in key order. The tree must not change meanwhile.
@@ -123,22 +122,21 @@ func (x *Tree[K, V]) First() (V, bool) {
 	return v, ok
 }
 
-// From yields what has keys that are not below k, in order.
+// From yields the entries from key k on, in order.
 func (x *Tree[K, V]) From(k K) iter.Seq2[K, V] {
 	return func(y func(K, V) bool) { x.m.Ascend(k, y) }
 }
 
-// Under yields what has keys that begin with a prefix, in order.
+// Under yields the entries whose keys have a prefix, in order.
 func Under[V any](x *Tree[string, V], prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		x.m.Ascend(prefix, func(k string, v V) bool { return strings.HasPrefix(k, prefix) && yield(k, v) })
 	}
 }
 
-// Message is a message of fsmpb. Its encoding is generated code, several times
-// faster than proto.Marshal, and gives the same bytes as that does when it is
-// deterministic. It doesn't look whether texts are UTF-8: those of the state are,
-// because they come from log entries, and ReadEntry takes no others.
+// Message is a message of fsmpb. Its generated encoder is several times faster than a deterministic
+// proto.Marshal and gives the same bytes. It does not validate UTF-8, which decoding the log entry
+// has already done.
 type Message interface {
 	proto.Message
 	SizeVT() int
@@ -149,6 +147,6 @@ type Message interface {
 func AppendEncoded(b []byte, m Message) []byte {
 	n := m.SizeVT()
 	b = slices.Grow(b, n)[:len(b)+n]
-	_, _ = m.MarshalToSizedBufferVT(b[len(b)-n:]) // fails for no message of ours
+	_, _ = m.MarshalToSizedBufferVT(b[len(b)-n:]) // cannot fail for these messages
 	return b
 }

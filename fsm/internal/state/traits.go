@@ -6,8 +6,8 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Traits: live calls are found by what a link's name can't change: the caller, whom the
-// call came from last (whom a switch may name as the caller), and the linkage IDs.
+// Traits index live calls by what does not depend on a link's call IDs: the caller, the transferring
+// party, whom a switch may name as the caller, and the linkage IDs.
 const (
 	AsCaller      = "c"
 	AsTransferrer = "p"
@@ -50,15 +50,14 @@ func traitsOf(c *fsmpb.Call) []string {
 	return list
 }
 
-// sameTraits tells whether two states of a call are found by the same.
+// sameTraits reports whether two versions of a call have the same traits.
 func sameTraits(a, b *fsmpb.Call) bool {
 	same := func(p, q *fsmpb.Party) bool { return IsDevice(p) == IsDevice(q) && (!IsDevice(p) || p.Id == q.Id) }
 	sameParties := a.Merged == b.Merged && same(a.Calling, b.Calling) && (!a.Merged || same(a.LastRedirection, b.LastRedirection))
 	return a.Switch == b.Switch && sameParties && a.Linkage == b.Linkage && slices.Equal(a.Joined, b.Joined)
 }
 
-// indexTraits keeps the traits in step with a call that changes from old to c; either may be
-// nil.
+// indexTraits updates the index when a call changes from old to c. Either may be nil.
 func (s *Data) indexTraits(old, c *fsmpb.Call) {
 	if old != nil && c != nil && sameTraits(old, c) {
 		return
@@ -75,7 +74,7 @@ func (s *Data) indexTraits(old, c *fsmpb.Call) {
 func (s *Data) CallsWithTrait(trait string) (ids []uint64) {
 	if trait != "" {
 		for k, id := range Under(&s.traits, trait+Sep) {
-			if len(k) == len(trait)+len(Sep)+idDigits { // or it is of a longer one with NUL
+			if len(k) == len(trait)+len(Sep)+idDigits { // otherwise it belongs to a longer trait that contains NUL
 				ids = append(ids, id)
 			}
 		}

@@ -19,7 +19,7 @@ func (t *Txn) NextPosition() *fsmpb.Position {
 // changed afterwards.
 func (t *Txn) Emit(r *fsmpb.Record) { t.EmitAt(r, new(fsmpb.Position)) }
 
-// EmitAt is emit with room for the position.
+// EmitAt is Emit with a Position that the caller has allocated.
 func (t *Txn) EmitAt(r *fsmpb.Record, at *fsmpb.Position) {
 	t.offset++
 	at.Index, at.Offset = t.Index, t.offset

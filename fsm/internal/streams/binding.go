@@ -9,16 +9,16 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// A relayed call binds one call ID of the switch to one of the clients'. The model proposes the
-// ID when a name first appears on a link, which is what keeps it stable across a failover. From
-// then on the binding holds whatever the model concludes, and no second name gets the same ID.
+// A relayed call binds one of the switch's call IDs to one of the clients'. The model proposes the
+// clients' ID when the switch's first appears on a link, which keeps it stable across a failover.
+// From then on the binding holds whatever the model concludes, and no second call gets the same ID.
 
 // How long a binding outlives the last connection that a stream carried, at least.
 const (
 	// lagMS is how far one monitor may lag behind another.
 	lagMS = 10 * state.Second
-	// Calls without a monitored party, which a monitor follows or a response named: while they
-	// are up, and after somebody left them.
+	// For calls without a monitored party, which a monitor follows or a response named: while they
+	// are up, and after a party has left.
 	followedMS = 4 * state.Hour
 	leavingMS  = 10 * state.Minute
 	// maxFollowed is the number of bindings from which such calls get no extra time.
@@ -43,8 +43,8 @@ func (t *Relay) edit(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedCall)) *fsm
 	return c
 }
 
-// Expire drops a binding that has outlived the model's call. A stream that still has a connection
-// there is compared with the switch.
+// Expire drops a binding that has outlived the model's call. A device whose stream still has a
+// connection in it is resynced.
 func (t *Relay) Expire(id uint64) {
 	c, ok := t.RelayedCalls.Get(id)
 	switch {
@@ -77,7 +77,7 @@ func (t *Relay) current(c *fsmpb.RelayedCall) bool {
 	return c.GetName().GetEpoch() == t.src.NameEpoch()
 }
 
-// identified reports whether all calls of an event are bound in its epoch, or named by the model.
+// identified reports whether all call IDs of an event are known in its epoch.
 func (t *Relay) identified(f *fsmpb.Fact) bool {
 	e := f.GetCall()
 	return !slices.ContainsFunc([]string{e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall()}, func(name string) bool {
@@ -90,7 +90,7 @@ func (t *Relay) knows(name string) bool {
 	return t.current(t.byCallID(name)) || t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
 }
 
-// idOf is the clients' ID for a name of the present fact's link.
+// idOf is the clients' ID for a switch's call ID on the present fact's link.
 func (t *Relay) idOf(name string, unwatched bool) uint64 {
 	if !t.Relayed(t.src.Switch) { // it was turned off while the message was on its way
 		return t.calls.Expect(t.src.Link, name, "", "")
@@ -105,7 +105,8 @@ func (t *Relay) idOf(name string, unwatched bool) uint64 {
 	return c.Id
 }
 
-// resolve finds or makes the call that a name means. e is the event whose subject it is, if any.
+// resolve finds or creates the relayed call for a switch's call ID. e, if not nil, is the event that
+// has it as its subject.
 func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	src := t.src
 	bearer := t.CallFor(src.Link.Name, name)
@@ -143,8 +144,8 @@ func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
 	return c.Id
 }
 
-// reused reports whether an event starts a new call under the name of one that is over, as the
-// model believes. A call that comes back, or a monitor that lags, keeps the ID.
+// reused reports whether the model takes an event for a new call under an ended call's ID. A call
+// that returns, or a monitor that lags, keeps the binding.
 func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) bool {
 	if e == nil || c.Model == 0 || state.Ongoing(c) || t.Calls.At(model) == nil {
 		return false
@@ -156,7 +157,8 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	return !lags && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
 }
 
-// bind gives a call a name in the present fact's epoch, and takes it from any other call.
+// bind binds a switch's call ID to a call in the present fact's epoch, and unbinds it from any
+// other.
 func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.RelayedCall {
 	src := t.src
 	named := t.current(c) && c.Name.Call == name
@@ -176,7 +178,7 @@ func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.Rel
 	})
 }
 
-// KeepCallIDs binds the names that a hot standby learnt before its epoch began.
+// KeepCallIDs binds the call IDs that a hot standby learnt before its epoch began.
 func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
 		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) {
@@ -198,8 +200,8 @@ func Unmodelled(s *state.Data, sw string) iter.Seq[*fsmpb.RelayedCall] {
 	}
 }
 
-// SwitchCallID is the switch's ID, in the present epoch, for a call ID of a client. name is empty
-// while only a snapshot can tell; known is false if there is no such call.
+// SwitchCallID is the switch's ID, in the present epoch, for a client's call ID. name is empty until
+// a snapshot identifies the call; known is false if there is no such call.
 func SwitchCallID(s *state.Data, sw string, id uint64) (name string, known bool) {
 	now := s.Switches.At(sw)
 	c, bound := s.RelayedCalls.Get(id)

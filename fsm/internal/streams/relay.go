@@ -142,8 +142,8 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 	t.deliver(f)
 }
 
-// overruled reports whether the configuration gives somebody other than the switch the say on
-// what an event reports.
+// overruled reports whether an event's service or agent state is configured to come from a source
+// other than the switch.
 func overruled(d *fsmpb.Device, f *fsmpb.Fact) bool {
 	switch f.GetFeature().GetType() {
 	case fsmpb.EventType_BACK_IN_SERVICE, fsmpb.EventType_OUT_OF_SERVICE, fsmpb.EventType_PARTIALLY_IN_SERVICE:
@@ -181,8 +181,8 @@ func (t *Relay) emitEvent(sw string, r *fsmpb.RelayedEvent, call *fsmpb.RelayedC
 	t.Emit(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Relayed{Relayed: r}})
 }
 
-// Translate gives the present fact's message the clients' call IDs; nil if it has no message.
-// unwatched says that no monitor may report on its calls.
+// Translate gives the present fact's message the clients' call IDs, or returns nil if it has no
+// message. unwatched means that its calls may have no monitored party.
 func (t *Relay) Translate(unwatched bool) *fsmpb.Verbatim {
 	v := t.verbatim
 	if v == nil {

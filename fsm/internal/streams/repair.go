@@ -63,7 +63,7 @@ func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 	}
 }
 
-// resyncWithin has a device compared with the switch after some time, at the latest.
+// resyncWithin schedules a device's resync, unless one is due earlier.
 func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
 	key := state.DeviceKey(d.Switch, d.Id)
 	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
@@ -300,8 +300,8 @@ func (t *Relay) goneFrom(call uint64, device string) *fsmpb.Connection {
 	return cmp.Or(state.ConnIn(t.Calls.At(call).GetGone(), device), state.ConnIn(t.Tombstones.At(call).GetGone(), device))
 }
 
-// Repair compares a device's stream with a snapshot that the model has just applied, and
-// synthesises the events that the stream lacks.
+// Repair compares a device's stream with a snapshot that the model has just applied, and synthesises
+// the events that the stream lacks.
 func (t *Relay) Repair(r callmodel.Comparison) {
 	key := state.DeviceKey(t.src.Switch, r.Device)
 	s, d := r.Snapshot, t.Devices.At(key)

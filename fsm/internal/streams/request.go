@@ -11,9 +11,9 @@ import (
 // response may overtake an event.
 const confirmMS = state.Second
 
-// CheckRequest is intents.check for a relayed request. The switch judges all but the call IDs, which it
-// cannot know. The request's connections, which only serve to recognise its effect, get the
-// model's IDs.
+// CheckRequest validates a relayed request and returns an operation error, or "". The switch checks
+// everything but the call IDs, which it cannot know. The request's connections, which only serve to
+// recognise its effect, get the model's IDs.
 func (t *Relay) CheckRequest(sw string, r *fsmpb.Request) string {
 	for _, id := range r.Relay.Calls {
 		if _, known := SwitchCallID(t.Data, sw, id); known {
