@@ -30,6 +30,7 @@ type recordedStep struct {
 	Entry       []byte
 	Hash        uint64 // of the state after the entry
 	Results     string
+	Reads       uint64 // readAll after the entry, or 0 if it was not recorded
 }
 
 func readRecordings(t *testing.T) (all []recording) {
@@ -84,6 +85,9 @@ func (r recording) replay() error {
 		}
 		if hash := fsmtest.LayersOf(m).Store.Hash(); hash != s.Hash || got.String() != s.Results {
 			return fmt.Errorf("entry %d gives hash %016x and results %q, want %016x and %q\n%s", s.Index, hash, &got, s.Hash, s.Results, describe(m, s, before))
+		}
+		if s.Reads != 0 && readAll(m.View()) != s.Reads {
+			return fmt.Errorf("after entry %d a reader returns something else than in the release", s.Index)
 		}
 	}
 	sum := sha256.New()
