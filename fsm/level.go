@@ -10,16 +10,17 @@ const MaxLevel = state.MaxLevel
 
 // The feature levels that callers need to know. A behaviour is off until the cluster reaches its level.
 const (
-	LevelMembers     = state.LevelMembers     // draining nodes
-	LevelOperators   = state.LevelOperators   // tokens, named clients, plans, alarms and the audit log
-	LevelSites       = state.LevelSites       // sign-on, partitioned sites and islands
-	LevelCisco       = state.LevelCisco       // call variables, and monitors on a whole switch
-	LevelGaps        = state.LevelGaps        // a gap before an epoch's first fact is reported to clients
-	LevelHolders     = state.LevelHolders     // a connection that has just taken up a session is probed too
-	LevelClock       = state.LevelClock       // log time catches up with the wall clock after an outage
-	LevelInheritance = state.LevelInheritance // a hot standby keeps monitors and call IDs with one fact
-	LevelConfirmed   = state.LevelConfirmed   // a returning client resumes from the position that it confirmed
-	LevelContinuity  = state.LevelContinuity  // a device's events have a gap unless a new connection proves that they continued
+	LevelMembers      = state.LevelMembers      // draining nodes
+	LevelOperators    = state.LevelOperators    // tokens, named clients, plans, alarms and the audit log
+	LevelSites        = state.LevelSites        // sign-on, partitioned sites and islands
+	LevelCisco        = state.LevelCisco        // call variables, and monitors on a whole switch
+	LevelGaps         = state.LevelGaps         // a gap before an epoch's first fact is reported to clients
+	LevelHolders      = state.LevelHolders      // a connection that has just taken up a session is probed too
+	LevelClock        = state.LevelClock        // log time catches up with the wall clock after an outage
+	LevelInheritance  = state.LevelInheritance  // a hot standby keeps monitors and call IDs with one fact
+	LevelConfirmed    = state.LevelConfirmed    // a returning client resumes from the position that it confirmed
+	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
+	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -41,6 +42,8 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelRelay
 	case f.GetInheritance() != nil:
 		return state.LevelInheritance
+	case len(c.GetPutToken().GetToken().GetSecrets()) > 0:
+		return state.LevelTokenSecrets
 	case c.GetChangeAlarms() != nil:
 		return state.LevelOperators
 	case f.GetEvent() != "", f.GetCall().GetRenamedFrom() != "", f.GetLost().GetDevice() != "":

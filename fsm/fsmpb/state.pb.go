@@ -780,6 +780,7 @@ type Token struct {
 	MadeMs        int64                  `protobuf:"varint,4,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`
 	EndsMs        int64                  `protobuf:"varint,5,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
 	Revoked       bool                   `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"` // kept until it would have ended: whoever shows it has a name
+	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`  // level 12: fingerprints of the cluster secrets that a node must have to accept it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -854,6 +855,13 @@ func (x *Token) GetRevoked() bool {
 		return x.Revoked
 	}
 	return false
+}
+
+func (x *Token) GetSecrets() []string {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
 }
 
 // Action is what an operator did, or wanted to. Level 6.
@@ -8225,14 +8233,15 @@ const file_state_proto_rawDesc = "" +
 	"\x11stuck_alerting_ms\x18\x0e \x01(\x03R\x0fstuckAlertingMs\x12&\n" +
 	"\x0fstuck_queued_ms\x18\x0f \x01(\x03R\rstuckQueuedMs\x12\"\n" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
-	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\"\xa6\x01\n" +
+	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\"\xc0\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\fR\x04hash\x12\x17\n" +
 	"\amade_ms\x18\x04 \x01(\x03R\x06madeMs\x12\x17\n" +
 	"\aends_ms\x18\x05 \x01(\x03R\x06endsMs\x12\x18\n" +
-	"\arevoked\x18\x06 \x01(\bR\arevoked\"\xab\x01\n" +
+	"\arevoked\x18\x06 \x01(\bR\arevoked\x12\x18\n" +
+	"\asecrets\x18\a \x03(\tR\asecrets\"\xab\x01\n" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x10\n" +

@@ -34,11 +34,20 @@ const (
 // Counts reports whether a token is neither revoked nor expired.
 func Counts(t *fsmpb.Token, nowMS int64) bool { return !t.Revoked && nowMS < t.EndsMs }
 
-// PutToken stores a new token, and removes the expired ones.
+// PutToken stores a new token and removes the expired ones, or binds a token that has no secrets yet.
 func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
+	var secrets []string
+	if t.Level >= state.LevelTokenSecrets {
+		secrets = slices.Clone(in.GetSecrets())
+	}
 	switch old, ok := t.Tokens.Get(in.GetName()); {
 	case !state.ValidName(in.GetName()):
 		return state.BadName("token", in.GetName())
+	case ok && len(secrets) > 0 && bytes.Equal(old.Hash, in.Hash):
+		if len(old.Secrets) == 0 {
+			t.tokenTable.Edit(old, func(n *fsmpb.Token) { n.Secrets = secrets })
+		}
+		return state.Result{}
 	case len(in.Hash) != tokenHash || in.Role < fsmpb.Role_READER || in.Role > fsmpb.Role_ADMIN || in.EndsMs <= t.TimeMS:
 		return state.Refuse("operation", "invalidParameterValue", "token %s needs a hash, a role and an end that is to come", in.Name)
 	case ok && bytes.Equal(old.Hash, in.Hash): // proposed again
@@ -54,7 +63,7 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	if t.Tokens.Len() >= maxTokens {
 		return state.Refuse("operation", "resourceLimitExceeded", "there are %d tokens: no more are kept", maxTokens)
 	}
-	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs})
+	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs, Secrets: secrets})
 	return state.Result{}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/machine"
 )
 
 func putToken(name, secret string, ends int64) *fsmpb.Command {
@@ -52,6 +53,25 @@ func TestTokens(t *testing.T) {
 	r.Ok(putToken("bob", "c", r.Now+10))
 	if _, ok := r.M.View().Token("ada"); ok {
 		t.Error("a token that ended is kept")
+	}
+}
+
+func TestTokenIsBoundToSecretsOnce(t *testing.T) {
+	r := fsmtest.NewStand(t)
+	bind := func(token string, secrets ...string) *fsmpb.Command {
+		c := putToken("ada", token, 0)
+		c.GetPutToken().Token.Secrets = secrets
+		return c
+	}
+	r.Ok(putToken("ada", "a", r.Now+10))
+	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelTokenSecrets - 1 })
+	r.Refused(bind("a", "early"), "operation", "invalidParameterValue")
+	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelTokenSecrets })
+	r.Refused(bind("another", "x"), "operation", "invalidParameterValue")
+	r.Ok(bind("a", "old"))
+	r.Ok(bind("a", "new"))
+	if token, _ := r.M.View().Token("ada"); !slices.Equal(token.Secrets, []string{"old"}) || !fsm.Counts(token, r.Now) {
+		t.Errorf("the token is %v", token)
 	}
 }
 

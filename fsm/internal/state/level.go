@@ -87,6 +87,9 @@ const (
 	// LevelContinuity: the active link logs standbys' probes, and a device's events have a gap unless
 	// a new connection proves that they continued.
 	LevelContinuity = 12
+
+	// LevelTokenSecrets: a token is bound to the cluster secret under which it was created.
+	LevelTokenSecrets = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
