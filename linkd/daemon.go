@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/alarms"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
@@ -75,7 +76,8 @@ type Daemon struct {
 	monitors  monitorResponses
 	compared  comparison                          // of the node's file with what the cluster has
 	shown     *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
-	inbox     *api.Inbox                          // of the operators' API, for the other nodes
+	secrets   access.Secrets
+	inbox     *api.Inbox // of the operators' API, for the other nodes
 
 	damage  string                  // why the data can't be read
 	again   context.CancelCauseFunc // ends this run, with errAnew
@@ -199,6 +201,9 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 	if d.shown, err = d.shows(); err != nil {
 		return fmt.Errorf("read what operators are to be shown: %w", err)
 	}
+	if d.secrets, err = d.followSecrets(); err != nil {
+		return err
+	}
 	d.inbox = api.NewInbox()
 	ports, err := d.open()
 	if err != nil {
@@ -260,6 +265,11 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	})
 	d.node.Duty(func(ctx context.Context, term uint64) error {
 		return logUnsyncedParties(ctx, d.node.Replica(), term, d.log.Named("resync"))
+	})
+	d.node.Duty(func(ctx context.Context, _ uint64) error {
+		d.secrets.Bind(ctx, d.node.Log(), d.node.Replica(), d.log.Named("api"))
+		<-ctx.Done()
+		return nil
 	})
 	d.node.Duty(d.alarms.Lead)
 	err = d.start(ctx, p)

@@ -67,6 +67,12 @@ func (l *lines) wait(t *testing.T, text string) {
 // startNode starts n1 of a cluster with further peers that aren't there.
 func startNode(t *testing.T, others ...string) *daemon {
 	t.Helper()
+	return startNodeWith(t, "", others...)
+}
+
+// startNodeWith adds settings to the cluster block.
+func startNodeWith(t *testing.T, settings string, others ...string) *daemon {
+	t.Helper()
 	dir := t.TempDir()
 	raft, operators, health := loopback.Address(t), loopback.Address(t), loopback.Address(t)
 	file := fmt.Sprintf(`
@@ -93,6 +99,7 @@ cluster {
     address = %q
   }
 `, dir, raft, operators, health, raft)
+	file += settings + "\n"
 	for i, address := range others {
 		file += fmt.Sprintf("  peer \"n%d\" {\n    address = %q\n  }\n", i+2, address)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/operator"
@@ -35,13 +36,13 @@ func (d *Daemon) operators(others *others) *operator.Service {
 		Links: d.linkInfos, SwitchLink: func(link string) error { return d.shift.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.shift.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite,
 		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
-		Dial: others.operator, Pin: d.pin, Logger: d.log.Named("api"),
+		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Logger: d.log.Named("api"),
 	})
 }
 
 // serveAPI answers operators.
 func (d *Daemon) serveAPI(ctx context.Context, p *ports) error {
-	guard, err := access.New(access.Options{NodeID: d.c.Node.ID, Replica: served{d}, Log: served{d}, Leaderless: func() bool { return !roleServed{d}.LeaderKnown() }, OpenToAll: d.openToAll, Metrics: d.registry, Logger: d.log.Named("api")})
+	guard, err := access.New(access.Options{NodeID: d.c.Node.ID, Replica: served{d}, Log: served{d}, Leaderless: func() bool { return !roleServed{d}.LeaderKnown() }, OpenToAll: d.openToAll, Secrets: d.secrets, Metrics: d.registry, Logger: d.log.Named("api")})
 	if err != nil {
 		return err
 	}
@@ -83,6 +84,20 @@ func (d *Daemon) pin() ([]byte, error) {
 		return nil, nil
 	}
 	return api.Pin(d.shown.Now()[0].Leaf), nil
+}
+
+// followSecrets follows the fingerprints of the cluster secrets; nil if the node has none.
+func (d *Daemon) followSecrets() (access.Secrets, error) {
+	from := d.c.Secret()
+	if from == nil {
+		return nil, nil
+	}
+	var files []string
+	if from.File != "" {
+		files = []string{from.File}
+	}
+	latest, err := tlsfiles.Follow(hclog.NewNullLogger(), from.Fingerprints, files...) // the Raft port logs each change
+	return latest.Now, err
 }
 
 // shows follows what this node shows to operators; nil if its file names nothing. Behind a certificate

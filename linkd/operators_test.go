@@ -5,8 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -113,6 +116,51 @@ func TestOperatorsFromElsewhere(t *testing.T) {
 		}
 	}
 	http.DefaultClient.CloseIdleConnections()
+}
+
+// The client verifies no key, as with curl --insecure, so only the node can reject the token.
+func TestSecretRotationInvalidatesTokens(t *testing.T) {
+	file, old, next := filepath.Join(t.TempDir(), "secret"), secret.New(), secret.New()
+	write := func(lines ...string) {
+		if err := os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(old)
+	d := startNodeWith(t, fmt.Sprintf("secret_file = %q", file))
+	d.untilReady(t)
+	create := func(name string) string {
+		r, err := d.api.CreateToken(t.Context(), &apipb.CreateTokenRequest{Name: name, Role: "admin", Days: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.Token
+	}
+	curl := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	defer curl.CloseIdleConnections()
+	responds := func(token string, want int) {
+		t.Helper()
+		q, _ := http.NewRequest(http.MethodPost, "https://"+d.operators+"/holdline.api.v1.Operator/Tokens", strings.NewReader("{}"))
+		q.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+		r, err := curl.Do(q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Body.Close(); r.StatusCode != want {
+			t.Errorf("%s, want %d", r.Status, want)
+		}
+	}
+	ada := create("ada")
+	write(next, old)
+	bob := create("bob")
+	responds(ada, http.StatusOK)
+	write(next)
+	responds(ada, http.StatusUnauthorized)
+	responds(bob, http.StatusOK)
+	if r, err := d.api.Tokens(t.Context(), new(apipb.TokensRequest)); err != nil || r.Tokens[0].State != "rotated" || r.Tokens[1].State != "valid" {
+		t.Errorf("token list: %v, %v", r, err)
+	}
+	responds(create("ada"), http.StatusOK)
 }
 
 // A certificate of its own, given to a node later, takes nobody's token away.

@@ -23,7 +23,7 @@ import (
 // Replica is the node's copy of the state.
 type Replica interface{ View() *fsm.State }
 
-// Options of a Guard. All are required.
+// Options of a Guard. All but Secrets are required.
 type Options struct {
 	NodeID  string
 	Replica Replica
@@ -33,6 +33,7 @@ type Options struct {
 	// OpenToAll tells whether whoever reaches the port may do all: nothing was given to the node
 	// by which it could know anybody.
 	OpenToAll func() bool
+	Secrets   Secrets
 	Metrics   prometheus.Registerer
 	Logger    hclog.Logger
 }
@@ -101,6 +102,7 @@ const (
 	unknown   = "unknown token"
 	revoked   = "revoked token"
 	ended     = "token ended"
+	rotated   = "secret rotated"
 	tooLittle = "role"
 )
 
@@ -109,7 +111,7 @@ func (g *Guard) still(a asker) error {
 	if a.token == nil {
 		return nil
 	}
-	if t, ok := g.o.Replica.View().TokenOf(a.token); !ok || !fsm.Counts(t, now()) {
+	if t, ok := g.o.Replica.View().TokenOf(a.token); !ok || !fsm.Counts(t, now()) || g.o.Secrets.Rotated(t) {
 		return connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("token %s counts no more", a.who))
 	}
 	return nil
@@ -135,6 +137,8 @@ func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 		return nil, g.refuse(q, revoked, t.Name, fmt.Errorf("token %s was revoked", t.Name))
 	case !fsm.Counts(t, now()):
 		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s ended at %s: linkctl token create makes a new one", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
+	case g.o.Secrets.Rotated(t):
+		return nil, g.refuse(q, rotated, t.Name, fmt.Errorf("token %s was invalidated by a secret rotation: create a new one with linkctl token create", t.Name))
 	case t.Role < max(needs.role, reader):
 		err := fmt.Errorf("token %s is for role %s, and this needs role %s", t.Name, Word(t.Role), Word(needs.role))
 		return nil, g.refuse(q, tooLittle, t.Name, err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -28,7 +29,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 		r.Health = leaderless
 		return
 	}
-	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
+	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica, s.o.Secrets) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
@@ -344,10 +345,10 @@ func (j *judgement) spares() {
 }
 
 // tokens finds those in the last tenth of their time, but 30 days before their end at most.
-func (j *judgement) tokens(r Replica) {
+func (j *judgement) tokens(r Replica, secrets access.Secrets) {
 	now := r.NowMS()
 	for t := range r.View().Tokens() {
-		if left := t.EndsMs - now; fsm.Counts(t, now) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
+		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
 			j.say("", TokenEnds.Finding(Degraded, t.Name, fmt.Sprintf("make another one for those who use it: linkctl token create --role %s NAME", word(roles, t.Role)), "token %s ends on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
 		}
 	}

@@ -214,7 +214,7 @@ func TestTokensThatEnd(t *testing.T) {
 		day: nil, 7*day - 16*time.Hour: {"week"}, 7 * day: nil, 10*day - time.Hour: nil, 334 * day: nil, 336 * day: {"year"}, 3619 * day: nil, 3621 * day: {"decade"},
 	} {
 		j := &judgement{new(apipb.StatusResponse)}
-		j.tokens(later{fixed{m}, now})
+		j.tokens(later{fixed{m}, now}, nil)
 		var got []string
 		for _, f := range j.Findings {
 			got = append(got, f.Object)

@@ -90,8 +90,10 @@ type Options struct {
 	Dial func(*fsm.Node) apipbconnect.OperatorClient
 	// Pin is what new tokens have of the key that the nodes show; nil: they show a
 	// certificate that is trusted elsewhere. It fails where tokens are of no use.
-	Pin    func() ([]byte, error)
-	Logger hclog.Logger
+	Pin func() ([]byte, error)
+	// Secrets are those to which tokens are bound.
+	Secrets access.Secrets
+	Logger  hclog.Logger
 }
 
 // Service implements apipbconnect.OperatorHandler.

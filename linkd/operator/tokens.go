@@ -33,6 +33,8 @@ func (s *Service) tokenInfo(t *fsm.Token) *apipb.TokenInfo {
 		i.State = "revoked"
 	} else if !fsm.Counts(t, time.Now().UnixMilli()) {
 		i.State = "ended"
+	} else if s.o.Secrets.Rotated(t) {
+		i.State = "rotated"
 	}
 	return i
 }
@@ -61,16 +63,22 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	if err != nil || role == 0 || q.Days == 0 || q.Days > most {
 		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("a token needs a role (reader, operator or admin) and 1 to %d days", most))
 	}
-	if _, err := s.atLevel(ctx, fsm.LevelOperators, "knows nothing of tokens"); err != nil {
+	v, err := s.atLevel(ctx, fsm.LevelOperators, "knows nothing of tokens")
+	if err != nil {
 		return nil, err
 	}
 	pin, err := s.o.Pin()
 	if err != nil {
 		return nil, api.Refused("%v", err)
 	}
+	if old, ok := v.Token(q.Name); ok && s.o.Secrets.Rotated(old) { // its name is free
+		if _, err := s.RevokeToken(ctx, connect.NewRequest(&apipb.RevokeTokenRequest{Name: q.Name})); err != nil {
+			return nil, err
+		}
+	}
 	token := api.NewToken(pin)
 	hash := sha256.Sum256(token.Secret)
-	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Hash: hash[:], EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
+	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}}); err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
 	}

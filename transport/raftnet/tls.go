@@ -86,6 +86,9 @@ func (s SecretFrom) ForOperators() ([]tls.Certificate, error) {
 // ForSIP makes the key by which the node knows what it wrote into SIP messages.
 func (s SecretFrom) ForSIP() ([]byte, error) { return made(s, secret.ForSIP) }
 
+// Fingerprints identify the secrets, in their order.
+func (s SecretFrom) Fingerprints() ([]string, error) { return made(s, secret.Fingerprints) }
+
 // made makes something of the secrets.
 func made[T any](s SecretFrom, of func(string) (T, error)) (keys T, err error) {
 	text, where := s.Text, "the cluster's secret"

@@ -25,6 +25,7 @@ const (
 	forNodes     = "holdline nodes, v1"
 	forOperators = "holdline operators, v1"
 	forBrowsers  = "holdline browsers, v1"
+	forNames     = "holdline fingerprints, v1"
 	forSIP       = "holdline sip, v1"
 )
 
@@ -75,6 +76,15 @@ func ForSIP(text string) ([]byte, error) {
 		return nil, err
 	}
 	return all[0], nil
+}
+
+// Fingerprints identify the secrets, in their order, and reveal nothing of them.
+func Fingerprints(text string) (names []string, err error) {
+	all, err := seeds(text, forNames)
+	for _, seed := range all {
+		names = append(names, hex.EncodeToString(seed[:16]))
+	}
+	return names, err
 }
 
 func edwards(seed []byte) (crypto.Signer, error) { return ed25519.NewKeyFromSeed(seed), nil }
