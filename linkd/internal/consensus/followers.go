@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"sync"
@@ -112,6 +113,11 @@ func split(q *raft.AppendEntriesRequest) (parts []*raft.AppendEntriesRequest) {
 }
 
 func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
+	// Raft brings a removed member up to date one last time. If the node has rejoined with an empty
+	// disk, it would receive the snapshot twice, each at half the speed.
+	if !t.n.isMember(id, to) {
+		return fmt.Errorf("%s at %s is no longer a member", id, to)
+	}
 	t.n.followers.update(q.Term, id, func(f *follower) { *f = follower{needs: q.LastLogIndex} })
 	err := t.Transport.InstallSnapshot(id, to, q, a, data)
 	if err != nil {
@@ -127,7 +133,6 @@ func (t transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, q *r
 // up to 10 s, and a heartbeat does not end the pause (hashicorp/vault#14153): if the other
 // follower failed in that time, nothing would commit.
 func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	member := func(s raft.Server) bool { return s.ID == id && s.Address == to }
 	for {
 		err := n.wire.AppendEntries(id, to, q, a)
 		if err == nil {
@@ -136,8 +141,12 @@ func (n *Node) appendUntilAnswered(id raft.ServerID, to raft.ServerAddress, q *r
 		n.config.Logger.Debug("append failed, retrying", "peer", id, "error", err)
 		n.followers.update(q.Term, id, func(f *follower) { *f = follower{unreachable: true} })
 		clock.Sleep(n.ctx, n.config.HeartbeatTimeout/10)
-		if !n.leads(q.Term) || !slices.ContainsFunc(n.Raft().GetConfiguration().Configuration().Servers, member) {
+		if !n.leads(q.Term) || !n.isMember(id, to) {
 			return err
 		}
 	}
+}
+
+func (n *Node) isMember(id raft.ServerID, at raft.ServerAddress) bool {
+	return slices.ContainsFunc(n.Membership().Servers, func(s raft.Server) bool { return s.ID == id && s.Address == at })
 }

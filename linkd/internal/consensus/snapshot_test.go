@@ -43,3 +43,12 @@ func TestOwnSnapshotDoesNotReplaceAnInstalledOne(t *testing.T) {
 		}
 	})
 }
+
+func TestReplacedMemberReceivesNoSnapshot(t *testing.T) {
+	withFollower(t, func(f *scripted) {
+		err := transport{f.wire, f.Node}.InstallSnapshot("l", "l/lost-disk", new(raft.InstallSnapshotRequest), new(raft.InstallSnapshotResponse), strings.NewReader(""))
+		if err == nil || !strings.Contains(err.Error(), "no longer a member") {
+			f.t.Errorf("the transfer returned %v", err)
+		}
+	})
+}
