@@ -57,7 +57,7 @@ func (src *Source) callsElsewhere(device string, like *fsmpb.Call) []*fsmpb.Call
 // unwatchedCalls lists the switch's live calls that have a deadline and no watched party.
 func (r *resync) unwatchedCalls() (ids []uint64) {
 	prefix := state.DeadlineKey(fsmpb.DeadlineKind_TOMBSTONE, "")
-	for _, d := range state.Under(&r.Deadlines.Tree, prefix) {
+	for _, d := range state.RowsUnder(&r.Deadlines, prefix) {
 		id, _ := strconv.ParseUint(d.Key, 10, 64)
 		if c, ok := r.Calls.Get(id); ok && c.Switch == r.Switch && !r.calls.HasWatchedParty(c) {
 			ids = append(ids, id)

@@ -39,7 +39,7 @@ func (t *Islands) Part(p *fsmpb.IslandPart) state.Result {
 
 // partsOf lists a node's stored parts in order.
 func (t *Islands) partsOf(node string) []*fsmpb.IslandPart {
-	return slices.Collect(state.Values(state.Under(&t.IslandParts.Tree, node+state.Sep)))
+	return slices.Collect(state.Values(state.RowsUnder(&t.IslandParts, node+state.Sep)))
 }
 
 // DropParts drops an incomplete set of parts whose node's process has exited.

@@ -31,7 +31,7 @@ func (s *Data) DevicesOf(sw string) iter.Seq[*fsmpb.Device] {
 	if sw == "" {
 		return Values(s.Devices.All())
 	}
-	return Values(Under(&s.Devices.Tree, sw+Sep))
+	return Values(RowsUnder(&s.Devices, sw+Sep))
 }
 
 // deviceChanged maintains the indexes of devices.

@@ -132,7 +132,7 @@ func (s *Data) updateGroup(sw, id string, p membership, by int) {
 
 // watchedChanged moves the devices that are wanted only while their switch is watched as a whole.
 func (s *Data) watchedChanged(sw string, watched bool) {
-	for _, d := range Under(&s.Devices.Tree, sw+Sep) {
+	for _, d := range RowsUnder(&s.Devices, sw+Sep) {
 		if d.Monitors == 0 && d.Provisioned {
 			s.regroup(sw, d.Id, membershipsOf(d, !watched), membershipsOf(d, watched))
 		}

@@ -20,7 +20,7 @@ func (s *Data) signOnChanged(old, o *fsmpb.SignOn) {
 
 // SignOnsOf yields the sign-ons that keep a DN in service.
 func (s *Data) SignOnsOf(d *fsmpb.Device) iter.Seq[*fsmpb.SignOn] {
-	return Values(Under(&s.SignOns.Tree, DeviceKey(d.GetSwitch(), d.GetId())+Sep))
+	return Values(RowsUnder(&s.SignOns, DeviceKey(d.GetSwitch(), d.GetId())+Sep))
 }
 
 // SiteOf is a device's site, or "". A DN that needs a sign-on belongs to the site of its newest one.

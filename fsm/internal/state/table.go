@@ -13,37 +13,86 @@ import (
 // Table is an ordered map of immutable objects. A copy takes constant time and is unaffected by
 // later changes. The original tracks the keys that changed since they were last hashed.
 type Table[K cmp.Ordered, V Message] struct {
-	Tree[K, V]
+	// rows holds each V as an any. The compiler instantiates all of btree.Map for every value type in
+	// every package that uses the state, so one type saves a third of their compile time.
+	rows    Tree[K, any]
 	key     func(V) K
 	changed func(old, now V) // maintains the indexes; either argument may be nil
 	dirty   map[K]struct{}   // unused in a view
 }
 
 func newTable[K cmp.Ordered, V Message](key func(V) K, changed func(old, now V)) Table[K, V] {
-	return Table[K, V]{Tree: Tree[K, V]{new(btree.Map[K, V])}, key: key, changed: changed, dirty: make(map[K]struct{})}
+	return Table[K, V]{rows: Tree[K, any]{new(btree.Map[K, any])}, key: key, changed: changed, dirty: make(map[K]struct{})}
 }
 
 // adopt replaces the objects by a copy of another table's.
-func (t *Table[K, V]) adopt(from any) { t.m = from.(*Table[K, V]).m.Copy() }
+func (t *Table[K, V]) adopt(from any) { t.rows.adopt(&from.(*Table[K, V]).rows) }
+
+func (t *Table[K, V]) fork() { t.rows.fork() }
+
+// Get returns the object with a key, if there is one.
+func (t *Table[K, V]) Get(k K) (V, bool) {
+	row, _ := t.rows.m.Get(k)
+	v, ok := row.(V)
+	return v, ok
+}
+
+// At returns the object with a key, or nil.
+func (t *Table[K, V]) At(k K) V { v, _ := t.Get(k); return v }
+
+// Len returns the number of objects.
+func (t *Table[K, V]) Len() int { return t.rows.m.Len() }
+
+// First returns the object with the lowest key.
+func (t *Table[K, V]) First() (V, bool) {
+	_, row, _ := t.rows.m.Min()
+	v, ok := row.(V)
+	return v, ok
+}
+
+// All yields the objects in key order. The table must not change meanwhile.
+func (t *Table[K, V]) All() iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { t.rows.m.Scan(func(k K, row any) bool { return yield(k, row.(V)) }) }
+}
+
+// Values is All without the keys.
+func (t *Table[K, V]) Values() iter.Seq[V] {
+	return func(yield func(V) bool) { t.rows.m.Scan(func(_ K, row any) bool { return yield(row.(V)) }) }
+}
+
+// From is All for the keys that are not below first.
+func (t *Table[K, V]) From(first K) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) {
+		t.rows.m.Ascend(first, func(k K, row any) bool { return yield(k, row.(V)) })
+	}
+}
+
+// RowsUnder yields the objects whose keys begin with a prefix, in key order.
+func RowsUnder[V Message](t *Table[string, V], prefix string) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		t.rows.m.Ascend(prefix, func(k string, row any) bool { return strings.HasPrefix(k, prefix) && yield(k, row.(V)) })
+	}
+}
 
 func (t *Table[K, V]) put(v V) {
 	k := t.key(v)
-	old, _ := t.m.Set(k, v)
+	row, _ := t.rows.m.Set(k, v)
 	t.dirty[k] = struct{}{}
 	if t.changed != nil {
+		old, _ := row.(V)
 		t.changed(old, v)
 	}
 }
 
 func (t *Table[K, V]) delete(k K) {
-	old, ok := t.m.Delete(k)
+	row, ok := t.rows.m.Delete(k)
 	if !ok {
 		return
 	}
 	t.dirty[k] = struct{}{}
 	if t.changed != nil {
 		var none V
-		t.changed(old, none)
+		t.changed(row.(V), none)
 	}
 }
 
@@ -113,16 +162,7 @@ func (x *Tree[K, V]) Len() int { return x.m.Len() }
 // All yields the entries in key order. The tree must not change meanwhile.
 func (x *Tree[K, V]) All() iter.Seq2[K, V] { return func(y func(K, V) bool) { x.m.Scan(y) } }
 
-// Values yields the values in key order. The tree must not change meanwhile.
-func (x *Tree[K, V]) Values() iter.Seq[V] { return Values(x.All()) }
-
-// First returns the value with the lowest key.
-func (x *Tree[K, V]) First() (V, bool) {
-	_, v, ok := x.m.Min()
-	return v, ok
-}
-
-// From yields the entries from key k on, in order.
+// From yields what has keys that are not below k, in order.
 func (x *Tree[K, V]) From(k K) iter.Seq2[K, V] {
 	return func(y func(K, V) bool) { x.m.Ascend(k, y) }
 }

@@ -80,7 +80,7 @@ func (t *Relay) ResyncDue(key string) {
 // Holding yields the devices of a switch whose events wait for a snapshot.
 func Holding(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
 	return func(yield func(*fsmpb.Device) bool) {
-		for _, due := range state.Under(&s.Deadlines.Tree, state.DeadlineKey(fsmpb.DeadlineKind_STREAM, sw+state.Sep)) {
+		for _, due := range state.RowsUnder(&s.Deadlines, state.DeadlineKey(fsmpb.DeadlineKind_STREAM, sw+state.Sep)) {
 			if d := s.Devices.At(due.Key); len(d.GetHeldEvents()) > 0 && !yield(d) {
 				return
 			}
