@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/transport/api"
@@ -91,7 +92,7 @@ func (d *Daemon) linkOptions(s *shift) links.Options {
 		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), Ended: d.node.Ended, Follows: g.Role().LeaderKnown,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, SkipResync: d.faults.SkipResync,
 		Survey: d.survey, Votes: d.votes, Unheard: d.node.Unheard, Nearest: d.c.Cluster.Placement != "stay", PreferredSite: d.c.Cluster.PreferredSite,
-		Password: d.c.Password, Files: d.c.Files, Vault: d.vault, Trace: d.trace,
+		Password: d.c.Password, Files: d.c.Files, MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,
 	}
 }
 

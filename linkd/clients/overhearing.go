@@ -1,6 +1,9 @@
 package clients
 
 import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
@@ -59,10 +62,36 @@ func (c *Conn) overheard(x *fsmpb.Conn) (all []Object) {
 	for _, id := range calls {
 		call, _ := v.Call(id)
 		for _, p := range call.GetConnections() {
-			if d, ok := v.Device(sw, p.Device); ok && d.Kind == fsmpb.DeviceKind_STATION {
-				all = append(all, Object{Device: d.Id})
-			}
+			all = appendStation(all, v, sw, p.Device)
 		}
 	}
 	return all
+}
+
+// appendStation adds a device if it is a monitored or provisioned station.
+func appendStation(all []Object, v *fsm.State, sw, device string) []Object {
+	if d, ok := v.Device(sw, device); ok && d.Kind == fsmpb.DeviceKind_STATION {
+		return append(all, Object{Device: d.Id})
+	}
+	return all
+}
+
+// Overhearers returns the check of whether a named client may go on listening to, or else recording,
+// a call with some devices. file has the clients of the node's file, as for Recognise.
+func Overhearers(file []Known) func(v *fsm.State, sw, client string, listens bool, devices []string) bool {
+	return func(v *fsm.State, sw, client string, listens bool, devices []string) bool {
+		setup, _ := v.Client(client)
+		if i := slices.IndexFunc(file, func(k Known) bool { return k.Name == client }); i >= 0 && v.ClientsChanged() == 0 {
+			setup = file[i].Setup()
+		}
+		right := MayRecord
+		if listens {
+			right = MayListen
+		}
+		var stations []Object
+		for _, device := range devices {
+			stations = appendStation(stations, v, sw, device)
+		}
+		return Client{Name: client, Setup: setup}.May(v, sw, right, stations...) == nil
+	}
 }

@@ -75,6 +75,8 @@ type Options struct {
 	// Files gives the paths that this node's own configuration has for a switch, by setting.
 	// May be nil.
 	Files func(sw string) map[string]string
+	// MayOverhear is checked for as long as a client listens or records. May be nil: then it may.
+	MayOverhear MayOverhear
 	// Vault keeps the secret values of relayed messages. May be nil: then clients get none.
 	Vault *vault.Vault
 	// Mark notes a step of a takeover of a switch.

@@ -80,7 +80,7 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 		Password: func() (string, error) { return l.m.o.Password(c.Switch) },
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
-	own.Relay = &linkRelay{l: l}
+	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)
 	}

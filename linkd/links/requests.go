@@ -146,7 +146,11 @@ func (r *requests) order(v *fsm.State, i *fsm.Intent) (*driver.Order, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &driver.Order{Request: i.Request, First: first, Second: second}, nil
+	client, err := overhearer(v, i)
+	if err != nil {
+		return nil, err
+	}
+	return &driver.Order{Request: i.Request, First: first, Second: second, Client: client}, nil
 }
 
 // name is a connection as the switch names it on this link.

@@ -32,7 +32,10 @@ func (c *Conn) heartbeat(passed func(error)) error {
 		limit := quiet
 		if c.Sink == nil {
 			limit += silent
+		} else {
+			c.guardTaps()
 		}
+		c.missing.check(time.Now())
 		stalled = time.Since(c.heard) >= limit
 		if time.Since(c.listed) >= membersEvery {
 			c.lookAtMembers()

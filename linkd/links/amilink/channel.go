@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ type channel struct {
 	phone      bool   // device is the endpoint's own, not the number of an external party
 	preset     bool   // it had a caller ID when it was first seen
 	callerName string
+	home       string // its endpoint's context; empty if it was first seen in a list
+	restricted bool   // its transfer context is noTransfer
 	exten      string // that it dialled
 	desc       string // Asterisk's state of it, as ChannelStateDesc
 	dialled    bool   // Asterisk called it
@@ -45,9 +48,10 @@ type channel struct {
 	agent      string   // whose call from a queue it is
 	call       *call    // nil: it has left its call
 
-	visit             *visit     // its stay at the route point in queue
-	swapped           bool       // it is double, and back in the call that it consulted from
-	listens           bool       // it is a supervisor's, and hears its call without a bridge
+	visit             *visit // its stay at the route point in queue
+	swapped           bool   // it is double, and back in the call that it consulted from
+	listens           bool   // it is a supervisor's, and hears its call without a bridge
+	tap               tap
 	records, recorded *recording // that it makes, and that is made of it
 }
 
@@ -127,6 +131,15 @@ func (p *picture) reaches(c *channel) map[*channel]bool {
 		}
 	}
 	return found
+}
+
+// connected lists the channels of c's call, and those that Asterisk has already joined to it.
+func (p *picture) connected(c *channel) []*channel {
+	found := p.reaches(c)
+	for _, x := range c.call.members() {
+		found[x] = true
+	}
+	return sortedByAge(slices.Collect(maps.Keys(found)))
 }
 
 // leavesOthers tells whether somebody else of c's call talks on where c isn't any more.

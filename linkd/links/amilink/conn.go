@@ -28,6 +28,7 @@ type Conn struct {
 	facts    []*fsmpb.Fact // that the picture just told
 	kept     kept
 	deaf     deaf
+	missing  missingEvents
 	making   map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
 	names    directory
 	denied   atomic.Pointer[string] // the permissions that the user lacks
@@ -35,6 +36,9 @@ type Conn struct {
 	turns    map[string]chan struct{} // by call: closed when its last script has ended
 	watchers []*watcher
 	started  chan struct{} // closed when the last request has taken its place; only for Serve's goroutine
+	enforced chan struct{} // closed when the last actions of enforce are written
+
+	guarded map[string]*guardedTap // by Uniqueid
 
 	reading, next *reading // of the lists: the one under way, and the one that waits for it
 	round         round
@@ -51,6 +55,7 @@ func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
 	c := &Conn{
 		Line: driver.NewLine(l.Limits), monitors: driver.NewMonitors(), o: l, own: own, log: l.Logger.With("link", l.Name), client: client,
 		making: make(map[string]func(bool)), turns: make(map[string]chan struct{}), names: newDirectory(l.State, own),
+		guarded: make(map[string]*guardedTap),
 	}
 	if l.Relay != nil {
 		c.names.keep = l.Relay.Keep
@@ -70,6 +75,8 @@ func (c *Conn) Lead(sink driver.Sink) {
 			for _, f := range c.kept.left(c.o.State) {
 				c.Tell(f)
 			}
+			clear(c.guarded)
+			c.guardTaps()
 		}
 		c.wake()
 	})
@@ -134,6 +141,9 @@ func (c *Conn) event(m *ami.Message) {
 	case "Shutdown":
 		c.End(errors.New("the PBX shuts down"))
 	}
+	if !c.listed.IsZero() {
+		c.missing.event(c.picture, m, c.heard)
+	}
 	c.facts = nil
 	c.picture.event(m)
 	numbered(c.facts, m)
@@ -145,6 +155,8 @@ func (c *Conn) event(m *ami.Message) {
 	for _, f := range c.facts {
 		c.Tell(f)
 	}
+	c.guardTapsAfter(m)
+	c.guardTransfers(m)
 	c.watch()
 }
 
@@ -207,6 +219,9 @@ func (c *Conn) Info() driver.Info {
 	}
 	if c.deaf.is.Load() {
 		n.Lacks = "Asterisk tells nothing of queues and agents: give its user read = agent, and restart the link on each node"
+	}
+	if missing := c.missing.report.Load(); missing != nil {
+		n.Lacks = *missing
 	}
 	return n
 }

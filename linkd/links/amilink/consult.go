@@ -27,10 +27,15 @@ func (r *request) consult() error {
 		return err
 	}
 	var first *call
+	var restrict []ami.Action
 	if r.InTurn(func() {
-		if first = c.call; r.picture.held(c) != nil || c.held || r.picture.waits(c) {
+		switch first = c.call; {
+		case r.picture.held(c) != nil || c.held || r.picture.waits(c):
 			err = errWrongState
+		case c.restricted && !r.picture.trusted(c): // Atxfer would lift the restriction
+			err = errNoFeature
 		}
+		restrict = r.picture.restrictTransfers(first)
 	}); err != nil {
 		return err
 	}
@@ -41,8 +46,11 @@ func (r *request) consult() error {
 	case err != nil:
 		return err
 	case !strings.Contains(features, "T"):
-		r.log.Warn("consultation refused: the channel may not transfer; give Dial and Queue the options tT", "intent", r.intent)
+		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.intent)
 		return errNoFeature
+	}
+	if err := r.do(restrict...); err != nil {
+		return err
 	}
 	set, _ := r.assignments()
 	for _, v := range set {

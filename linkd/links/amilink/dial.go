@@ -19,6 +19,7 @@ func (p *picture) newChannel(m *ami.Message) {
 		return
 	}
 	p.learn(c)
+	c.home = strings.Clone(m.Get("Context"))
 	if !c.caller {
 		c.exten = address(m.Get("Exten"))
 	}

@@ -14,6 +14,8 @@
 // (makecall.go): a second one with the same ID isn't made while the first lives. Requests of several
 // steps are scripts (script.go). Route points (routepoint.go, routing.go), recording and listening
 // (overhear.go) rely on docs/deploy/asterisk/holdline.conf, which reports in channel variables.
+// The active link bars transfers by external parties (transferrights.go), and mutes listeners and
+// recordings that exceed their client's rights (taps.go).
 //
 // It never chooses a link, decides what is monitored or asked, or repeats a request that may have
 // been obeyed. It knows neither what phones do by themselves, such as a conference inside one, nor

@@ -97,6 +97,7 @@ func (p *picture) hangup(m *ami.Message) {
 	}
 	p.endRecording(c)
 	delete(p.channels, c.id)
+	delete(p.taps, c.id)
 	p.over[c.id] = true
 	p.forgetLater(overFor, func() { delete(p.over, c.id) })
 	p.leaveBridge(c)

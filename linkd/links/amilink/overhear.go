@@ -22,7 +22,8 @@ type recording struct {
 	name     string
 	recorder *channel
 	of       *channel
-	paused   bool
+	paused   bool // by a client
+	runs     bool // as last reported: neither paused nor muted
 }
 
 func (p *picture) recorderStep(c *channel, value string) {
@@ -30,20 +31,27 @@ func (p *picture) recorderStep(c *channel, value string) {
 	if len(f) != 3 || p.channels[f[1]] == nil {
 		return
 	}
-	paused := f[0] == "paused"
 	if c.records == nil {
 		of := p.channels[f[1]]
-		c.records = &recording{name: strings.Clone(f[2]), recorder: c, of: of, paused: !paused}
+		c.records = &recording{name: strings.Clone(f[2]), recorder: c, of: of}
 		of.recorded = c.records
+		p.startTap(c, of)
 	}
-	if c.records.paused == paused {
+	c.records.paused = f[0] == "paused"
+	p.recordingChanged(c.records)
+}
+
+// recordingChanged reports that a recording has started, paused or resumed, if it has.
+func (p *picture) recordingChanged(x *recording) {
+	runs := !x.paused && x.recorder.tap.muted != "yes"
+	if runs == x.runs {
 		return
 	}
-	typ := fsmpb.EventType_RECORD
-	if c.records.paused = paused; paused {
-		typ = fsmpb.EventType_SUSPEND_RECORD
+	typ := fsmpb.EventType_SUSPEND_RECORD
+	if x.runs = runs; runs {
+		typ = fsmpb.EventType_RECORD
 	}
-	p.tellRecording(c.records, typ)
+	p.tellRecording(x, typ)
 }
 
 // endRecording reports the end of the recording that a channel makes, or that is made of it.
@@ -63,15 +71,19 @@ func (p *picture) tellRecording(x *recording, typ fsmpb.EventType) {
 // listens makes a supervisor a party of the call of the channel that it listens to.
 func (p *picture) listens(c *channel, id string) {
 	target := p.channels[id]
-	if target == nil || target.call == nil || target.call == c.call {
+	if target == nil || c.listens { // it returns to ChanSpy after it was muted
+		return
+	}
+	if p.startTap(c, target); target.call == nil || target.call == c.call {
 		return
 	}
 	c.listens, c.caller, c.answered = true, false, true
 	p.confer(target.call, c.call, target.device)
 }
 
-func targetOf(c *channel) []ami.Header {
-	return []ami.Header{{Key: "HOLDLINE_TARGET", Value: c.name}, {Key: "HOLDLINE_TARGET_ID", Value: c.id}}
+// tapOn returns the variables of a channel that is to overhear c.
+func (r *request) tapOn(c *channel, more ami.Header) []ami.Header {
+	return []ami.Header{{Key: "HOLDLINE_TARGET", Value: c.name}, {Key: "HOLDLINE_TARGET_ID", Value: c.id}, {Key: clientVariable, Value: r.Client}, more}
 }
 
 func (r *request) record() error {
@@ -91,7 +103,7 @@ func (r *request) record() error {
 	}
 	name := r.channelID()
 	r.result.Option = name
-	a := originateAction(name, "Local/s@"+recordContext+"/n", recordContext, "idle", append(targetOf(c), ami.Header{Key: "HOLDLINE_NAME", Value: name}))
+	a := originateAction(name, "Local/s@"+recordContext+"/n", recordContext, "idle", r.tapOn(c, ami.Header{Key: "HOLDLINE_NAME", Value: name}))
 	return r.until(a, func() bool {
 		if c.recorded == nil && r.picture.over[name] {
 			r.result = refuse("systemResourceAvailibility", "resourceOutOfService") // a module is missing
@@ -118,12 +130,20 @@ func (r *request) muteRecording() error {
 	if err != nil {
 		return err
 	}
-	mute, state := "0", "on"
-	if r.Request.Service == fsmpb.Service_SUSPEND_RECORDING {
-		mute, state = "1", "paused"
+	mute, state := true, "paused"
+	if r.Request.Service == fsmpb.Service_RESUME_RECORDING {
+		state = "on"
+		r.InTurn(func() { mute = r.barred(x.recorder) })
 	}
-	return r.do(ami.NewAction("MixMonitorMute", "Channel", x.recorder.id, "Direction", "both", "State", mute),
-		setvar(x.recorder.id, recordingVariable, state+","+x.of.id+","+x.name))
+	return r.do(muteRecorder(x.recorder, mute), setvar(x.recorder.id, recordingVariable, state+","+x.of.id+","+x.name))
+}
+
+func muteRecorder(recorder *channel, mute bool) ami.Action {
+	state := "0"
+	if mute {
+		state = "1"
+	}
+	return ami.NewAction("MixMonitorMute", "Channel", recorder.id, "Direction", "both", "State", state)
 }
 
 func (r *request) stopRecording() error {
@@ -160,5 +180,5 @@ func (r *request) listen() error {
 	if !dialable(shows) { // a caller chooses its own number
 		shows = ""
 	}
-	return r.ring(joins, shows, listenContext, mode, targetOf(c))
+	return r.ring(joins, shows, listenContext, mode, r.tapOn(c, ami.Header{Key: modeVariable, Value: mode}))
 }

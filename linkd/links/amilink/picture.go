@@ -14,6 +14,7 @@ type picture struct {
 	tell func(*fsmpb.Fact)
 
 	channels map[string]*channel // by Uniqueid
+	taps     map[string]*channel // those that overhear another, by Uniqueid
 	bridges  map[string][]*channel
 	calls    map[string]*call     // by name
 	over     map[string]bool      // channels that ended a moment ago
@@ -34,7 +35,7 @@ func newPicture(names directory, tell func(*fsmpb.Fact)) *picture {
 	return &picture{
 		directory: names, tell: tell, channels: make(map[string]*channel), bridges: make(map[string][]*channel), calls: make(map[string]*call),
 		over: make(map[string]bool), merging: make(map[string]int), agents: make(map[string]*agent), members: make(map[memberKey]string),
-		queues: make(map[string]bool), dial: make(map[string]string), away: make(map[string]bool),
+		queues: make(map[string]bool), dial: make(map[string]string), away: make(map[string]bool), taps: make(map[string]*channel),
 	}
 }
 

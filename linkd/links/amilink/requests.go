@@ -209,7 +209,8 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	}
 	goTo := func(name string, on *channel) []ami.Action {
 		r.check = new(ami.NewAction("Getvar", "Channel", on.id, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
-		return append(r.setVariables(on.call), ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", exten, "Priority", "1"))
+		move := ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", exten, "Priority", "1")
+		return append(slices.Concat(r.setVariables(on.call), r.picture.restrictTransfers(on.call)), move)
 	}
 	for _, s := range []string{exten, q.Device, q.Group} {
 		if !dialable(s) {

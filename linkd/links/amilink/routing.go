@@ -74,7 +74,9 @@ func (r *request) command(next string, prepare func(channel string) error) error
 	var data []ami.Action
 	if r.InTurn(func() {
 		if c = r.waiter(); c != nil {
-			v, data = c.visit, r.setVariables(c.call)
+			if v, data = c.visit, r.setVariables(c.call); next == "select" {
+				data = append(data, r.picture.restrictTransfers(c.call)...)
+			}
 		}
 	}); c == nil {
 		return gone

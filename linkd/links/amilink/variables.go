@@ -15,7 +15,8 @@ import (
 
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	return strings.Join(append([]string{"CHANNEL(onhold)", stateVariable, recordingVariable, listeningVariable}, own.Variables.Items()...), ",")
+	reports := []string{"CHANNEL(onhold)", stateVariable, transferVariable, recordingVariable, listeningVariable}
+	return strings.Join(slices.Concat(reports, tapVariables, own.Variables.Items()), ",")
 }
 
 // variable is a variable's value in a row of the channel list.
@@ -42,6 +43,10 @@ func (p *picture) varSet(m *ami.Message) {
 		if c.visit != nil && value != "" {
 			c.visit.digits = strings.Clone(value)
 		}
+	case transferVariable:
+		c.restricted = value == noTransfer
+	case clientVariable, modeVariable, mutedVariable:
+		p.tapVariable(c, name, strings.Clone(value))
 	case recordingVariable:
 		p.recorderStep(c, value)
 	case listeningVariable:
@@ -56,9 +61,14 @@ func (p *picture) varSet(m *ami.Message) {
 // listedState takes the variables of a row of the channel list, once the calls are put together.
 func (p *picture) listedState(m *ami.Message) {
 	c := p.channels[m.Get("Uniqueid")]
+	c.restricted = variable(m, transferVariable) == noTransfer
 	p.listedVisit(c, m)
+	for _, name := range tapVariables {
+		p.tapVariable(c, name, strings.Clone(variable(m, name)))
+	}
 	p.recorderStep(c, variable(m, recordingVariable))
-	if target := p.channels[variable(m, listeningVariable)]; target != nil && m.Get("Application") == "ChanSpy" {
+	if target := p.channels[variable(m, listeningVariable)]; target != nil && (m.Get("Application") == "ChanSpy" || c.tap.muted != "") {
+		p.startTap(c, target)
 		c.listens, c.caller, c.answered = true, false, true
 		p.join(c, target)
 	}

@@ -151,6 +151,8 @@ type Order struct {
 	Request *fsmpb.Request
 	// First and Second are Request's connections in the names of this link.
 	First, Second *fsmpb.SwitchConn
+	// Client names the client of a request to record or listen.
+	Client string
 	// Secret is what travelled beside the log.
 	Secret secret.Secret
 	// Calls are this link's IDs for the calls of a relayed request, in the order of Request.Relay.

@@ -113,6 +113,8 @@ type Link struct {
 	Trace *trace.Source
 	// Files are the paths that this node's own configuration gives for the switch, by setting.
 	Files map[string]string
+	// MayOverhear reports whether a client may listen to, or else record, a call with some devices.
+	MayOverhear func(client string, listens bool, devices []string) bool
 	// Relay is for a driver that relays messages. Nil: it relays none.
 	Relay Relay
 }

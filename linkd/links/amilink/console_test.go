@@ -1,0 +1,172 @@
+package amilink
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// console is an active link to a scripted Asterisk, which accepts every action and sends the
+// events that a test plays. It needs a synctest bubble.
+type console struct {
+	t    *testing.T
+	conn *Conn
+	out  chan string
+
+	mu        sync.Mutex
+	actions   []string // on channels, with the values of their headers
+	facts     []*fsmpb.Fact
+	values    map[string]string // of Getvar, by channel and name
+	forbidden []string          // devices that no client may overhear
+}
+
+func newConsole(t *testing.T) *console {
+	k := &console{t: t, out: make(chan string, 1024), values: make(map[string]string)}
+	here, there := net.Pipe()
+	var work sync.WaitGroup
+	k.out <- "Asterisk Call Manager/11.0.0\r\n"
+	work.Go(func() {
+		for text := range k.out {
+			_, _ = io.WriteString(there, text)
+		}
+	})
+	work.Go(func() {
+		defer close(k.out)
+		for in := ami.NewReader(there); ; {
+			m, err := in.Read()
+			if err != nil {
+				return
+			}
+			k.obey(m)
+		}
+	})
+	conn, err := open(t.Context(), &driver.Link{
+		Name: "a", Logger: hclog.NewNullLogger(), State: recordedState{}, Password: func() (string, error) { return "x", nil },
+		Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: silent},
+		Dial:   func(context.Context, string) (net.Conn, error) { return here, nil },
+		MayOverhear: func(_ string, _ bool, devices []string) bool {
+			k.mu.Lock()
+			defer k.mu.Unlock()
+			return !slices.ContainsFunc(devices, func(d string) bool { return slices.Contains(k.forbidden, d) })
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		conn.Close()
+		work.Wait()
+	})
+	k.conn = conn.(*Conn)
+	conn.Lead(k)
+	return k
+}
+
+func (k *console) obey(m *ami.Message) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	action, channel := m.Get("Action"), m.Get("Channel")
+	k.out <- fmt.Sprintf("Response: Success\r\nActionID: %s\r\nValue: %s\r\n\r\n", m.Get("ActionID"), k.values[channel+" "+m.Get("Variable")])
+	switch action {
+	case "Login":
+		k.out <- "Event: FullyBooted\r\nTimestamp: 1.000000\r\n\r\n"
+	case "Setvar":
+		k.out <- fmt.Sprintf("Event: VarSet\r\nUniqueid: %s\r\nVariable: %s\r\nValue: %s\r\n\r\n", channel, m.Get("Variable"), m.Get("Value"))
+	}
+	if channel != "" && action != "Getvar" {
+		var words []string
+		for _, h := range m.Headers {
+			if h.Key != "ActionID" {
+				words = append(words, h.Value)
+			}
+		}
+		k.actions = append(k.actions, strings.Join(words, " "))
+	}
+}
+
+// play sends events, and lets the link act on each.
+func (k *console) play(events ...*ami.Message) {
+	for _, m := range events {
+		var text strings.Builder
+		for _, h := range m.Headers {
+			text.WriteString(h.Key + ": " + h.Value + "\r\n")
+		}
+		k.out <- text.String() + "\r\n"
+		synctest.Wait()
+	}
+}
+
+// playUntil plays events up to the first of a type for a channel with a prefix, and returns the rest.
+func (k *console) playUntil(events []*ami.Message, typ, channel string) []*ami.Message {
+	k.t.Helper()
+	i := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == typ && strings.HasPrefix(m.Get("Channel"), channel) })
+	if i < 0 {
+		k.t.Fatalf("no %s for %s", typ, channel)
+	}
+	k.play(events[:i+1]...)
+	return events[i+1:]
+}
+
+// send plays one event, given as its headers.
+func (k *console) send(headers ...string) {
+	k.t.Helper()
+	m, err := ami.Parse(strings.Join(headers, "\r\n"))
+	if err != nil {
+		k.t.Fatal(err)
+	}
+	k.play(m)
+}
+
+func (k *console) set(channel, name, value string) {
+	k.send("Event: VarSet", "Uniqueid: "+channel, "Variable: "+name, "Value: "+value)
+}
+
+func (k *console) request(service fsmpb.Service, call, device, to string) {
+	k.conn.Execute(1, func() (*driver.Order, error) {
+		return &driver.Order{Request: &fsmpb.Request{Service: service, Destination: to}, First: &fsmpb.SwitchConn{Call: call, Device: device}}, nil
+	}, func(error) {})
+	synctest.Wait()
+}
+
+// expect checks the actions since the last check.
+func (k *console) expect(when string, want ...string) {
+	k.t.Helper()
+	synctest.Wait()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !slices.Equal(k.actions, want) {
+		k.t.Errorf("%s: actions %q, want %q", when, k.actions, want)
+	}
+	k.actions = nil
+}
+
+func (k *console) forbid(devices ...string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.forbidden = devices
+}
+
+func (k *console) Fact(f *fsmpb.Fact)   { k.facts = append(k.facts, f) }
+func (k *console) Last() uint64         { return uint64(len(k.facts)) }
+func (k *console) Settled(f func(bool)) { f(true) }
+
+// recordedState monitors the devices of the recorded PBX, and has no calls.
+type recordedState struct{ driver.State }
+
+func (recordedState) Wanted(device string) bool           { return everybody.wanted(device) }
+func (recordedState) Kind(device string) fsmpb.DeviceKind { return everybody.kind(device) }
+func (recordedState) Aliases(string) []string             { return nil }
+func (recordedState) Parts(string) []driver.Part          { return nil }
+func (recordedState) Led() (uint64, bool)                 { return 1, false }
+func (recordedState) Compared(uint64) bool                { return false }

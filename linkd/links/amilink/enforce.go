@@ -1,0 +1,29 @@
+package amilink
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// enforce writes actions that no client requested, after those of earlier calls and ahead of the
+// request queue. It must be called in turn. failed runs in turn for each action that Asterisk
+// refuses, unless its channel has hung up.
+func (c *Conn) enforce(failed func(error), actions ...ami.Action) {
+	earlier, written := c.enforced, make(chan struct{})
+	c.enforced = written
+	c.Go(func() {
+		defer close(written)
+		if earlier != nil {
+			<-earlier
+		}
+		for _, a := range actions {
+			_ = c.ask(a, func(_ ami.Answer, err error) { // a failed write ends the connection
+				if errors.Is(err, ami.ErrRefused) && !strings.Contains(err.Error(), "No such channel") {
+					failed(err)
+				}
+			})
+		}
+	})
+}

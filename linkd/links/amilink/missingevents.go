@@ -1,0 +1,99 @@
+package amilink
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// AMI shows neither disabledevents nor eventfilter, and the fence proves only that VarSet arrives.
+// Other events imply a call event at the same moment, though. An event type is missing if such
+// evidence has no event of that type, for any channel, within evidenceSpan of it.
+const evidenceSpan = 2 * time.Second
+
+// callEventTypes are the types that are checked.
+var callEventTypes = []string{"Newchannel", "Newstate", "DialBegin", "DialEnd", "BridgeEnter", "BridgeLeave", "Hangup"}
+
+// missingEvents finds the call events that Asterisk does not send. Only report may be read out of turn.
+type missingEvents struct {
+	last    map[string]time.Time // by type: when it last arrived
+	implied map[string]time.Time // by type: its first evidence since then
+	report  atomic.Pointer[string]
+}
+
+// event takes an event before the picture does.
+func (e *missingEvents) event(p *picture, m *ami.Message, now time.Time) {
+	if e.last == nil {
+		e.last, e.implied = make(map[string]time.Time), make(map[string]time.Time)
+	}
+	if i := slices.Index(callEventTypes, m.Event()); i >= 0 {
+		e.last[callEventTypes[i]] = now
+		delete(e.implied, callEventTypes[i])
+	}
+	for _, typ := range callEventTypes {
+		if now.Sub(e.last[typ]) > evidenceSpan && e.implied[typ].IsZero() && p.implies(m, typ) {
+			e.implied[typ] = now
+		}
+	}
+}
+
+// check updates the report.
+func (e *missingEvents) check(now time.Time) {
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(e.implied)), func(typ string) bool { return now.Sub(e.implied[typ]) <= evidenceSpan })
+	if len(missing) == 0 {
+		e.report.Store(nil)
+		return
+	}
+	e.report.Store(new("Asterisk has calls but sends no " + strings.Join(missing, ", ") +
+		" events: remove them from disabledevents and eventfilter in manager.conf, give the user read = call, and restart the link on each node"))
+}
+
+// implies reports whether an event is evidence for one of another type that the picture lacks.
+func (p *picture) implies(m *ami.Message, typ string) bool {
+	if m.Event() == "DeviceStateChange" {
+		return p.deviceImplies(m, typ)
+	}
+	id := m.Get("Uniqueid")
+	if m.Get("ChannelStateDesc") == "" || p.over[id] || endpointOf(m.Get("Channel")) == "" {
+		return false
+	}
+	c := p.channels[id]
+	sets := func(name string) bool {
+		return m.Event() == "VarSet" && m.Get("Variable") == name && m.Get("Value") != ""
+	}
+	switch typ {
+	case "Newchannel":
+		return c == nil
+	case "Newstate":
+		return c != nil && c.desc != "Up" && m.Get("ChannelStateDesc") == "Up"
+	case "DialBegin":
+		return c != nil && !c.dialled && !c.listed && c.desc == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
+	case "DialEnd":
+		return sets("DIALEDPEERNAME")
+	case "BridgeEnter":
+		return c != nil && c.bridge == "" && sets("BRIDGEPEER")
+	case "BridgeLeave":
+		return c != nil && c.bridge != "" && m.Event() == "Hangup"
+	}
+	return false
+}
+
+// deviceImplies is implies for a phone's state: one that is in use has a channel, and an idle one has none.
+func (p *picture) deviceImplies(m *ami.Message, typ string) bool {
+	state := m.Get("State")
+	busy, idle := typ == "Newchannel" && (state == "INUSE" || state == "RINGING"), typ == "Hangup" && state == "NOT_INUSE"
+	endpoint, isSIP := strings.CutPrefix(m.Get("Device"), "PJSIP/")
+	if !isSIP || !busy && !idle {
+		return false
+	}
+	for _, c := range p.channels {
+		if c.endpoint == endpoint && (busy || c.desc == "Up") {
+			return idle
+		}
+	}
+	return busy
+}

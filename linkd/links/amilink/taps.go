@@ -1,0 +1,191 @@
+package amilink
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// A tap follows its target's channel into consultations and conferences, so the right that its client
+// had at the start does not last. The leader mutes a tap while its client may not overhear a party.
+// Client and muting are channel variables, and so survive a failover.
+const (
+	clientVariable = "HOLDLINE_CLIENT" // the client that requested the tap
+	modeVariable   = "HOLDLINE_MODE"   // silent or active
+	mutedVariable  = "HOLDLINE_MUTED"  // yes or no; unset until the tap is first muted
+)
+
+var tapVariables = []string{clientVariable, modeVariable, mutedVariable}
+
+// tap is the part of a recorder's or a supervisor's channel that overhears another channel.
+type tap struct {
+	target *channel // nil until ChanSpy starts
+	client string   // empty: an earlier release started it
+	mode   string   // a supervisor's extension in listenContext
+	muted  string   // the value of mutedVariable
+}
+
+// muting is the state that a tap must have.
+type muting struct {
+	barred bool // its client may not overhear a party
+	paused bool // a client has suspended the recording
+	ended  bool // its target has hung up
+}
+
+// guardedTap is a tap whose muting this link has written since it became active.
+type guardedTap struct {
+	muting
+	refused bool      // it must be written again
+	allowed time.Time // since when it is muted without need; zero: it is not
+}
+
+// tapVariable takes one of the variables of a tap.
+func (p *picture) tapVariable(c *channel, name, value string) {
+	switch name {
+	case clientVariable:
+		c.tap.client = value
+	case modeVariable:
+		c.tap.mode = value
+	case mutedVariable:
+		if c.tap.muted = value; c.records != nil {
+			p.recordingChanged(c.records)
+		}
+	}
+}
+
+func (p *picture) startTap(c, target *channel) {
+	c.tap.target, p.taps[c.id] = target, c
+}
+
+// audible lists the devices that a tap on a channel can carry: the parties of its call, also those
+// that still ring, and of the calls that its phone mixes in.
+func (c *Conn) audible(target *channel) (devices []string) {
+	p := c.picture
+	channels := p.connected(target)
+	for _, part := range c.o.State.Parts(target.device) {
+		for _, x := range p.calls[part.Tracking[0]].members() {
+			if x.device == target.device && x != target && x.talks() && !x.held && !target.held {
+				channels = append(channels, p.connected(x)...)
+			}
+		}
+	}
+	for _, x := range p.taps {
+		if x.listens && slices.Contains(channels, x.tap.target) {
+			devices = append(devices, x.device)
+		}
+	}
+	for _, x := range channels {
+		if !x.wire() {
+			devices = append(devices, x.device)
+		}
+	}
+	return devices
+}
+
+// barred reports whether a tap's client may not overhear its target now.
+func (c *Conn) barred(x *channel) bool {
+	return x.tap.client != "" && !c.o.MayOverhear(x.tap.client, x.records == nil, c.audible(x.tap.target))
+}
+
+// changesAudience has the events after which a tap may carry other parties, or need other muting.
+var changesAudience = map[string]bool{
+	"DialBegin": true, "BridgeEnter": true, "BridgeLeave": true, "Hangup": true, "Hold": true, "Unhold": true,
+	"Pickup": true, "UnParkedCall": true, "AttendedTransfer": true, "BlindTransfer": true,
+}
+
+// guardTapsAfter checks the taps that an event may concern. It must be called in turn, on the active link.
+func (c *Conn) guardTapsAfter(m *ami.Message) {
+	if len(c.picture.taps) == 0 {
+		return
+	}
+	if name := m.Get("Variable"); !changesAudience[m.Event()] && name != recordingVariable && name != listeningVariable {
+		return
+	}
+	near := make(map[string]bool)
+	if x := c.picture.channels[cmp.Or(m.Get("Uniqueid"), m.Get("DestUniqueid"))]; x != nil {
+		for _, y := range c.picture.connected(cmp.Or(x.tap.target, x)) {
+			near[y.device] = true
+		}
+	}
+	for id, x := range c.picture.taps {
+		if near[x.tap.target.device] || c.guarded[id] != nil && c.guarded[id].barred {
+			c.guardTap(x)
+		}
+	}
+}
+
+// guardTaps checks every tap, because rights change without an event, and repeats refused actions.
+// It must be called in turn, on the active link.
+func (c *Conn) guardTaps() {
+	maps.DeleteFunc(c.guarded, func(id string, g *guardedTap) bool { return c.picture.taps[id] == nil || g.refused })
+	for _, x := range c.picture.taps {
+		c.guardTap(x)
+	}
+}
+
+// guardTap gives a tap the muting that it must have, unless this link has done so already.
+func (c *Conn) guardTap(x *channel) {
+	want := muting{ended: c.picture.channels[x.tap.target.id] == nil}
+	if !want.ended {
+		want.barred, want.paused = c.barred(x), x.records != nil && x.records.paused
+	}
+	g := c.guarded[x.id]
+	switch {
+	case g == nil && !want.barred && x.tap.muted == "":
+		return
+	case g == nil:
+	case g.muting == want:
+		g.allowed = time.Time{}
+		return
+	case g.barred && !want.barred && !want.ended && !c.drained(g):
+		return
+	}
+	if (g != nil && g.barred) != want.barred && !want.ended {
+		c.log.Info("listener or recording follows its client's rights", "client", x.tap.client, "channel", x.id, "muted", want.barred)
+	}
+	g = &guardedTap{muting: want}
+	c.guarded[x.id] = g
+	c.enforce(func(err error) {
+		g.refused = true
+		c.log.Warn("listener or recording not muted or resumed", "channel", x.id, "error", err)
+	}, x.mute(want)...)
+}
+
+// drainTime is how long ChanSpy's queue may still hold the audio of a party that has left.
+const drainTime = 250 * time.Millisecond
+
+// drained reports whether a muted tap has been allowed for drainTime, and has it checked again then.
+func (c *Conn) drained(g *guardedTap) bool {
+	if g.allowed.IsZero() {
+		g.allowed = time.Now()
+		c.After(drainTime, func() {
+			c.InTurn(func() {
+				if c.Sink != nil {
+					c.guardTaps()
+				}
+			})
+		})
+	}
+	return time.Since(g.allowed) >= drainTime
+}
+
+// mute returns the actions that give a tap a muting. A supervisor leaves ChanSpy for the recorders'
+// idle extension, because MuteAudio needs a module and a permission that Holdline does not have.
+func (c *channel) mute(to muting) []ami.Action {
+	mark := setvar(c.id, mutedVariable, "no")
+	if to.barred {
+		mark = setvar(c.id, mutedVariable, "yes")
+	}
+	switch {
+	case to.ended: // only ChanSpy ends with its target
+		return []ami.Action{ami.NewAction("Hangup", "Channel", c.id, "Cause", "16")}
+	case c.records != nil:
+		return []ami.Action{muteRecorder(c, to.barred || to.paused), mark}
+	case to.barred:
+		return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.id, "Context", recordContext, "Exten", "idle", "Priority", "1")}
+	}
+	return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.id, "Context", listenContext, "Exten", c.tap.mode, "Priority", "1")}
+}

@@ -1,0 +1,84 @@
+package amilink
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// Channels of the recording conference-three-way: a customer calls 1001, which consults 1002 through a
+// Local pair and then joins both.
+const customer, agentChannel, consultation = "1797494326.55", "1797494326.56", "1797494328.58"
+
+// answeredCall plays that recording until the customer and 1001 talk, and returns the rest.
+func answeredCall(t *testing.T) (*console, []*ami.Message) {
+	k := newConsole(t)
+	events, _, _ := recorded(t, "conference-three-way")
+	return k, k.playUntil(events, "BridgeEnter", "PJSIP/trunk")
+}
+
+func (k *console) startTap(id, channel, variable, value string) {
+	k.send("Event: Newchannel", "Channel: "+channel, "Uniqueid: "+id, "ChannelStateDesc: Down")
+	k.set(id, clientVariable, "team")
+	k.set(id, modeVariable, "silent")
+	k.set(id, variable, value)
+}
+
+func TestListenerIsMutedWhileAForbiddenPartyIsPresent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mute := []string{"Setvar s HOLDLINE_MUTED yes", "Redirect s holdline-record idle 1"}
+		k, rest := answeredCall(t)
+		k.forbid("1002")
+		k.startTap("s", "PJSIP/1003-01", listeningVariable, agentChannel)
+		k.expect("with the customer")
+		rest = k.playUntil(rest, "DialBegin", "Local/")
+		k.expect("when 1002 is dialled", mute...)
+		rest = k.playUntil(rest, "AttendedTransfer", "")
+		k.expect("in the conference")
+		k.conn.Lead(k)
+		k.expect("after a failover", mute...)
+		k.forbid()
+		time.Sleep(beat + drainTime)
+		k.expect("with the right to 1002", "Setvar s HOLDLINE_MUTED no", "Redirect s holdline-listen silent 1")
+		k.set("s", listeningVariable, agentChannel)
+		k.forbid("1001")
+		time.Sleep(beat)
+		k.expect("without the right to 1001", mute...)
+		k.playUntil(rest, "Hangup", "PJSIP/1001")
+		k.expect("when 1001 has hung up", "Hangup s 16")
+	})
+}
+
+func TestRecordingPausesWhileAForbiddenPartyIsPresent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const muted, marked, unmarked = "MixMonitorMute r both 1", "Setvar r HOLDLINE_MUTED yes", "Setvar r HOLDLINE_MUTED no"
+		const paused, resumed = "Setvar r HOLDLINE_RECORDING paused," + agentChannel + ",f", "Setvar r HOLDLINE_RECORDING on," + agentChannel + ",f"
+		k, rest := answeredCall(t)
+		k.forbid("1002")
+		k.startTap("r", "Local/s@holdline-record-01;2", recordingVariable, "on,"+agentChannel+",f")
+		k.playUntil(rest, "AttendedTransfer", "")
+		k.expect("with 1002", muted, marked)
+		k.request(fsmpb.Service_RESUME_RECORDING, customer, "1001", "")
+		k.expect("when a client resumes it", muted, resumed)
+		k.request(fsmpb.Service_SUSPEND_RECORDING, customer, "1001", "")
+		k.expect("when a client suspends it", muted, paused, muted, marked)
+		k.forbid()
+		time.Sleep(beat + drainTime)
+		k.expect("with the right to 1002, while it is suspended", muted, unmarked)
+		k.request(fsmpb.Service_RESUME_RECORDING, customer, "1001", "")
+		k.expect("when it is resumed", "MixMonitorMute r both 0", resumed, "MixMonitorMute r both 0", unmarked)
+		var got []fsmpb.EventType
+		for _, f := range k.facts {
+			if f.GetCall().GetType() >= fsmpb.EventType_RECORD {
+				got = append(got, f.GetCall().Type)
+			}
+		}
+		if want := []fsmpb.EventType{fsmpb.EventType_RECORD, fsmpb.EventType_SUSPEND_RECORD, fsmpb.EventType_RECORD}; !slices.Equal(got, want) {
+			t.Errorf("events %v, want %v", got, want)
+		}
+	})
+}
