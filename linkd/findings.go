@@ -19,7 +19,7 @@ import (
 // alarms have those of every node. Whom it reaches and hears, the others' answers tell. A
 // further source is one more function.
 func (d *Daemon) findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.clocks, d.room, d.certificates, d.dnsFindings, d.untold} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.clocks, d.room, d.certificates, d.dnsFindings, d.ignoredSettings, d.untold} {
 		out = append(out, source()...)
 	}
 	return out

@@ -93,7 +93,11 @@ func compare(ctx context.Context, action, where string, a, b reflect.Value, tell
 		}
 	}
 	if from, ok := a.Interface().(Switch); ok {
-		compareDNs(ctx, where, from, b.Interface().(Switch), tell)
+		to := b.Interface().(Switch)
+		if from.sharesTLS() && !from.TLSApplied && to.TLSApplied {
+			tell(Change{"change", where, "tls and tls_server_name take effect"})
+		}
+		compareDNs(ctx, where, from, to, tell)
 	}
 }
 

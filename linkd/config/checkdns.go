@@ -51,6 +51,9 @@ func (c *Config) Warnings() (all []string) {
 	d := new(decoder)
 	d.checkOwnersExist(c)
 	d.checkIslandsExist(c)
+	for i := range c.Switches {
+		d.warnIgnored(&c.Switches[i])
+	}
 	for _, w := range d.allWarnings() {
 		all = append(all, w.Text)
 	}

@@ -1,24 +1,16 @@
 package config
 
 import (
-	"reflect"
-
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 )
 
 // CSTA returns a switch's CSTA settings; nil if it speaks another protocol.
 func (s *Switch) CSTA() *cstalink.Settings {
-	own := reflect.Indirect(reflect.ValueOf(s.Own))
-	if s.Protocol != "csta" || !own.IsValid() {
+	if s.Protocol != "csta" {
 		return nil
 	}
-	for i := range own.NumField() {
-		if settings, ok := own.Field(i).Addr().Interface().(*cstalink.Settings); ok {
-			return settings
-		}
-	}
-	return nil
+	return s.cstaSettings()
 }
 
 // checkListeners reports what one of the checks of the CSTA listeners finds.

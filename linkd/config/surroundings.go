@@ -63,6 +63,7 @@ func (d *decoder) surroundings(c *Config) {
 		s := &c.Switches[i]
 		names = append(names, s.Name)
 		d.checkCSTA(s, (*cstalink.Settings).CheckFiles)
+		d.checkSharedTLSFiles(s)
 		if own, ok := s.block().(driver.Guarded); ok {
 			_, err := c.Password(s.Name)
 			d.wrong(d.at[own], err)

@@ -115,6 +115,8 @@ func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link,
 	return nil, ""
 }
 
+var errNewTLS = errors.New("its TLS settings have changed")
+
 // unwanted says why a link is not to be driven any more, however well it works.
 func (l *link) unwanted() error {
 	c := l.config.Load()
@@ -123,8 +125,10 @@ func (l *link) unwanted() error {
 	switch {
 	case c.Disabled:
 		return errDisabled
-	case l.address != "" && l.address != c.Address:
+	case l.opened != nil && l.opened.Address != c.Address:
 		return errMoved
+	case l.opened != nil && !l.opened.sameTLS(c):
+		return errNewTLS
 	case l.conn != nil:
 		return l.astray(c)
 	}

@@ -47,7 +47,7 @@ type link struct {
 	gone   bool // it isn't provisioned any more
 
 	conn     driver.Conn
-	address  string      // that conn leads to
+	opened   *config     // that conn was opened with
 	driven   bool        // by the leader, or draining: not closed because it isn't wanted
 	normal   time.Time   // since when the switch says on it that it works; zero: it doesn't
 	fault    error       // why the connection was closed by this node, if the link failed
@@ -82,6 +82,14 @@ func (c *config) sameConnection(o *config) bool {
 	return c.Address == o.Address && sameOptions(own(c), own(o))
 }
 
+// sameTLS reports whether two configs encrypt the link alike.
+func (c *config) sameTLS(o *config) bool {
+	own := func(c *config) []*fsmpb.Option {
+		return slices.DeleteFunc(options(c.sw, c.Link), func(o *fsmpb.Option) bool { return !slices.Contains(tlsOptions, o.Name) })
+	}
+	return sameOptions(own(c), own(o))
+}
+
 func sameOptions(a, b []*fsmpb.Option) bool {
 	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool { return proto.Equal(a, b) })
 }
@@ -92,7 +100,7 @@ func newLink(m *Manager, name string) *link {
 
 // configure takes over the provisioned part of the link. A standby with another address or
 // other settings is opened anew. One that is driven goes on with the settings that it was
-// opened with, and is left for another link if its address changes.
+// opened with, and is left for another link if its address or encryption changes.
 func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings map[string]bool) {
 	c, before := &config{Link: provisioned, sw: sw, siblings: siblings, way: l.m.wayTo(sw)}, l.config.Load()
 	set := before == nil || !sameOptions(options(before.sw, before.Link), options(sw, provisioned))
@@ -299,7 +307,7 @@ func (l *link) denied() bool {
 func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error {
 	l.set(StandingBy, 0) // before the leader can acquire it
 	l.mu.Lock()
-	l.conn, l.address, l.driven, l.draining, l.tried, l.fault, l.rush = conn, opened.Address, false, nil, false, nil, false
+	l.conn, l.opened, l.driven, l.draining, l.tried, l.fault, l.rush = conn, opened, false, nil, false, nil, false
 	l.vitals = &vitals{answered: time.Now()}
 	l.mu.Unlock()
 	l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
@@ -307,7 +315,7 @@ func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error
 		conn.Close()
 		l.mu.Lock()
 		h := l.standby
-		l.conn, l.address, l.standby, l.normal, l.info.Via = nil, "", nil, time.Time{}, ""
+		l.conn, l.opened, l.standby, l.normal, l.info.Via = nil, nil, nil, time.Time{}, ""
 		l.mu.Unlock()
 		if h != nil {
 			h.end()

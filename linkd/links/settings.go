@@ -65,6 +65,8 @@ type Settings struct {
 	// releases do not see it otherwise.
 	MonitorAll bool `hcl:"monitor_all"`
 
+	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.
+	TLSApplied bool `option:"tls_applied"`
 	// MaxOutstanding are requests without an answer at once, a quarter of them clients' alone.
 	MaxOutstanding int `option:"max_outstanding" range:"1..4096" default:"32"`
 	// HandoverEvents are kept while an old leader still reads its link.
@@ -104,6 +106,9 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
 var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay"}
+
+// tlsOptions are those that an active link does not keep when they change.
+var tlsOptions = []string{"csta_tls", "ami_tls", "ami_ca_file", "tls", "tls_server_name", driver.TLSApplied}
 
 // options are those of a link's switch, then its own.
 func options(sw *fsm.Switch, l *fsm.Link) []*fsmpb.Option {

@@ -4,10 +4,12 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 func TestSettings(t *testing.T) {
@@ -35,4 +37,29 @@ func TestSettingsThatCantBeUsed(t *testing.T) {
 			t.Errorf("%s = %s changed something", name, value)
 		}
 	}
+}
+
+// The active link keeps its settings and says so, but it does not stay unencrypted.
+func TestActiveLinkAfterChangedSettings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, asterisk, "n1")
+		defer r.close()
+		r.begin("n1")
+		active := func() (n LinkInfo) {
+			time.Sleep(time.Minute)
+			for _, l := range r.nodes["n1"].links.Status() {
+				if l.State == Active {
+					n = l
+				}
+			}
+			return n
+		}
+		if r.configure("ami_context", "other"); !active().Outdated {
+			t.Error("the active link is not reported as outdated")
+		}
+		r.configure("csta_tls", "true")
+		if r.configure(driver.TLSApplied, "true"); active().Name != "" {
+			t.Error("an unencrypted link is still active")
+		}
+	})
 }

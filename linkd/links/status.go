@@ -25,6 +25,7 @@ type LinkInfo struct {
 	Losses                uint64
 	Via                   string        // the node that relays it; empty: none
 	Silent                time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
+	Outdated              bool          // it is active, and keeps the settings that it was opened with
 	Mismatches            uint64        // calls of which a hot standby did not hear what the driven link brought
 	// Covered counts the devices that this connection would continue without a gap if it became active.
 	Covered int
@@ -78,6 +79,7 @@ func (l *link) status() LinkInfo {
 	n := l.info
 	n.Name, n.Switch, n.Address, n.Priority = l.name, c.Switch, c.Address, c.Priority
 	if l.conn != nil {
+		n.Outdated = l.driven && !c.sameConnection(l.opened)
 		c := l.conn.Info()
 		n.LastError = c.Lacks // what was before is over
 		n.SystemStatus, n.InFlight, n.Waiting, n.Facts = c.Status, c.Outstanding, c.Waiting, c.Facts

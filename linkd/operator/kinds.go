@@ -50,6 +50,7 @@ const (
 	SiteUnknown
 	MonitorsRefused
 	SettingsDiffer
+	SettingIgnored
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -90,6 +91,7 @@ var kinds = [...]struct{ name, cause string }{
 	SiteCutOff:         {"site_cut_off", "communicationsSubsystemFailure"},
 	AlarmsWait:         {"alarms_wait", "communicationsSubsystemFailure"},
 	DNSFailing:         {"dns_failing", "underlyingResourceUnavailable"},
+	SettingIgnored:     {"setting_ignored", "configurationOrCustomizationError"},
 	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
 	MonitorsRefused:    {"monitors_refused", "informationMissing"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},

@@ -78,6 +78,9 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 			r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 		}
 	}
+	for _, text := range provision.DeferTLS(v, to) {
+		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
+	}
 	now := provision.Of(v)
 	to = to.Over(now)
 	changes, err := now.ChangesContext(ctx, to)

@@ -36,19 +36,7 @@ func Of(v *fsm.State) *config.Shared {
 		s.Clients = append(s.Clients, clients.KnownAs(c))
 	}
 	for sw := range v.Switches() {
-		one := config.NewSwitch()
-		_ = setting.Read(sw.Settings, &one) // what an older release had is left out
-		one.Name, one.Protocol, one.Site, one.Island, one.PeripheralID = sw.Name, config.Protocol(sw.Protocol), sw.Site, sw.Island, sw.PeripheralId
-		if one.MonitorRelease = time.Duration(now.MonitorReleaseMs) * time.Millisecond; now.MonitorReleaseMs == 1 {
-			one.MonitorRelease = 0
-		}
-		for l := range v.Links() {
-			if l.Switch == sw.Name {
-				own := setting.Of[config.Link](l.Settings)
-				own.Name, own.Address, own.Priority, own.Disabled = l.Name, l.Address, int(l.Priority), l.Disabled
-				one.Links = append(one.Links, own)
-			}
-		}
+		one := switchOf(v, sw)
 		all := make(map[string]config.DN)
 		for d := range v.Devices(sw.Name) {
 			if d.Provisioned {
@@ -59,4 +47,23 @@ func Of(v *fsm.State) *config.Shared {
 		s.Switches = append(s.Switches, one)
 	}
 	return s
+}
+
+// switchOf converts a stored switch to its block in a file, without DNs.
+func switchOf(v *fsm.State, sw *fsm.Switch) config.Switch {
+	now := v.Settings()
+	one := config.NewSwitch()
+	_ = setting.Read(sw.Settings, &one) // what an older release had is left out
+	one.Name, one.Protocol, one.Site, one.Island, one.PeripheralID = sw.Name, config.Protocol(sw.Protocol), sw.Site, sw.Island, sw.PeripheralId
+	if one.MonitorRelease = time.Duration(now.MonitorReleaseMs) * time.Millisecond; now.MonitorReleaseMs == 1 {
+		one.MonitorRelease = 0
+	}
+	for l := range v.Links() {
+		if l.Switch == sw.Name {
+			own := setting.Of[config.Link](l.Settings)
+			own.Name, own.Address, own.Priority, own.Disabled = l.Name, l.Address, int(l.Priority), l.Disabled
+			one.Links = append(one.Links, own)
+		}
+	}
+	return one
 }

@@ -51,7 +51,7 @@ func wanted(s *config.Shared) setup {
 	for i := range s.Switches {
 		sw := &s.Switches[i]
 		w.switches = append(w.switches, &fsm.Switch{Name: sw.Name, Protocol: string(sw.Protocol), Site: sw.Site, Island: sw.Island,
-			PeripheralId: sw.PeripheralID, Settings: setting.Options(sw)})
+			PeripheralId: sw.PeripheralID, Settings: switchOptions(sw)})
 		for _, l := range sw.Links {
 			w.links = append(w.links, &fsm.Link{
 				Name: l.Name, Switch: sw.Name, Address: l.Address, Priority: int32(l.Priority), Disabled: l.Disabled, Settings: setting.Options(&l),

@@ -29,6 +29,25 @@ func Pair(certFile, keyFile string) (tls.Certificate, error) {
 	return pair, nil
 }
 
+// Client reads the configuration of a TLS client. Without a CA file it trusts the system's
+// authorities, and without a certificate file it presents none.
+func Client(caFile, certFile, keyFile string) (config *tls.Config, err error) {
+	config = &tls.Config{MinVersion: tls.VersionTLS12}
+	if caFile != "" {
+		if config.RootCAs, err = Authorities(caFile); err != nil {
+			return nil, err
+		}
+	}
+	if certFile != "" {
+		pair, err := Pair(certFile, keyFile)
+		if err != nil {
+			return nil, err
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
 // Authorities reads the certificates of authorities.
 func Authorities(file string) (*x509.CertPool, error) {
 	pem, err := textfile.Read(file)

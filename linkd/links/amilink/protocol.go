@@ -2,7 +2,6 @@ package amilink
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/ami"
-	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
 // Protocol is Asterisk's Manager Interface.
@@ -56,16 +54,12 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	}
 	own := setting.Of[Settings](l.Options)
 	o := ami.Options{User: own.User, Secret: password, Classes: classes, WriteTimeout: l.WriteTimeout, Trace: keep(l.Trace)}
-	if own.TLS {
-		host, _, err := net.SplitHostPort(l.Address)
-		if err != nil {
+	if o.TLS, err = l.TLS(own.TLS, own.CA); err != nil {
+		return nil, err
+	}
+	if o.TLS != nil && o.TLS.ServerName == "" {
+		if o.TLS.ServerName, _, err = net.SplitHostPort(l.Address); err != nil {
 			return nil, err
-		}
-		o.TLS = &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-		if own.CA != "" {
-			if o.TLS.RootCAs, err = tlsfiles.Authorities(own.CA); err != nil {
-				return nil, err
-			}
 		}
 	}
 	nc, err := l.Dial(ctx, l.Address)

@@ -38,7 +38,7 @@ func Connect(ctx context.Context, nc net.Conn, address string, o Options) (*Conn
 }
 
 func (s *Settings) handshake(ctx context.Context, nc net.Conn, address string) (net.Conn, error) {
-	config, err := s.tlsConfig()
+	config, err := tlsfiles.Client(s.CAFile, s.CertFile, s.KeyFile)
 	if err != nil {
 		return nil, err
 	}
@@ -60,23 +60,6 @@ func (s *Settings) handshake(ctx context.Context, nc net.Conn, address string) (
 type abrupt struct{ *tls.Conn }
 
 func (c abrupt) Close() error { return c.NetConn().Close() }
-
-func (s *Settings) tlsConfig() (config *tls.Config, err error) {
-	config = &tls.Config{MinVersion: tls.VersionTLS12}
-	if s.CAFile != "" {
-		if config.RootCAs, err = tlsfiles.Authorities(s.CAFile); err != nil {
-			return nil, err
-		}
-	}
-	if s.CertFile != "" {
-		pair, err := tlsfiles.Pair(s.CertFile, s.KeyFile)
-		if err != nil {
-			return nil, err
-		}
-		config.Certificates = []tls.Certificate{pair}
-	}
-	return config, nil
-}
 
 // readLogin reads a login file. Errors never quote it.
 func readLogin(file string) (string, error) {
@@ -151,13 +134,13 @@ func (s *Settings) CheckFiles() (field any, err error) {
 	if err != nil {
 		return &s.LoginFile, err
 	}
-	if _, err = (&Settings{CAFile: s.CAFile}).tlsConfig(); err != nil {
+	if _, err = tlsfiles.Client(s.CAFile, "", ""); err != nil {
 		return &s.CAFile, err
 	}
 	if _, err = os.Stat(s.KeyFile); s.KeyFile != "" && err != nil {
 		return &s.KeyFile, err
 	}
-	_, err = s.tlsConfig()
+	_, err = tlsfiles.Client(s.CAFile, s.CertFile, s.KeyFile)
 	return &s.CertFile, err
 }
 

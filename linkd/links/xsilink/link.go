@@ -33,7 +33,7 @@ func (l *link) clientOptions(server int) xsi.Options {
 	o := xsi.Options{
 		URL: l.o.Servers[server], Credentials: xsi.Basic(l.o.User, l.o.Password), ProtocolVersion: l.o.Version,
 		Dial:    func(ctx context.Context, _, address string) (net.Conn, error) { return l.o.Dial(ctx, address) },
-		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding, MaxDocument: maxDocument, Trace: l.o.keep,
+		Timeout: l.o.RequestTimeout, Conns: l.o.MaxOutstanding, MaxDocument: maxDocument, Trace: l.o.keep, TLS: l.o.TLSConfig,
 	}
 	if l.o.Credentials != nil {
 		o.Credentials = l.o.Credentials

@@ -2,6 +2,7 @@ package xsilink
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 
 	"github.com/hashicorp/go-hclog"
@@ -41,6 +42,8 @@ type Options struct {
 	Servers []string
 	Self    int
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
+	// TLSConfig is for https servers; nil: Go's defaults.
+	TLSConfig *tls.Config
 	// Password of User. It is never logged.
 	Password string
 	// Credentials, if set, replace User and Password.

@@ -106,8 +106,11 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	if len(o.Packages) == 0 {
 		o.Packages = defaultPackages
 	}
+	if o.TLSConfig, err = l.TLS(o.TLS, ""); err != nil {
+		return nil, err
+	}
 	scheme := "http://"
-	if o.TLS {
+	if o.TLSConfig != nil {
 		scheme = "https://"
 	}
 	for _, a := range l.Addresses {

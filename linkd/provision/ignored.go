@@ -1,0 +1,53 @@
+package provision
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/userid"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/setting"
+)
+
+// levelSharedTLS is the feature level from which every node obeys the TLS settings of the switch
+// block on every protocol.
+const levelSharedTLS = 12
+
+// switchOptions are a switch's settings as they are stored.
+func switchOptions(sw *config.Switch) []*fsmpb.Option {
+	options := setting.Options(sw)
+	if sw.TLSApplied {
+		options = append(options, &fsmpb.Option{Name: driver.TLSApplied, Value: "true"})
+		slices.SortFunc(options, func(a, b *fsmpb.Option) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return options
+}
+
+// DeferTLS leaves a file's TLS settings without effect while a node may still ignore them, and
+// returns a warning for each such switch.
+func DeferTLS(v *fsm.State, file *config.Shared) (warnings []string) {
+	for i := range file.Switches {
+		if sw := &file.Switches[i]; sw.TLSApplied && v.Level() < levelSharedTLS {
+			sw.TLSApplied = false
+			warnings = append(warnings, fmt.Sprintf("tls and tls_server_name of switch %q have no effect below feature level %d: upgrade every node, and apply the file again", sw.Name, levelSharedTLS))
+		}
+	}
+	return warnings
+}
+
+// Ignored lists the settings of a stored switch that have no effect on a node with some files.
+func Ignored(v *fsm.State, sw *fsm.Switch, files map[string]string) []config.Ignored {
+	one := switchOf(v, sw)
+	one.SetFiles(files)
+	for d := range v.Devices(sw.Name) {
+		if _, user := userid.Split(d.Aliases); user != "" {
+			one.DNs = []config.DN{{Number: d.Id, UserID: user}}
+			break
+		}
+	}
+	return one.Ignored()
+}

@@ -1,0 +1,190 @@
+package provision
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/protocols"
+	"github.com/holdline/holdline/linkd/setting"
+)
+
+var protocolBlocks = map[string]string{"csta": "", "asterisk": "asterisk {\nuser = \"u\"\n}", "broadworks": "broadworks {\nuser = \"u\"\ndomain = \"d\"\n}"}
+
+func switchFile(protocol, settings, link string) string {
+	return fmt.Sprintf("switch \"pbx\" {\nprotocol = %q\n%s\n%s\nlink \"a\" {\naddress = \"pbx:1\"\n%s\n}\n}\n", protocol, settings, protocolBlocks[protocol], link)
+}
+
+func ignoredIn(v *fsm.State, files map[string]string) (names []string) {
+	sw, _ := v.Switch("pbx")
+	for _, x := range Ignored(v, sw, files) {
+		names = append(names, x.Setting)
+	}
+	return names
+}
+
+// Every setting of the switch block is obeyed by a protocol, or check, apply and status name it.
+func TestEverySettingIsObeyedOrNamed(t *testing.T) {
+	const (
+		all      = "csta asterisk broadworks"
+		explicit = "\nassociation = \"explicit\""
+		ber      = "\nencoding = \"ber\""
+		secure   = "\ntls = true"
+	)
+	cases := map[string]struct{ value, obeyedBy string }{
+		"site": {`"s"`, all}, "island": {`"n1"`, "csta"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
+		"request_timeout": {`"1s"`, all}, "connect_timeout": {`"1s"`, all}, "reconnect_max": {`"1s"`, all}, "resync_rate": {"5", all}, "spares": {"2", all},
+		"failback": {`"manual"`, all}, "failback_after": {`"1s"`, all}, "restart_delay": {`"1s"`, all}, "call_gap": {`"1s"`, all}, "device_gap": {`"1s"`, all},
+		"linger": {`"1s"`, all}, "stuck_calls": {`"ignore"`, all}, "monitor_all": {"true", all}, "monitor_release": {`"1s"`, all},
+		"tls": {"true", all}, "tls_server_name": {`"x"` + secure, all}, "tls_ca": {`"x"` + secure, all},
+		"tls_cert": {"\"x\"\ntls_key = \"x\"" + secure, all}, "tls_key": {"\"x\"\ntls_cert = \"x\"" + secure, all},
+		"application": {`"x"` + explicit, "csta broadworks"}, "edition": {"3", "csta"}, "filter": {`"true_passes"`, "csta"}, "association": {`"explicit"`, "csta"},
+		"session": {`"9s"` + explicit, "csta"}, "keepalive": {`"1s"`, "csta"}, "keepalive_misses": {"5", "csta"}, "encoding": {`"ber"`, "csta"},
+		"framing": {`"hipath"` + ber, "csta"}, "device_ids": {`"number"` + ber, "csta"}, "relay": {"true", "csta"}, "protocol_version": {`"x"` + explicit, "csta"},
+		"monitor_private_data": {`"<x/>"`, "csta"}, "login_file": {`"x"` + explicit, "csta"},
+	}
+	sw := config.NewSwitch()
+	for _, f := range setting.Fields(reflect.ValueOf(&sw).Elem()) {
+		if f.Block || f.Label || f.Name == "" || f.Name == "protocol" {
+			continue
+		}
+		x, ok := cases[f.Name]
+		if !ok {
+			t.Errorf("%s: state here which protocols obey it", f.Name)
+			continue
+		}
+		for _, protocol := range protocols.All.Names() {
+			checkNamed(t, switchFile(protocol, f.Name+" = "+x.value, ""), f.Name, !strings.Contains(x.obeyedBy, protocol))
+		}
+	}
+	for _, protocol := range protocols.All.Names() {
+		checkNamed(t, switchFile(protocol, "", `keepalive = "1s"`), "keepalive", protocol != "csta")
+		checkNamed(t, switchFile(protocol, "", `keepalive_misses = 5`), "keepalive_misses", protocol != "csta")
+		checkNamed(t, switchFile(protocol, "dn \"1\" {\nuser_id = \"u@d\"\n}", ""), "user_id", protocol != "broadworks")
+		checkNamed(t, switchFile(protocol, "failback = \"manual\"\nfailback_after = \"1s\"", ""), "failback_after", true)
+	}
+	checkNamed(t, switchFile("csta", `session = "9s"`, ""), "session", true)
+	checkNamed(t, switchFile("asterisk", `tls_server_name = "x"`, ""), "tls_server_name", true)
+	checkNamed(t, switchFile("broadworks", `tls_ca = "x"`, ""), "tls_ca", true)
+	checkNamed(t, strings.Replace(switchFile("asterisk", "", ""), "user =", "ca_file = \"x\"\nuser =", 1), "ca_file", true)
+}
+
+func checkNamed(t *testing.T, file, name string, want bool) {
+	t.Helper()
+	const node = "node {\nid = \"n1\"\ndata_dir = \"/d\"\n}\ncluster {\npeer \"n1\" {\naddress = \"127.0.0.1:7400\"\n}\n}\n"
+	c, err := config.Parse("f", []byte(node+file))
+	if err != nil {
+		if !want || !strings.Contains(err.Error(), name+" is for") { // a refusal names it too
+			t.Errorf("%s: %v", file, err)
+		}
+		return
+	}
+	_, warnings, _ := config.ReadShared(t.Context(), "f", []byte(file))
+	names := func(text string) bool { return strings.HasPrefix(text, name+" of switch") }
+	check, apply := slices.ContainsFunc(c.Warnings(), names), slices.ContainsFunc(warnings, func(w config.Error) bool { return names(w.Text) })
+	status := slices.Contains(ignoredIn(newCluster(t, file).View(), c.Files("pbx")), name)
+	if check != want || apply != want || status != want {
+		t.Errorf("%s is named by check: %v, apply: %v, status: %v; want %v in\n%s", name, check, apply, status, want, file)
+	}
+}
+
+// hello opens the stored switch's link, and returns the server name of its TLS handshake; empty: it
+// starts none.
+func hello(t *testing.T, v *fsm.State) string {
+	sw, _ := v.Switch("pbx")
+	d, _ := protocols.All.Find(sw.Protocol, v.Level())
+	names := make(chan string, 16)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var server sync.WaitGroup
+	_, err := d.Open(ctx, &driver.Link{
+		Name: "a", Address: "pbx:1", Addresses: []string{"pbx:1"}, Options: sw.Settings, Logger: hclog.NewNullLogger(), State: noState{},
+		Limits: driver.Limits{Associate: time.Minute, RequestTimeout: time.Minute, WriteTimeout: time.Minute, MaxOutstanding: 4}, Password: func() (string, error) { return "x", nil },
+		Dial: func(context.Context, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			go fmt.Fprint(there, "Asterisk Call Manager/11.0.0\r\n") // a plain AMI client waits for it
+			server.Go(func() {
+				defer there.Close()
+				_ = tls.Server(there, &tls.Config{GetConfigForClient: func(h *tls.ClientHelloInfo) (*tls.Config, error) {
+					names <- h.ServerName
+					return nil, there.Close()
+				}}).Handshake()
+			})
+			return here, nil
+		},
+	})
+	if err == nil {
+		t.Fatal("the link is up without a switch")
+	}
+	server.Wait()
+	select {
+	case name := <-names:
+		return name
+	default:
+		return ""
+	}
+}
+
+type noState struct{ driver.State }
+
+func (noState) Known() string       { return "" }
+func (noState) Led() (uint64, bool) { return 0, false }
+
+func TestEveryProtocolObeysTLS(t *testing.T) {
+	for _, protocol := range protocols.All.Names() {
+		for settings, want := range map[string]string{"tls = true": "pbx", "tls = true\ntls_server_name = \"pbx.example\"": "pbx.example"} {
+			if got := hello(t, newCluster(t, switchFile(protocol, settings, "")).View()); got != want {
+				t.Errorf("%s with %q: server name %q, want %q", protocol, settings, got, want)
+			}
+		}
+	}
+}
+
+// TLS settings that the release stored and ignored stay without effect until their switch is applied again.
+func TestStoredTLSWaitsForApply(t *testing.T) {
+	for _, protocol := range []string{"asterisk", "broadworks"} {
+		file, m := switchFile(protocol, "tls = true", ""), fsm.New()
+		apply := func(text string) (changes []config.Change, warnings []string) {
+			to, now := parsed(t, text), Of(m.View())
+			warnings = DeferTLS(m.View(), to)
+			for _, s := range steps(m.View(), to.Over(now)) {
+				store(t, m, s...)
+			}
+			return now.Changes(to.Over(now)), warnings
+		}
+		expect := func(when, name string, ignored ...string) {
+			t.Helper()
+			if got, list := hello(t, m.View()), ignoredIn(m.View(), nil); got != name || !slices.Equal(list, ignored) {
+				t.Errorf("%s, %s: server name %q, ignored %q; want %q, %q", protocol, when, got, list, name, ignored)
+			}
+		}
+		store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: fsm.DefaultSettings(), Level: 11}}})
+		if _, warnings := apply(file); len(warnings) != 1 {
+			t.Errorf("%s: warnings at level 11: %q", protocol, warnings)
+		}
+		store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: 12}}}},
+			&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: 12}}})
+		expect("after the upgrade", "", "tls")
+		apply("client \"c\" {\naddresses = [\"10.0.0.1\"]\n}\n")
+		expect("after a file without the switch", "", "tls")
+		if changes, _ := apply(file); len(changes) != 1 {
+			t.Errorf("%s: changes %v, want one", protocol, changes)
+		}
+		expect("after apply", "pbx")
+		if changes, _ := apply(file); len(changes) != 0 {
+			t.Errorf("%s: a second apply changes %v", protocol, changes)
+		}
+	}
+}
