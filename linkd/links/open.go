@@ -81,6 +81,7 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
+	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)
 	}

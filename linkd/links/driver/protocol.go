@@ -115,6 +115,9 @@ type Link struct {
 	Files map[string]string
 	// MayOverhear reports whether a client may listen to, or else record, a call with some devices.
 	MayOverhear func(client string, listens bool, devices []string) bool
+	// Overheard lists the obeyed requests to record or listen to live calls, for a switch that cannot
+	// store their clients.
+	Overheard func() []*Order
 	// Relay is for a driver that relays messages. Nil: it relays none.
 	Relay Relay
 }

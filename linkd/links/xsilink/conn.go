@@ -59,7 +59,7 @@ func newConn(o Options) *Conn {
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)
 	c.channels = &channels{link: c.link, subs: c.subs, deliver: c.inbox.deliver, regained: c.makeGood, slots: make(map[int]*slot)}
-	c.requests = &requests{c.link, c.views}
+	c.requests = &requests{link: c.link, views: c.views}
 	return c
 }
 
@@ -88,6 +88,7 @@ func (c *Conn) takeLead() {
 		c.Go(c.views.watchDrift)
 		c.Go(c.views.watchMergers)
 		c.Go(c.views.auditCalls)
+		c.Go(c.guardTaps)
 	}
 }
 

@@ -42,6 +42,9 @@ type Options struct {
 	Servers []string
 	Self    int
 	Dial    func(ctx context.Context, address string) (net.Conn, error)
+	// MayOverhear and Overheard are those of driver.Link. Nil: rights are not checked again.
+	MayOverhear func(client string, listens bool, devices []string) bool
+	Overheard   func() []*driver.Order
 	// TLSConfig is for https servers; nil: Go's defaults.
 	TLSConfig *tls.Config
 	// Password of User. It is never logged.

@@ -84,7 +84,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 		// All nodes of the cluster have the same channel set, for ever. The interface forbids
 		// "/" in IDs.
 		SetID:         strings.ReplaceAll("holdline:"+l.Cluster+":"+l.Switch, "/", "_"),
-		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace,
+		ApplicationID: l.Application, State: l.State, Odd: l.Odd, Logger: l.Logger, Trace: l.Trace, MayOverhear: l.MayOverhear, Overheard: l.Overheard,
 	}
 	if l.Relay != nil {
 		o.Keep = l.Relay.Keep

@@ -17,6 +17,7 @@ import (
 type requests struct {
 	*link
 	views *views
+	taps  []*tap
 }
 
 // Execute implements driver.Conn: a client's request becomes one request of
@@ -56,6 +57,7 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 	err = q.took(time.Now(), act(r, ctx))
 	switch status, answered := errors.AsType[*xsi.StatusError](err); {
 	case err == nil:
+		q.InTurn(func() { q.noteTap(o) })
 		return r.result, nil
 	case !xsi.NotObeyed(err):
 		q.log.Warn("what came of a request isn't known", "intent", intent, "error", err)

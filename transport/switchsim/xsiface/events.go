@@ -313,10 +313,11 @@ func (b *book) release(u *user, h *half, ev *model.Event) {
 
 // recorded tells a user of the recording of their half.
 func (b *book) recorded(u *user, ev *model.Event) {
-	h := u.toward(ev.Conn.Call, "")
-	if h == nil {
+	halves := u.in(ev.Conn.Call)
+	if len(halves) == 0 {
 		return
 	}
+	h := halves[0] // a supervisor that joins adds another
 	switch was := h.recording; {
 	case ev.Kind == model.EvSuspendRecord:
 		h.recording = model.RecordingPaused
