@@ -1398,6 +1398,7 @@ type CallEvent struct {
 	RenamedFrom     string           `protobuf:"bytes,30,opt,name=renamed_from,json=renamedFrom,proto3" json:"renamed_from,omitempty"` // level 2: the name that the switch gave the call until this event
 	Attach          *CallData        `protobuf:"bytes,31,opt,name=attach,proto3" json:"attach,omitempty"`                              // level 11: named variables that the switch changed; an empty value removes one
 	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                        // level 11, Stop: the digits that the caller entered
+	Withheld        []string         `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                          // level 12: parties that the switch identifies although they withhold their numbers
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1638,6 +1639,13 @@ func (x *CallEvent) GetAttach() *CallData {
 func (x *CallEvent) GetCollected() *SecretRef {
 	if x != nil {
 		return x.Collected
+	}
+	return nil
+}
+
+func (x *CallEvent) GetWithheld() []string {
+	if x != nil {
+		return x.Withheld
 	}
 	return nil
 }
@@ -2231,6 +2239,7 @@ type SnapshotCall struct {
 	Called        *Party                 `protobuf:"bytes,8,opt,name=called,proto3" json:"called,omitempty"`
 	Data          *CallData              `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
 	NoControl     bool                   `protobuf:"varint,20,opt,name=no_control,json=noControl,proto3" json:"no_control,omitempty"` // level 2: the switch takes no requests on it, since it lost what it knew of it
+	Withheld      []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                     // level 12: see CallEvent
 	Joined        []string               `protobuf:"bytes,21,rep,name=joined,proto3" json:"joined,omitempty"`                         // level 2: linkage IDs of the calls that went into it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2334,6 +2343,13 @@ func (x *SnapshotCall) GetNoControl() bool {
 		return x.NoControl
 	}
 	return false
+}
+
+func (x *SnapshotCall) GetWithheld() []string {
+	if x != nil {
+		return x.Withheld
+	}
+	return nil
 }
 
 func (x *SnapshotCall) GetJoined() []string {
@@ -3389,7 +3405,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
 	"\aelement\x18\x03 \x01(\rR\aelement\"F\n" +
 	"\vVariableSet\x127\n" +
-	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\x96\v\n" +
+	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xb2\v\n" +
 	"\tCallEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x125\n" +
@@ -3421,7 +3437,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x0fcharacteristics\x18\x1b \x01(\v2 .holdline.fsm.v1.CharacteristicsR\x0fcharacteristics\x12!\n" +
 	"\frenamed_from\x18\x1e \x01(\tR\vrenamedFrom\x121\n" +
 	"\x06attach\x18\x1f \x01(\v2\x19.holdline.fsm.v1.CallDataR\x06attach\x128\n" +
-	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollectedB\x10\n" +
+	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x12\x1a\n" +
+	"\bwithheld\x18( \x03(\tR\bwithheldB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +
@@ -3475,7 +3492,7 @@ const file_fact_proto_rawDesc = "" +
 	" \x03(\v2\x18.holdline.fsm.v1.ForwardR\n" +
 	"forwarding\x12\x14\n" +
 	"\x05error\x18\v \x01(\tR\x05error\x12%\n" +
-	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xbc\x03\n" +
+	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xd8\x03\n" +
 	"\fSnapshotCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12(\n" +
@@ -3487,7 +3504,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x06called\x18\b \x01(\v2\x16.holdline.fsm.v1.PartyR\x06called\x12-\n" +
 	"\x04data\x18\t \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12\x1d\n" +
 	"\n" +
-	"no_control\x18\x14 \x01(\bR\tnoControl\x12\x16\n" +
+	"no_control\x18\x14 \x01(\bR\tnoControl\x12\x1a\n" +
+	"\bwithheld\x18( \x03(\tR\bwithheld\x12\x16\n" +
 	"\x06joined\x18\x15 \x03(\tR\x06joined\"\x7f\n" +
 	"\rSnapshotParty\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +

@@ -1042,6 +1042,17 @@ func (m *CallEvent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Withheld) > 0 {
+		for iNdEx := len(m.Withheld) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Withheld[iNdEx])
+			copy(dAtA[i:], m.Withheld[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Withheld[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xc2
+		}
+	}
 	if m.Collected != nil {
 		size, err := m.Collected.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -1913,6 +1924,17 @@ func (m *SnapshotCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.Withheld) > 0 {
+		for iNdEx := len(m.Withheld) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Withheld[iNdEx])
+			copy(dAtA[i:], m.Withheld[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Withheld[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xc2
+		}
 	}
 	if len(m.Joined) > 0 {
 		for iNdEx := len(m.Joined) - 1; iNdEx >= 0; iNdEx-- {
@@ -3501,6 +3523,12 @@ func (m *CallEvent) SizeVT() (n int) {
 		l = m.Collected.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if len(m.Withheld) > 0 {
+		for _, s := range m.Withheld {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3772,6 +3800,12 @@ func (m *SnapshotCall) SizeVT() (n int) {
 	}
 	if len(m.Joined) > 0 {
 		for _, s := range m.Joined {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.Withheld) > 0 {
+		for _, s := range m.Withheld {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}

@@ -243,6 +243,7 @@ const (
 	DeadlineKind_SITE               DeadlineKind = 11
 	DeadlineKind_STREAM             DeadlineKind = 12
 	DeadlineKind_ISLAND             DeadlineKind = 20
+	DeadlineKind_DEFERRED_RECORDS   DeadlineKind = 30
 )
 
 // Enum value maps for DeadlineKind.
@@ -262,6 +263,7 @@ var (
 		11: "SITE",
 		12: "STREAM",
 		20: "ISLAND",
+		30: "DEFERRED_RECORDS",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -278,6 +280,7 @@ var (
 		"SITE":               11,
 		"STREAM":             12,
 		"ISLAND":             20,
+		"DEFERRED_RECORDS":   30,
 	}
 )
 
@@ -2469,13 +2472,15 @@ type Call struct {
 	Epoch           uint64                 `protobuf:"varint,16,opt,name=epoch,proto3" json:"epoch,omitempty"`                       // verified by a snapshot or born in this epoch; else unverified
 	Late            bool                   `protobuf:"varint,17,opt,name=late,proto3" json:"late,omitempty"`
 	NoControl       bool                   `protobuf:"varint,18,opt,name=no_control,json=noControl,proto3" json:"no_control,omitempty"`
-	Gone            []*Connection          `protobuf:"bytes,19,rep,name=gone,proto3" json:"gone,omitempty"`                                         // cleared within the tombstone time, with their last ordinals
-	ConsultedFrom   uint64                 `protobuf:"varint,20,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"` // the call whose data it started with
-	Answered        bool                   `protobuf:"varint,21,opt,name=answered,proto3" json:"answered,omitempty"`                                // somebody answered: digits are secret from here on
-	Joined          []string               `protobuf:"bytes,30,rep,name=joined,proto3" json:"joined,omitempty"`                                     // level 2: linkage IDs of calls that went into it, and its own earlier ones, sorted
-	Sites           []string               `protobuf:"bytes,32,rep,name=sites,proto3" json:"sites,omitempty"`                                       // level 7: that were told of it, sorted: they hear how it ends
-	Withheld        bool                   `protobuf:"varint,33,opt,name=withheld,proto3" json:"withheld,omitempty"`                                // level 11: the switch reported the calling party as restricted
-	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                    // level 4: it came out of a transfer or conference, so that switches name one caller or another
+	Gone            []*Connection          `protobuf:"bytes,19,rep,name=gone,proto3" json:"gone,omitempty"`                                              // cleared within the tombstone time, with their last ordinals
+	ConsultedFrom   uint64                 `protobuf:"varint,20,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"`      // the call whose data it started with
+	Answered        bool                   `protobuf:"varint,21,opt,name=answered,proto3" json:"answered,omitempty"`                                     // somebody answered: digits are secret from here on
+	Joined          []string               `protobuf:"bytes,30,rep,name=joined,proto3" json:"joined,omitempty"`                                          // level 2: linkage IDs of calls that went into it, and its own earlier ones, sorted
+	Sites           []string               `protobuf:"bytes,32,rep,name=sites,proto3" json:"sites,omitempty"`                                            // level 7: that were told of it, sorted: they hear how it ends
+	Withheld        bool                   `protobuf:"varint,33,opt,name=withheld,proto3" json:"withheld,omitempty"`                                     // level 11: the switch reported the calling party as restricted
+	WithheldParties []string               `protobuf:"bytes,40,rep,name=withheld_parties,json=withheldParties,proto3" json:"withheld_parties,omitempty"` // level 12: identified parties that withhold their numbers
+	Deferred        []*CallChange          `protobuf:"bytes,41,rep,name=deferred,proto3" json:"deferred,omitempty"`                                      // level 12: records of the caller's copies that wait for the called party's copy
+	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                         // level 4: it came out of a transfer or conference, so that switches name one caller or another
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2676,6 +2681,20 @@ func (x *Call) GetWithheld() bool {
 		return x.Withheld
 	}
 	return false
+}
+
+func (x *Call) GetWithheldParties() []string {
+	if x != nil {
+		return x.WithheldParties
+	}
+	return nil
+}
+
+func (x *Call) GetDeferred() []*CallChange {
+	if x != nil {
+		return x.Deferred
+	}
+	return nil
 }
 
 func (x *Call) GetMerged() bool {
@@ -6448,6 +6467,7 @@ type CallChange struct {
 	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`         // level 6: with a call's first event: what the link that told of it calls it
 	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`         // level 7: that the call belongs to, sorted
 	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`  // level 11: data has all that is attached to the call, named variables included
+	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`   // level 12: Call.withheld_parties
 	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"` // level 11, Stop: the digits that the caller entered
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -6726,6 +6746,13 @@ func (x *CallChange) GetAttached() bool {
 		return x.Attached
 	}
 	return false
+}
+
+func (x *CallChange) GetWithheld() []string {
+	if x != nil {
+		return x.Withheld
+	}
+	return nil
 }
 
 func (x *CallChange) GetCollected() *SecretRef {
@@ -8410,7 +8437,7 @@ const file_state_proto_rawDesc = "" +
 	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xef\x06\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\a\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -8438,7 +8465,9 @@ const file_state_proto_rawDesc = "" +
 	"\banswered\x18\x15 \x01(\bR\banswered\x12\x16\n" +
 	"\x06joined\x18\x1e \x03(\tR\x06joined\x12\x14\n" +
 	"\x05sites\x18  \x03(\tR\x05sites\x12\x1a\n" +
-	"\bwithheld\x18! \x01(\bR\bwithheld\x12\x16\n" +
+	"\bwithheld\x18! \x01(\bR\bwithheld\x12)\n" +
+	"\x10withheld_parties\x18( \x03(\tR\x0fwithheldParties\x127\n" +
+	"\bdeferred\x18) \x03(\v2\x1b.holdline.fsm.v1.CallChangeR\bdeferred\x12\x16\n" +
 	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xac\x02\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -8814,7 +8843,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xb6\f\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xd2\f\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -8854,7 +8883,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0fcharacteristics\x18  \x01(\v2 .holdline.fsm.v1.CharacteristicsR\x0fcharacteristics\x12/\n" +
 	"\x05named\x18! \x01(\v2\x19.holdline.fsm.v1.CallNameR\x05named\x12\x14\n" +
 	"\x05sites\x18\" \x03(\tR\x05sites\x12\x1a\n" +
-	"\battached\x18# \x01(\bR\battached\x128\n" +
+	"\battached\x18# \x01(\bR\battached\x12\x1a\n" +
+	"\bwithheld\x18( \x03(\tR\bwithheld\x128\n" +
 	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollectedB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"X\n" +
@@ -9016,7 +9046,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xdd\x01\n" +
+	"EVERYTHING\x10\x02*\xf3\x01\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -9037,7 +9067,8 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"\x06STREAM\x10\f\x12\n" +
 	"\n" +
-	"\x06ISLAND\x10\x14*7\n" +
+	"\x06ISLAND\x10\x14\x12\x14\n" +
+	"\x10DEFERRED_RECORDS\x10\x1e*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -9206,132 +9237,133 @@ var file_state_proto_depIdxs = []int32{
 	72,  // 23: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	29,  // 24: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	28,  // 25: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	27,  // 26: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	26,  // 27: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	50,  // 28: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	73,  // 29: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	51,  // 30: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	74,  // 31: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	73,  // 32: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 33: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	27,  // 34: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	28,  // 35: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	8,   // 36: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 37: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 38: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 39: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 40: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 41: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 42: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 43: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	34,  // 44: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	34,  // 45: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	72,  // 46: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	36,  // 47: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	35,  // 48: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	71,  // 49: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	71,  // 50: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	72,  // 51: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	75,  // 52: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	35,  // 53: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 54: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 55: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	43,  // 56: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 57: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 58: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 59: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 60: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 61: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 62: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	24,  // 63: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	30,  // 64: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	31,  // 65: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	32,  // 66: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 67: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	38,  // 68: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	39,  // 69: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	41,  // 70: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	47,  // 71: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	46,  // 72: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	40,  // 73: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 74: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 75: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 76: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 77: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 78: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	42,  // 79: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	22,  // 80: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 81: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	25,  // 82: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	33,  // 83: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	8,   // 84: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	50,  // 85: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	53,  // 86: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	54,  // 87: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	76,  // 88: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	55,  // 89: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	57,  // 90: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	62,  // 91: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	63,  // 92: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	64,  // 93: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	65,  // 94: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	66,  // 95: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	67,  // 96: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	56,  // 97: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	48,  // 98: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	49,  // 99: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	74,  // 100: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	75,  // 101: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	50,  // 102: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	53,  // 103: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	77,  // 104: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	75,  // 105: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	74,  // 106: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	73,  // 107: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	51,  // 108: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	71,  // 109: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	71,  // 110: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	71,  // 111: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	71,  // 112: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	71,  // 113: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	71,  // 114: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	52,  // 115: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	72,  // 116: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	71,  // 117: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	71,  // 118: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	71,  // 119: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	78,  // 120: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	27,  // 121: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	79,  // 122: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	73,  // 123: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	71,  // 124: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	73,  // 125: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 126: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 127: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	74,  // 128: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	69,  // 129: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	58,  // 130: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	60,  // 131: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	61,  // 132: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	59,  // 133: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 134: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	32,  // 135: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	35,  // 136: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	81,  // 137: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	34,  // 138: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	52,  // 139: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	75,  // 140: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 141: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	39,  // 142: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	71,  // 143: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	75,  // 144: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	73,  // 145: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 146: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	147, // [147:147] is the sub-list for method output_type
-	147, // [147:147] is the sub-list for method input_type
-	147, // [147:147] is the sub-list for extension type_name
-	147, // [147:147] is the sub-list for extension extendee
-	0,   // [0:147] is the sub-list for field type_name
+	50,  // 26: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	27,  // 27: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	26,  // 28: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	50,  // 29: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	73,  // 30: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	51,  // 31: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	74,  // 32: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	73,  // 33: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 34: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	27,  // 35: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	28,  // 36: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	8,   // 37: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 38: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 39: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 40: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 41: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 42: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 43: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 44: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	34,  // 45: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	34,  // 46: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	72,  // 47: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	36,  // 48: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	35,  // 49: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	71,  // 50: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	71,  // 51: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	72,  // 52: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	75,  // 53: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	35,  // 54: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 55: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 56: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	43,  // 57: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 58: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 59: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 60: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 61: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 62: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 63: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	24,  // 64: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	30,  // 65: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	31,  // 66: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	32,  // 67: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 68: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	38,  // 69: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	39,  // 70: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	41,  // 71: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	47,  // 72: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	46,  // 73: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	40,  // 74: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 75: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 76: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 77: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 78: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 79: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	42,  // 80: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	22,  // 81: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 82: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	25,  // 83: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	33,  // 84: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	8,   // 85: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	50,  // 86: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	53,  // 87: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	54,  // 88: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	76,  // 89: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	55,  // 90: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	57,  // 91: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	62,  // 92: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	63,  // 93: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	64,  // 94: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	65,  // 95: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	66,  // 96: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	67,  // 97: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	56,  // 98: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	48,  // 99: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	49,  // 100: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	74,  // 101: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	75,  // 102: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	50,  // 103: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	53,  // 104: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	77,  // 105: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	75,  // 106: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	74,  // 107: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	73,  // 108: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	51,  // 109: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	71,  // 110: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	71,  // 111: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	71,  // 112: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	71,  // 113: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	71,  // 114: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	71,  // 115: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	52,  // 116: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	72,  // 117: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	71,  // 118: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	71,  // 119: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	71,  // 120: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	78,  // 121: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	27,  // 122: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	79,  // 123: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	73,  // 124: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	71,  // 125: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	73,  // 126: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 127: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 128: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	74,  // 129: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	69,  // 130: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	58,  // 131: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	60,  // 132: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	61,  // 133: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	59,  // 134: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 135: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	32,  // 136: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	35,  // 137: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	81,  // 138: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	34,  // 139: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	52,  // 140: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	75,  // 141: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 142: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	39,  // 143: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	71,  // 144: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	75,  // 145: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	73,  // 146: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 147: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	148, // [148:148] is the sub-list for method output_type
+	148, // [148:148] is the sub-list for method input_type
+	148, // [148:148] is the sub-list for extension type_name
+	148, // [148:148] is the sub-list for extension extendee
+	0,   // [0:148] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

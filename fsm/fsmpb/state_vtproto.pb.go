@@ -1822,6 +1822,31 @@ func (m *Call) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Deferred) > 0 {
+		for iNdEx := len(m.Deferred) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Deferred[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xca
+		}
+	}
+	if len(m.WithheldParties) > 0 {
+		for iNdEx := len(m.WithheldParties) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.WithheldParties[iNdEx])
+			copy(dAtA[i:], m.WithheldParties[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.WithheldParties[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xc2
+		}
+	}
 	if m.Withheld {
 		i--
 		if m.Withheld {
@@ -5682,6 +5707,17 @@ func (m *CallChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Withheld) > 0 {
+		for iNdEx := len(m.Withheld) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Withheld[iNdEx])
+			copy(dAtA[i:], m.Withheld[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Withheld[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xc2
+		}
+	}
 	if m.Collected != nil {
 		size, err := m.Collected.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -8251,6 +8287,18 @@ func (m *Call) SizeVT() (n int) {
 	if m.Withheld {
 		n += 3
 	}
+	if len(m.WithheldParties) > 0 {
+		for _, s := range m.WithheldParties {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.Deferred) > 0 {
+		for _, e := range m.Deferred {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10058,6 +10106,12 @@ func (m *CallChange) SizeVT() (n int) {
 	if m.Collected != nil {
 		l = m.Collected.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Withheld) > 0 {
+		for _, s := range m.Withheld {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
