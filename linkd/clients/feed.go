@@ -174,7 +174,7 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 		return 0
 	}
 	from := len(c.Out)
-	n := c.dialect.Tell(r, hearers)
+	n := c.tell(r, hearers)
 	c.keep(from, r, hearers)
 	if c.sent += n; n > 0 && ok == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)

@@ -184,7 +184,7 @@ func (c *Conn) Missed(m *Monitor) iter.Seq[*fsm.Record] {
 		feed := &c.gap.feed
 		all, err := c.l.d.Gaps.of(feed, c.ofMonitor(m), feed.Floor(), feed.Last())
 		for i := 0; err == nil && i < len(all); i++ {
-			if r, ok := feed.At(all[i]); ok && !yield(r) {
+			if r, ok := feed.At(all[i]); ok && !yield(c.masked(r, m)) {
 				return
 			}
 		}

@@ -145,6 +145,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 // first one opens and attaches the session.
 func (s *Session) Submit(m Command) {
 	s.monitoring(&m)
+	s.c.unmask(m.Ask)
 	if err := s.c.judge(m.Ask); err != nil {
 		s.refuse(m.Request, err)
 		return
@@ -418,7 +419,7 @@ func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
 	delete(s.pending, k.Ordinal)
 	s.settled(m)
 	s.refused(m, k)
-	s.c.dialect.Answer(m, k)
+	s.c.dialect.Answer(m, s.c.maskedReply(k))
 	if s.Late && m.Work {
 		s.c.answers++
 	}
@@ -443,7 +444,7 @@ func (s *Session) repliedBefore(k *fsmpb.Reply) {
 	case *fsmpb.Reply_Filter:
 		s.filterChanged(b.Filter)
 	}
-	s.c.dialect.Answer(Request{Invoke: k.Invoke}, k)
+	s.c.dialect.Answer(Request{Invoke: k.Invoke}, s.c.maskedReply(k))
 	s.c.answers++
 }
 

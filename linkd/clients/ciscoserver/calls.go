@@ -201,7 +201,7 @@ func (s *scene) begin(call uint64, k *fsmpb.CallChange) {
 func (s *scene) now(call uint64, k *fsmpb.CallChange) *fsm.Call {
 	c := s.c
 	if now, ok := c.View().Call(call); ok {
-		return now
+		return c.Shown(now, s.monitor)
 	}
 	if over := c.over[call]; over != nil {
 		return over
@@ -228,6 +228,7 @@ func learn(of *fsm.Call, k *fsmpb.CallChange) *fsm.Call {
 	if of.Calling.GetId() == "" {
 		of.Calling = k.GetCalling()
 	}
+	of.Withheld = of.Withheld || k.GetCalling().GetKind() == fsmpb.Party_RESTRICTED
 	if of.Called.GetId() == "" {
 		of.Called = k.GetCalled()
 	}

@@ -11,10 +11,10 @@ import (
 // A client that opens during a call rebuilds it from events with the cause SNAPSHOT: for each party,
 // the events that led to its state.
 
-// rebuild reports the parties of a call. k has the call's ID and numbers, local gives the client's own
-// state, and answered tells whether an external party that is connected has answered: the switch
+// rebuild reports the parties of a call. k has the call's ID and numbers, caller is the calling party's
+// connection even if k withholds it, and answered tells whether an external party that is connected has answered: the switch
 // reports it as connected as soon as the call reaches the network.
-func (s *scene) rebuild(k *fsmpb.CallChange, parties []*fsmpb.Hearer, skip string, answered func(device string) bool) {
+func (s *scene) rebuild(k *fsmpb.CallChange, caller string, parties []*fsmpb.Hearer, skip string, answered func(device string) bool) {
 	v := s.c.View()
 	ours := func(device string) bool {
 		_, ok := v.Device(s.c.o.Switch, device)
@@ -26,7 +26,6 @@ func (s *scene) rebuild(k *fsmpb.CallChange, parties []*fsmpb.Hearer, skip strin
 		}
 		return fsmpb.ConnectionState_NULL, false
 	}
-	caller := k.Calling.GetId()
 	_, callerThere := stateOf(caller)
 	outgoing := callerThere && ours(caller)
 	report := func(device string, t fsmpb.EventType, state fsmpb.ConnectionState) {
@@ -86,12 +85,13 @@ func (s *scene) alive(v *fsm.State, call *fsm.Call) {
 		return
 	}
 	s.begin(call.Id, nil)
+	call = s.c.Shown(call, s.monitor)
 	var parties []*fsmpb.Hearer
 	for _, x := range call.Connections {
 		parties = append(parties, &fsmpb.Hearer{Device: x.Device, State: x.State})
 	}
 	s.rebuild(&fsmpb.CallChange{Call: call.Id, Calling: fsm.CallingOf(call), Called: call.Called, LastRedirection: call.LastRedirection},
-		parties, "", func(string) bool { return call.Answered })
+		call.Calling.GetId(), parties, "", func(string) bool { return call.Answered })
 }
 
 // others reports the other parties of a call whose first replayed event is k.
@@ -106,7 +106,11 @@ func (s *scene) others(call uint64, k *fsmpb.CallChange) {
 		}
 		return now.Answered || len(now.Connections) == 0 // the call is over, and was set up before the feed begins
 	}
-	about := &fsmpb.CallChange{Call: call, Calling: cmp.Or(k.Calling, now.Calling), Called: cmp.Or(k.Called, now.Called)}
+	about := &fsmpb.CallChange{Call: call, Calling: cmp.Or(k.Calling, fsm.CallingOf(now)), Called: cmp.Or(k.Called, now.Called)}
+	caller := about.Calling.GetId()
+	if about.Calling.GetKind() == fsmpb.Party_RESTRICTED {
+		caller = now.Calling.GetId()
+	}
 	skip, parties := k.Device, k.Heard
 	switch k.Type {
 	case fsmpb.EventType_CALL_INFORMATION:
@@ -114,13 +118,12 @@ func (s *scene) others(call uint64, k *fsmpb.CallChange) {
 	case fsmpb.EventType_CONNECTION_CLEARED, fsmpb.EventType_HELD, fsmpb.EventType_RETRIEVED:
 		// If the far end of the client's outgoing call acts, nothing else shows that it had answered.
 		_, ours := s.c.View().Device(s.c.o.Switch, k.Device)
-		caller := about.Calling.GetId()
 		if k.Device != caller && (!ours || s.monitor.Device == caller) && answered(k.Device) {
 			skip, parties = "", slices.DeleteFunc(slices.Clone(parties), func(h *fsmpb.Hearer) bool { return h.Device == k.Device })
 			parties = append(parties, &fsmpb.Hearer{Device: k.Device, State: fsmpb.ConnectionState_CONNECTED})
 		}
 	}
-	s.rebuild(about, parties, skip, answered)
+	s.rebuild(about, caller, parties, skip, answered)
 }
 
 type connectionOf struct {

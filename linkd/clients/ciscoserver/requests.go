@@ -353,7 +353,7 @@ func (c *conn) done(invoke uint32, k *fsmpb.Reply) {
 			add(x.Call, x.Device)
 		}
 		if now, ok := c.View().Call(d.Connection.GetCall()); ok && conf.NumParties == 0 { // not every switch lists them
-			for _, x := range now.Connections {
+			for _, x := range c.Shown(now, nil).Connections {
 				add(now.Id, x.Device)
 			}
 		}

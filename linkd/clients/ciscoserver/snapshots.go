@@ -82,6 +82,7 @@ func (c *conn) snapshotCall(m *ged188.Message) ged188.Status {
 			c.refuse(m.InvokeID, ged188.InvalidCallID)
 			return
 		}
+		call = c.Shown(call, nil)
 		fields, named := contextFields(call)
 		conf := &ged188.CallSnapshot{InvokeID: m.InvokeID, CallType: c.callType(v, call), Named: named, CalledPartyDisposition: ged188.None16}
 		for _, x := range call.Connections {

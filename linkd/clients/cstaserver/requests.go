@@ -98,7 +98,7 @@ func (c *conn) handle(in inbound) *csta.ErrorCode {
 		return c.getMonitors(invoke)
 	case *csta.SnapshotDevice:
 		return c.aboutDevice(invoke, m.SnapshotObject, func(v *fsm.State, d *fsm.Device) {
-			response, segments, err := csta.AnswerSnapshotDevice(deviceSnapshot(v, d, c.Hears), c.mint(), c.edition)
+			response, segments, err := csta.AnswerSnapshotDevice(c.deviceSnapshot(v, d), c.mint(), c.edition)
 			sendSnapshot(c, invoke, response, segments, err, "device", cstamap.Number(m.SnapshotObject))
 		})
 	case *csta.SnapshotCall:

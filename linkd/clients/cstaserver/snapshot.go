@@ -28,13 +28,14 @@ func sendSnapshot[S csta.Message](c *conn, invoke uint16, response csta.Message,
 
 // deviceSnapshot gives the calls at a device, each with the states of all its
 // connections, the device's own first.
-func deviceSnapshot(v *fsm.State, d *fsm.Device, hears func(*fsm.State, *fsm.Call) bool) []csta.SnapshotDeviceResponseInfo {
+func (c *conn) deviceSnapshot(v *fsm.State, d *fsm.Device) []csta.SnapshotDeviceResponseInfo {
 	infos := []csta.SnapshotDeviceResponseInfo{}
 	for _, id := range d.Calls {
 		call, ok := v.Call(id)
-		if !ok || !hears(v, call) {
+		if !ok || !c.Hears(v, call) {
 			continue
 		}
+		call = c.Shown(call, &clients.Monitor{Device: d.Id})
 		info := csta.SnapshotDeviceResponseInfo{ConnectionIdentifier: cstamap.Connection(id, d.Id), CallLinkageData: cstamap.Linkage(call.Linkage)}
 		var own, others []csta.LocalConnectionState
 		known := true
@@ -88,6 +89,7 @@ func (c *conn) snapshotCall(invoke uint16, m *csta.SnapshotCall) *csta.ErrorCode
 			c.fail(invoke, refuse(csta.ErrorOperation, csta.OpInvalidConnectionID))
 			return
 		}
+		call = c.Shown(call, nil)
 		head := &csta.SnapshotCallResponse{
 			CallingDevice: cstamap.Subject(fsm.CallingOf(call), ""), CalledDevice: cstamap.Subject(call.Called, ""),
 			CorrelatorData: call.Data.GetCorrelator(), CallLinkageData: cstamap.Linkage(call.Linkage),

@@ -21,7 +21,7 @@ const (
 )
 
 func (c *Conn) fence(passed func(error)) error {
-	return c.client.Fence(func(err error) { c.Hear(func() { passed(err) }) })
+	return c.client.Fence(func(err error) { c.receive(func() { passed(err) }) })
 }
 
 // heartbeat sends a Ping, or a fence if the stream has been quiet. Standbys wait longer, so that the
@@ -48,7 +48,7 @@ func (c *Conn) heartbeat(passed func(error)) error {
 		if errors.Is(err, ami.ErrRefused) {
 			err = nil // any response shows that Asterisk is alive
 		}
-		c.Hear(func() { passed(err) })
+		c.receive(func() { passed(err) })
 	})
 }
 

@@ -210,7 +210,7 @@ func (p *picture) tellCall(c *call, typ fsmpb.EventType, device string, w why) *
 	e := &fsmpb.CallEvent{
 		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.name, Device: device}, Device: party(cmp.Or(w.by, device)),
 		Linkage: c.name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.calling), Called: partyOr(c.called),
-		NewDestination: w.to, Local: c.state(via), HasLocal: true,
+		NewDestination: w.to, Local: c.state(via), HasLocal: true, Withheld: p.withheldIn(c),
 	}
 	if w.last != "" {
 		e.LastRedirection = party(w.last)

@@ -33,7 +33,7 @@ func (c *call) addCallerName(e *fsmpb.CallEvent) {
 		return
 	}
 	caller := c.find(func(x *channel) bool { return x.device == c.calling && !x.dialled })
-	if caller == nil {
+	if caller == nil || caller.withheld {
 		return
 	}
 	name := printable(caller.callerName)

@@ -18,6 +18,7 @@ type channel struct {
 	phone      bool   // device is the endpoint's own, not the number of an external party
 	preset     bool   // it had a caller ID when it was first seen
 	callerName string
+	withheld   bool   // its caller ID must not be presented
 	home       string // its endpoint's context; empty if it was first seen in a list
 	restricted bool   // its transfer context is noTransfer
 	exten      string // that it dialled

@@ -24,6 +24,7 @@ type Conn struct {
 	own      *Settings
 	log      hclog.Logger
 	client   *ami.Client
+	inbox    inbox
 	picture  *picture
 	facts    []*fsmpb.Fact // that the picture just told
 	kept     kept
@@ -107,7 +108,7 @@ func (c *Conn) start(ctx context.Context) error {
 }
 
 func (c *Conn) read() {
-	err := c.client.Run(func(m *ami.Message) { c.Hear(func() { c.event(m) }) }, func(err error) {
+	err := c.client.Run(c.receiveEvent, func(err error) {
 		c.odd("long")
 		c.log.Warn("something that Asterisk said was passed over", "error", err)
 	})
@@ -166,7 +167,7 @@ func (c *Conn) ask(a ami.Action, answered func(ami.Answer, error)) error {
 	began := time.Now()
 	return c.client.Ask(a, func(answer ami.Answer, err error) {
 		c.Took(time.Since(began))
-		c.Hear(func() { answered(answer, err) })
+		c.receive(func() { answered(answer, err) })
 	})
 }
 

@@ -117,6 +117,9 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 		}
 		return
 	}
+	for id, x := range drawn.channels { // the lists lack a caller that came while they were read
+		x.withheld = x.withheld || c.picture.channels[id] != nil && c.picture.channels[id].withheld
+	}
 	drawn.tell = c.told
 	c.picture = drawn
 	c.wake()

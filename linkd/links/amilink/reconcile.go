@@ -167,6 +167,7 @@ func (p *picture) snapshot(device string) *fsmpb.DeviceSnapshot {
 		}
 		told := &fsmpb.SnapshotCall{
 			Call: c.name, Linkage: c.name, State: x.state, Detailed: true, Calling: partyOr(c.calling), Called: partyOr(c.called),
+			Withheld: p.withheldIn(c),
 		}
 		for _, y := range c.parts {
 			told.Parties = append(told.Parties, &fsmpb.SnapshotParty{Device: y.device, State: y.state, Connection: y.device})

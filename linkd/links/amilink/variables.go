@@ -15,7 +15,7 @@ import (
 
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	reports := []string{"CHANNEL(onhold)", stateVariable, transferVariable, recordingVariable, listeningVariable}
+	reports := []string{"CHANNEL(onhold)", presentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable}
 	return strings.Join(slices.Concat(reports, tapVariables, own.Variables.Items()), ",")
 }
 
@@ -62,6 +62,7 @@ func (p *picture) varSet(m *ami.Message) {
 func (p *picture) listedState(m *ami.Message) {
 	c := p.channels[m.Get("Uniqueid")]
 	c.restricted = variable(m, transferVariable) == noTransfer
+	c.withheld = !c.dialled && prohibited(variable(m, presentationVariable))
 	p.listedVisit(c, m)
 	for _, name := range tapVariables {
 		p.tapVariable(c, name, strings.Clone(variable(m, name)))

@@ -88,7 +88,7 @@ type mapping struct {
 func (m *mapping) add(typ fsmpb.EventType, subject string) *fsmpb.CallEvent {
 	e := &fsmpb.CallEvent{
 		Type: typ, Via: m.device, Subject: &fsmpb.SwitchConn{Call: m.h.tracking, Device: subject}, Device: named(subject),
-		Linkage: m.h.tracking, Local: own(m.h), HasLocal: true,
+		Linkage: m.h.tracking, Local: own(m.h), HasLocal: true, Withheld: m.withheld(m.call),
 	}
 	if m.was != nil && m.was.tracking != m.h.tracking {
 		e.RenamedFrom = m.was.tracking

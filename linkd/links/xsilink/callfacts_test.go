@@ -212,3 +212,13 @@ func TestParkedAndRecorded(t *testing.T) {
 		r.want(r.say("1002", e), x.want)
 	}
 }
+
+func TestIdentifiedCallerWithPrivacyIsWithheld(t *testing.T) {
+	r := newRig(t)
+	private := call("b1", "t1", xsi.Terminator, xsi.CallAlerting, "+15550100")
+	private.RemoteParty.Privacy = true
+	r.c.inbox.take(r.event("1001", told(xsi.CallReceived, private)))
+	if e := r.facts[len(r.facts)-1].GetCall(); len(e.Withheld) != 1 || e.Withheld[0] != "+15550100" {
+		t.Errorf("Delivered: %v", e)
+	}
+}

@@ -112,6 +112,18 @@ func (l *link) party(p xsi.Party) *fsmpb.Party {
 	return &fsmpb.Party{Kind: fsmpb.Party_NOT_KNOWN}
 }
 
+// withheld lists the far end of a call if BroadWorks identifies it although it asks for privacy. A
+// user that dialled the number knows it anyway.
+func (l *link) withheld(call *xsi.Call) []string {
+	if call == nil || !call.RemoteParty.Privacy || call.Personality == xsi.Originator || call.Personality == xsi.ClickToDial {
+		return nil
+	}
+	if far := l.deviceOf(call.RemoteParty); far != "" {
+		return []string{far}
+	}
+	return nil
+}
+
 // named is a device as a party; nil if there is none.
 func named(device string) *fsmpb.Party {
 	if device == "" {

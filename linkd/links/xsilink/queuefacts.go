@@ -145,6 +145,7 @@ func entries[T any](vs *views, queue string, all []T, read func(string, *T) *wai
 		tracking, from := strings.Clone(w.call.ExtTrackingID), vs.party(w.call.RemoteParty)
 		s.Calls = append(s.Calls, &fsmpb.SnapshotCall{
 			Call: tracking, Linkage: tracking, State: fsmpb.ConnectionState_QUEUED_STATE, Far: from, Calling: from, Called: named(queue),
+			Withheld: vs.withheld(w.call),
 		})
 	}
 	return vs.subs.complete(s)

@@ -46,6 +46,7 @@ func lostControl(was, is *half) bool {
 func (vs *views) snapshotCall(device string, h *half, call *xsi.Call) *fsmpb.SnapshotCall {
 	s := &fsmpb.SnapshotCall{Call: h.tracking, Linkage: h.tracking, State: own(h), Far: vs.party(call.RemoteParty), NoControl: h.noControl}
 	s.Calling, s.Called, _ = vs.ends(device, call)
+	s.Withheld = vs.withheld(call)
 	if call.Personality == xsi.ClickToDial && call.State == xsi.CallAlerting && call.Endpoint != nil {
 		s.State = fsmpb.ConnectionState_CONNECTED // the user's own phone is off the hook
 	}

@@ -1,0 +1,102 @@
+package amilink
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// Events carry a caller's number even if it is withheld, and do not say that it is. Each connection
+// therefore reads a caller's presentation before the first event that shows it to another party.
+// The stream waits for the response, for one round trip; the heartbeat bounds that by silent.
+const presentationVariable = "CALLERID(num-pres)"
+
+func prohibited(presentation string) bool { return strings.HasPrefix(presentation, "prohib") }
+
+// maxKnownChannels bounds inbox.known, which Hangup events shrink.
+const maxKnownChannels = 1 << 16
+
+// inbox keeps Asterisk's messages in order while one of them waits for a presentation. It belongs to
+// the reading goroutine.
+type inbox struct {
+	known   map[string]bool // channels whose presentation was requested, or is not needed
+	waiting []*arrival
+}
+
+// arrival handles one message; nil until it can.
+type arrival struct{ handle func() }
+
+// receive handles a message in turn, after those before it.
+func (c *Conn) receive(handle func()) {
+	if len(c.inbox.waiting) == 0 {
+		c.Hear(handle)
+		return
+	}
+	c.inbox.waiting = append(c.inbox.waiting, &arrival{handle})
+}
+
+// receiveEvent is receive for an event, which may need a presentation first.
+func (c *Conn) receiveEvent(m *ami.Message) {
+	id := c.inbox.newCaller(m)
+	if id == "" {
+		c.receive(func() { c.event(m) })
+		return
+	}
+	a := new(arrival)
+	c.inbox.waiting = append(c.inbox.waiting, a)
+	answered := func(answer ami.Answer, err error) {
+		gone := errors.Is(err, ami.ErrRefused) && strings.Contains(err.Error(), "No such channel")
+		a.handle = func() {
+			if x := c.picture.channels[id]; x != nil { // an external caller that has hung up may have withheld it
+				x.withheld = x.withheld || err == nil && prohibited(answer.Response.Get("Value")) || gone && !x.phone
+			}
+			c.event(m)
+		}
+		for len(c.inbox.waiting) > 0 && c.inbox.waiting[0].handle != nil {
+			c.Hear(c.inbox.waiting[0].handle)
+			c.inbox.waiting = c.inbox.waiting[1:]
+		}
+	}
+	if err := c.client.Ask(ami.NewAction("Getvar", "Channel", id, "Variable", presentationVariable), answered); err != nil {
+		answered(ami.Answer{}, err)
+	}
+}
+
+// newCaller returns the channel that an event shows to another party for the first time; empty: none.
+func (b *inbox) newCaller(m *ami.Message) string {
+	switch event := m.Event(); {
+	case event == "Hangup":
+		delete(b.known, m.Get("Uniqueid"))
+		return ""
+	case event == "DialBegin":
+		b.note(m.Get("DestUniqueid"))
+	case event != "QueueCallerJoin" && event != "BridgeEnter" && (event != "VarSet" || m.Get("Variable") != stateVariable):
+		return ""
+	}
+	id := m.Get("Uniqueid")
+	if b.known[id] || endpointOf(m.Get("Channel")) == "" {
+		return ""
+	}
+	b.note(id)
+	return id
+}
+
+func (b *inbox) note(id string) {
+	if b.known == nil || len(b.known) >= maxKnownChannels {
+		b.known = make(map[string]bool)
+	}
+	b.known[strings.Clone(id)] = true
+}
+
+// withheldIn lists the parties of a call that withhold their numbers from a monitored device. A phone
+// that withholds it on an outgoing call hides nothing from the clients.
+func (p *picture) withheldIn(c *call) (devices []string) {
+	for _, x := range c.channels {
+		if x.withheld && !x.wire() && !slices.Contains(devices, x.device) && (!x.phone || p.watched(c, x.device) != "") {
+			devices = append(devices, x.device)
+		}
+	}
+	return devices
+}
