@@ -146,6 +146,7 @@ func (d *draft) addRedirection(device string) {
 // absorb takes the attributes of the whole call from an event.
 func (d *draft) absorb(e *fsmpb.CallEvent) {
 	updateParty(&d.c.Calling, e.Calling)
+	d.noteWithheld(d.via, e.Calling, e.Withheld)
 	updateParty(&d.c.Called, e.Called)
 	updateParty(&d.c.LastRedirection, e.LastRedirection)
 	d.setLinkage(e.Linkage)
@@ -174,6 +175,9 @@ func completeParty(is **fsmpb.Party, reported *fsmpb.Party) {
 // values may be newer.
 func (d *draft) completeFromCopy(e *fsmpb.CallEvent) {
 	completeParty(&d.c.Calling, e.Calling)
+	if d.noteWithheld(d.via, e.Calling, e.Withheld); !d.byCaller() {
+		d.emitDeferred()
+	}
 	completeParty(&d.c.Called, e.Called)
 	if d.c.Linkage == "" {
 		d.c.Linkage = e.Linkage

@@ -7,6 +7,7 @@ import (
 
 // CallEvent applies one copy of a call event according to its Class.
 func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
+	src.via = src.DeviceID(src.Switch, e.GetVia())
 	v := src.callEvent(e)
 	if src.Level >= state.LevelRelay && e.GetCalling().GetKind() == fsmpb.Party_RESTRICTED {
 		src.markWithheld(e)

@@ -66,11 +66,15 @@ func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	}
 	d.repeatAttached(d.c, &ch.CallChange)
 	ch.Followers = d.c.Followers
-	withhold(d.c, &ch.CallChange)
 	d.noteSites(d.c, &ch.CallChange)
 	if d.Level >= state.LevelOperators && len(d.stored) == 0 && !d.idEmitted && len(d.c.Names) > 0 {
 		ch.Named, d.idEmitted = d.c.Names[0], true // later IDs get a Renamed record
 	}
+	if d.deferRecord(&ch.CallChange, before) {
+		return
+	}
+	d.emitDeferred()
+	withhold(d.c, &ch.CallChange)
 	d.emitCall(ch)
 }
 
@@ -266,6 +270,7 @@ func (d *draft) end(cause string) {
 // whole switch get CallCleared after the last ConnectionCleared (ECMA-269 17.2.2). The switch does
 // not send it, because links monitor only devices.
 func (d *draft) finish(cleared func() *callRecord) {
+	d.emitDeferred()
 	if d.c.Followers = d.Followers(d.c, nil); len(d.c.Followers) > 0 || d.Switches.At(d.c.Switch).GetWatched() {
 		d.emit(cleared(), nil)
 	}

@@ -266,6 +266,12 @@ func (j *merger) mergeAttributes() {
 		r.Calling = j.newCaller()
 	}
 	r.Withheld = slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return c.Withheld && c.Calling.GetId() == r.Calling.GetId() })
+	for _, c := range j.old() {
+		j.edit(c).emitDeferred()
+		j.d.addWithheld(c.WithheldParties...)
+	}
+	r.Deferred = nil
+	j.d.addWithheld(j.e.Withheld...)
 	calledLeaves := state.IsParty(r.Called, j.controller) && !j.stays[j.controller]
 	keeps := j.Level >= state.LevelConferenceKeepsCalled && j.e.Type == fsmpb.EventType_CONFERENCED && state.IsDevice(r.Called) && !calledLeaves
 	switch {

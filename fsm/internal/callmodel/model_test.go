@@ -16,21 +16,23 @@ import (
 // modelRun joins a switch, a machine and a client.
 type modelRun struct {
 	*fsmtest.Rig
-	s      *sim
-	client map[uint64]map[string]fsmpb.ConnectionState
-	rides  map[uint64]*fsmpb.CallData // variables that the client was told of, by call
-	set    func(*fsmpb.SetCallData) string
-	heard  []string
-	lose   int // one of so many copies is lost; 0 = none
+	s        *sim
+	client   map[uint64]map[string]fsmpb.ConnectionState
+	rides    map[uint64]*fsmpb.CallData // variables that the client was told of, by call
+	set      func(*fsmpb.SetCallData) string
+	heard    []string
+	deferred map[uint64]int // by call: records in heard that the feed lacks yet
+	lose     int            // one of so many copies is lost; 0 = none
 }
 
 func newModelRun(t *testing.T, seed uint64) *modelRun {
 	devices := []string{"A", "B", "C", "D", "E", "Q"}
 	m := &modelRun{
-		Rig:    fsmtest.NewRig(t, devices...),
-		s:      &sim{rng: rand.New(rand.NewPCG(seed, 1)), watched: devices, link: "one", odd: seed%2 == 1},
-		client: make(map[uint64]map[string]fsmpb.ConnectionState),
-		rides:  make(map[uint64]*fsmpb.CallData),
+		Rig:      fsmtest.NewRig(t, devices...),
+		s:        &sim{rng: rand.New(rand.NewPCG(seed, 1)), watched: devices, link: "one", odd: seed%2 == 1},
+		client:   make(map[uint64]map[string]fsmpb.ConnectionState),
+		deferred: make(map[uint64]int),
+		rides:    make(map[uint64]*fsmpb.CallData),
 	}
 	if m.s.odd {
 		m.Raise(fsm.MaxLevel)
@@ -135,8 +137,10 @@ func (m *modelRun) follow() {
 		if ch == nil {
 			continue
 		}
-		if !ch.Reconstructed {
-			m.heard = append(m.heard, fsmtest.Words(ch.Type.String())+" "+ch.Device)
+		if m.deferred[ch.Call] > 0 {
+			m.deferred[ch.Call]--
+		} else {
+			m.note(ch)
 		}
 		id := ch.Call
 		if ch.ResultCall != 0 {
@@ -160,6 +164,18 @@ func (m *modelRun) follow() {
 		if len(call) == 0 {
 			delete(m.client, id)
 		}
+	}
+	for c := range m.M.View().Calls() { // a deferred record counts where its event came
+		for _, ch := range c.Deferred[m.deferred[c.Id]:] {
+			m.note(ch)
+			m.deferred[c.Id]++
+		}
+	}
+}
+
+func (m *modelRun) note(ch *fsmpb.CallChange) {
+	if !ch.Reconstructed {
+		m.heard = append(m.heard, fsmtest.Words(ch.Type.String())+" "+ch.Device)
 	}
 }
 

@@ -192,6 +192,7 @@ func (r *resync) reconcile(d *draft, s *snapshotCall) {
 		updateParty(&c.Called, s.Called)
 	}
 	completeParty(&c.Calling, s.Calling)
+	d.noteWithheld(r.device, s.Calling, s.Withheld)
 	completeParty(&c.Called, s.Called)
 	d.setLinkage(s.Linkage)
 	d.addJoinedLinkages(s.Joined)

@@ -22,7 +22,8 @@ type Source struct {
 	HasEventID bool // the switch sends the event once, for all its devices
 	Sequenced  bool // the event is ordered only within one device's subscription
 
-	audit bool // the fact is a snapshot that stuck-call detection requested
+	via   string // the device whose monitor carried the call event; empty for other facts
+	audit bool   // the fact is a snapshot that stuck-call detection requested
 }
 
 // Source returns the source of a fact of switch sw.

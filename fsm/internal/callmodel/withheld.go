@@ -1,6 +1,8 @@
 package callmodel
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -16,6 +18,40 @@ func (src *Source) markWithheld(e *fsmpb.CallEvent) {
 	}
 }
 
+// noteWithheld takes what the copy or snapshot of the device via says of withheld numbers: its calling
+// party, and the parties that it identifies although they withhold theirs.
+func (d *draft) noteWithheld(via string, calling *fsmpb.Party, identified []string) {
+	if d.Level < state.LevelWithheldParties {
+		return
+	}
+	c := d.c
+	d.addWithheld(identified...)
+	own, restricted := via != "" && state.IsParty(c.Calling, via), calling.GetKind() == fsmpb.Party_RESTRICTED
+	switch {
+	case restricted && own: // an outgoing call without caller ID hides nothing from this switch's devices
+	case restricted && state.IsDevice(c.Calling) && !c.Merged:
+		d.addWithheld(c.Calling.Id)
+	case restricted:
+		c.Withheld = true
+	case own && c.Withheld && !c.Answered && !c.Merged && state.IsParty(calling, via): // the restricted copy came first
+		d.addWithheld(via)
+	}
+}
+
+// addWithheld adds parties that withhold their numbers.
+func (d *draft) addWithheld(devices ...string) {
+	c := d.c
+	for _, device := range devices {
+		if device = d.DeviceID(c.Switch, device); d.Level < state.LevelWithheldParties || !state.ValidName(device) {
+			continue
+		}
+		if !slices.Contains(c.WithheldParties, device) && len(c.WithheldParties) < state.MaxParties {
+			c.WithheldParties = append(slices.Clip(c.WithheldParties), device)
+		}
+		c.Withheld = c.Withheld || state.IsParty(c.Calling, device)
+	}
+}
+
 // CallingOf is a call's calling party as clients may see it.
 func CallingOf(c *fsmpb.Call) *fsmpb.Party {
 	if c.GetWithheld() && state.IsDevice(c.Calling) {
@@ -24,8 +60,10 @@ func CallingOf(c *fsmpb.Call) *fsmpb.Party {
 	return c.GetCalling()
 }
 
-// withhold removes a withheld number from a record's calling party.
+// withhold removes a withheld number from a record's calling party, and lists the parties that
+// listeners must hide.
 func withhold(c *fsmpb.Call, ch *fsmpb.CallChange) {
+	ch.Withheld = c.WithheldParties
 	if c.Withheld && state.IsDevice(ch.Calling) && state.IsParty(c.Calling, ch.Calling.Id) {
 		ch.Calling, ch.NetworkCalling = CallingOf(c), nil
 	}
@@ -33,5 +71,5 @@ func withhold(c *fsmpb.Call, ch *fsmpb.CallChange) {
 
 // IsWithheld reports whether a device is a caller who withholds the number.
 func IsWithheld(model *fsmpb.Call, device string) bool {
-	return model.GetWithheld() && state.IsParty(model.Calling, device)
+	return model.GetWithheld() && state.IsParty(model.Calling, device) || slices.Contains(model.GetWithheldParties(), device)
 }

@@ -27,6 +27,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	case fsmpb.DeadlineKind_TOMBSTONE:
 		t.Calls.Expire(id)
 		t.Relay.Expire(id)
+	case fsmpb.DeadlineKind_DEFERRED_RECORDS:
+		t.Calls.ExpireDeferred(id)
 	case fsmpb.DeadlineKind_LINGER:
 		t.Links.LingerExpired(c.Key)
 	case fsmpb.DeadlineKind_MONITOR_RELEASE:

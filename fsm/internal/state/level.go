@@ -84,6 +84,10 @@ const (
 	// messagesLost without one, and after its monitors have expired.
 	LevelConfirmed = 12
 
+	// LevelWithheldParties: calls and records list the identified parties that withhold their numbers,
+	// and a monitored caller's records wait for the called party's copy.
+	LevelWithheldParties = 12
+
 	// LevelContinuity: the active link logs standbys' probes, and a device's events have a gap unless
 	// a new connection proves that they continued.
 	LevelContinuity = 12

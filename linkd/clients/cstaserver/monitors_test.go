@@ -185,6 +185,7 @@ func TestMonitorsInATransfer(t *testing.T) {
 		cl.call(&fsmpb.CallEvent{Type: fsmpb.EventType_ORIGINATED, Via: "1001", Subject: swConn("78", "1001"), Device: party("1001"),
 			Local: fsmpb.ConnectionState_CONNECTED, HasLocal: true, Cause: "consultation", Calling: party("1001"), Called: party("1002")})
 		cl.delivered("78", "1001", "1002", "1001", fsmpb.ConnectionState_CONNECTED)
+		cl.delivered("78", "1001", "1002", "1002", fsmpb.ConnectionState_ALERTING)
 		cl.established("78", "1001", "1002", "1001")
 		for range 2 * 6 {
 			c.next()
