@@ -14,7 +14,7 @@ import (
 // Below fsm.LevelContinuity the leader may log no probes, so a standby cannot anchor. It matches
 // events by content and time instead (package mirror), and a claim reports a gap for the whole
 // switch unless the standby was monitoring while the old link still worked and has dropped nothing
-// since. This file and that package can be removed with the support for those levels.
+// since. The type mirrored and that package can be removed with the support for those levels.
 
 // mirrored is a mirror as a buffer. The sink's lock guards it.
 type mirrored struct {
@@ -134,8 +134,8 @@ type cover struct {
 	overlapped time.Time // when the active link was last known to have overlapped with this one
 	needed     bool      // the claim follows a link that was not read to its end
 	all        bool      // the claim also commits the events that are not aligned
-	interim    bool
-	reported   bool // the claim has reported a gap
+	unproven   bool      // the claim leaves a wanted device without an anchor
+	reported   bool      // the claim has reported a gap
 }
 
 // drivenSwitches returns how long ago each active link of a term received anything.
@@ -192,16 +192,17 @@ func (a *activeLink) needCover() {
 	provable := a.m.o.Survey != nil && v.Level() >= fsm.LevelGaps // without surveys no standby is known to overlap
 	a.sink.mu.Lock()
 	defer a.sink.mu.Unlock()
-	a.sink.cover.interim = sw.GetEpoch() != 0 && monitored && a.before == nil && !a.conn.Redelivers() && (a.sink.buffer == nil || !a.sink.buffer.Covers(v))
+	proven := a.before != nil || a.conn.Redelivers() || a.sink.buffer != nil && a.sink.buffer.Covers(v) && !sw.GetLingered()
+	a.sink.cover.unproven = sw.GetEpoch() != 0 && monitored && !proven
 	a.sink.cover.needed = provable && sw.GetEpoch() != 0 && monitored && !continues
 }
 
-// gap says why events may be missing before the claim; empty: none is, or the state machine finds
-// the gaps device by device. The caller holds mu, and has taken what is left in the mirror.
+// gap says why events may be missing before the claim; empty: none is. The caller holds mu, and has
+// taken what is left in the buffer.
 func (s *factSink) gap() string {
 	v := s.m.o.Replica.View()
 	switch m, ok := s.buffer.(*mirrored); {
-	case !ok && s.m.anchors(v) && s.cover.interim:
+	case !ok && s.m.anchors(v) && s.cover.unproven:
 		return "no hot standby covered the change of link"
 	case !s.cover.needed, !ok && s.m.anchors(v):
 	case !ok || !m.overlapped(v):
