@@ -22,7 +22,7 @@ func TestClasses(t *testing.T) {
 		records      int
 	}{
 		{name: "no call ID", event: "A: Held /A", want: callmodel.Invalid},
-		{name: "transfer", before: "B: Held x/B\nB: Originated y/B\nB: Delivered y/C", event: "B: Transferred x/B second=y/B list=x/A<x/A,x/C<y/C", want: callmodel.Merger, records: 1},
+		{name: "transfer", before: "B: Held x/B\nB: Originated y/B\nB: Delivered y/C\nC: Delivered y/C", event: "B: Transferred x/B second=y/B list=x/A<x/A,x/C<y/C", want: callmodel.Merger, records: 1},
 		{name: "variables", event: "A: CallInformation x/A", want: callmodel.DataOnly, records: 1},
 		{name: "second copy", before: "A: Held x/A", event: "B: Held x/A", want: callmodel.Copy},
 		{name: "copy after the end", before: ended, event: "B: Established x/B", want: callmodel.Late},

@@ -34,7 +34,7 @@ func fillAll(m protoreflect.Message, depth int) {
 				return protoreflect.ValueOfBool(true)
 			case protoreflect.EnumKind:
 				return protoreflect.ValueOfEnum(1)
-			case protoreflect.Uint64Kind:
+			case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
 				return protoreflect.ValueOfUint64(uint64(f.Number()))
 			case protoreflect.Int64Kind:
 				return protoreflect.ValueOfInt64(int64(f.Number()))

@@ -20,5 +20,5 @@
 // longer than a monitor is assumed to lag, or until an event that occurs only once is found in
 // both sequences.
 //
-// The package sends nothing and starts no timer.
+// The package never sends a probe or starts a timer itself.
 package anchor
