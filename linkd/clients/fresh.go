@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -18,6 +19,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 		refused(err)
 		return
 	}
+	give = c.afterDeferred(about.Call, devices, give)
 	v := c.View()
 	var stale []string
 	for _, d := range devices {
@@ -42,6 +44,25 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 			c.due = append(c.due, give)
 		}
 	})
+}
+
+// afterDeferred postpones a response while a call, or any call of some devices, has changes whose
+// events are not in the feed yet. The client's snapshot would otherwise be ahead of its events.
+func (c *Conn) afterDeferred(call uint64, devices []string, give func(*fsm.State)) func(*fsm.State) {
+	var try func(*fsm.State)
+	try = func(v *fsm.State) {
+		deferred := func(id uint64) bool { k, _ := v.Call(id); return len(k.GetDeferred()) > 0 }
+		atDevice := func(id string) bool {
+			d, _ := v.Device(c.l.place.Switch, id)
+			return slices.ContainsFunc(d.GetCalls(), deferred)
+		}
+		if deferred(call) || slices.ContainsFunc(devices, atDevice) {
+			c.due = append(c.due, try)
+			return
+		}
+		give(v)
+	}
+	return try
 }
 
 // Present gives an answer out of the state as it is when everything that was committed before was
