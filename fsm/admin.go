@@ -31,12 +31,14 @@ func Identity(c *Client) (what string, of []string) { return admin.Identity(c) }
 
 // CheckClient returns the refusal that a command would get, or nil. It does not check the syntax of
 // addresses and numbers: a malformed one matches nothing.
-func CheckClient(s *State, c *fsmpb.PutClient) *Refusal { return admin.CheckClient(s.data(), c).Err }
+func CheckClient(s *State, c *fsmpb.PutClient) *Refusal {
+	return (*Refusal)(admin.CheckClient(s.data(), c).Err)
+}
 
 // CheckDevices returns the refusal that a command would get, or nil.
 func CheckDevices(s *State, c *fsmpb.PutDevices) *Refusal {
 	_, r := admin.CheckDevices(s.data(), c)
-	return r.Err
+	return (*Refusal)(r.Err)
 }
 
 // SetupOf returns the configured part of a device.
@@ -60,7 +62,7 @@ func (s *State) Steps() iter.Seq[*Step] { return s.data().Steps.Values() }
 // TryPlan applies steps to a copy of the state, and returns the first refusal or nil. It must not
 // run twice at once on one State.
 func TryPlan(s *State, steps []*Step) *Refusal {
-	return machine.NewLayers(state.Trial(s.data())).Provisioning.TryPlan(steps)
+	return (*Refusal)(machine.NewLayers(state.Trial(s.data())).Provisioning.TryPlan(steps))
 }
 
 // Token finds an operator's token by its name.

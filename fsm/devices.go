@@ -57,22 +57,32 @@ func (s *State) MonitoredIn(sw string, epoch uint64) iter.Seq[*Device] {
 	return s.data().MonitoredIn(sw, epoch)
 }
 
-// Tally is the Count and an order-independent checksum, Sum, of a set of monitors. Add and Remove
-// change a caller's own tally, for comparison with the state's.
-type Tally = state.Tally
+// Tally is the size and an order-independent checksum of a set of monitors.
+type Tally struct {
+	Count int
+	Sum   uint64
+}
+
+// Add counts a device's monitor, started with the given private data.
+func (t *Tally) Add(device string, data []byte) { (*state.Tally)(t).Add(device, data) }
+
+// Remove undoes Add.
+func (t *Tally) Remove(device string, data []byte) { (*state.Tally)(t).Remove(device, data) }
 
 // MonitorsIn is the tally of the devices that MonitoredIn yields.
-func (s *State) MonitorsIn(sw string, epoch uint64) Tally { return s.data().MonitorsIn(sw, epoch) }
+func (s *State) MonitorsIn(sw string, epoch uint64) Tally {
+	return Tally(s.data().MonitorsIn(sw, epoch))
+}
 
 // Demand changes whenever a device of the switch becomes wanted, unwanted or released, or its
 // clients want other private data in its MonitorStart.
-func (s *State) Demand(sw string) Tally { return s.data().Demand(sw) }
+func (s *State) Demand(sw string) Tally { return Tally(s.data().Demand(sw)) }
 
-// Census counts a switch's Devices, those that are Monitored and Unverified, and its Calls.
-type Census = state.Census
+// Census is the size of one switch's state.
+type Census struct{ Devices, Monitored, Unverified, Calls int }
 
 // Census counts a switch's objects in constant time.
-func (s *State) Census(sw string) Census { return s.data().Census(sw) }
+func (s *State) Census(sw string) Census { return Census(s.data().Census(sw)) }
 
 // Routable reports whether a device can take calls, as far as the cluster knows.
 func Routable(s *State, d *Device) bool { return requests.Routable(s.data(), d) }

@@ -22,15 +22,25 @@ func (m *Machine) inner() *machine.Machine { return (*machine.Machine)(m) }
 // New returns the machine of a new cluster.
 func New() *Machine { return (*Machine)(machine.New()) }
 
-// Result is the outcome of one command. ID is what the command created or found: an epoch, session,
-// attachment, monitor or intent. Err is nil if the command took effect, now or when it was first
-// proposed. Again marks a fact that had already been applied.
-type Result = state.Result
+// Result is the outcome of one command.
+type Result struct {
+	ID    uint64   // what the command created or found: an epoch, session, attachment, monitor or intent
+	Err   *Refusal // nil if the command took effect, now or when it was first proposed
+	Again bool     // the fact had already been applied
+}
 
 // Refusal explains why a command changed nothing. Category and Value are those of a CSTAErrorCode
-// (ECMA-323); Text is for operators. Gap reports that the command skipped an ordinal, and Held that
-// OpenSession waits for a probe.
-type Refusal = state.Refusal
+// (ECMA-323); Text is for operators.
+type Refusal struct{ Category, Value, Text string }
+
+func (r *Refusal) Error() string { return (*state.Refusal)(r).Error() }
+
+// Gap reports that the command skipped an ordinal. Result.ID is the last one accepted.
+func (r *Refusal) Gap() bool { return r.Category == FactGap || r.Value == "invalidMsgID" }
+
+// Held reports that other connections hold the sessions of a client's identity and are being probed.
+// Result.ID is the log index of the probe.
+func (r *Refusal) Held() bool { return r.Value == state.SessionHeld }
 
 // Categories of the refusal of a fact.
 const (
@@ -54,7 +64,14 @@ func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 // ApplyEntry is Apply for a decoded entry. The state keeps parts of it, so it must not be changed
 // afterwards.
 func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, error) {
-	return m.inner().Apply(index, term, e)
+	results := make([]Result, 0, len(e.Commands))
+	err := m.inner().Apply(index, term, e, func(r state.Result) {
+		results = append(results, Result{ID: r.ID, Err: (*Refusal)(r.Err), Again: r.Again})
+	})
+	if err != nil {
+		return nil, err
+	}
+	return results, nil
 }
 
 // View returns the state after the last applied entry, in constant time.

@@ -109,7 +109,6 @@ func TestLayersArePureAndImportDownwards(t *testing.T) {
 
 // A State must offer no way to the tables behind it, which other packages could then change.
 func TestStateExposesNothingInternal(t *testing.T) {
-	public := []string{"Feed", "Tally", "Census"}
 	typ := reflect.TypeFor[*fsm.State]()
 	for f := range typ.Elem().Fields() {
 		if f.IsExported() {
@@ -124,7 +123,7 @@ func TestStateExposesNothingInternal(t *testing.T) {
 			if out.Kind() == reflect.Pointer {
 				out = out.Elem()
 			}
-			if strings.Contains(out.PkgPath(), "/internal/") && !slices.Contains(public, out.Name()) {
+			if strings.Contains(out.PkgPath(), "/internal/") {
 				t.Errorf("State.%s returns a %s", m.Name, out)
 			}
 		}

@@ -74,7 +74,7 @@ func (r recording) replay() error {
 				return err
 			}
 		}
-		before := fsmtest.Data(m).Feed.Last()
+		before := fsmtest.Live(m).Feed().Last()
 		results, err := m.Apply(s.Index, s.Term, s.Entry)
 		if err != nil {
 			return err

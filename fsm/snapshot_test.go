@@ -257,10 +257,11 @@ func TestViewDoesNotCopyCalls(t *testing.T) {
 	few, lots := many(t, 100), many(t, 100_000)
 	cost := func(m *fsm.Machine) float64 {
 		return testing.AllocsPerRun(10, func() {
+			fsmtest.LayersOf(m) // outdates the cached view
 			m.View()
 		})
 	}
-	if a, b := cost(few), cost(lots); b > a {
+	if a, b := cost(few), cost(lots); a == 0 || b > a {
 		t.Errorf("a view of 100 calls allocates %v objects, of 100,000 calls %v", a, b)
 	}
 }
@@ -269,6 +270,7 @@ func BenchmarkView(b *testing.B) {
 	m := many(b, 200_000)
 	b.ReportAllocs()
 	for b.Loop() {
+		fsmtest.LayersOf(m) // outdates the cached view
 		m.View()
 	}
 }

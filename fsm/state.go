@@ -73,7 +73,7 @@ func (s *State) Counters() *fsmpb.Counters { return s.data().Counters }
 func (s *State) Settings() *fsmpb.Settings { return s.data().Settings }
 
 // Feed is the recent part of the feed.
-func (s *State) Feed() *Feed { return &s.data().Feed }
+func (s *State) Feed() *Feed { return (*Feed)(&s.data().Feed) }
 
 // WriteSnapshot writes the state as a Raft snapshot. Equal states give equal bytes. It may run
 // while the machine applies entries.

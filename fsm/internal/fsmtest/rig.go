@@ -245,13 +245,13 @@ func (r *Rig) New() []string {
 func (r *Rig) Seen() []*fsmpb.Record {
 	r.Helper()
 	var out []*fsmpb.Record
-	if err := Data(r.M).Feed.After(r.Told, func(rec *fsmpb.Record) bool {
+	if err := Live(r.M).Feed().After(r.Told, func(rec *fsmpb.Record) bool {
 		out = append(out, rec)
 		return true
 	}); err != nil {
 		r.Fatal(err)
 	}
-	r.Told = Data(r.M).Feed.Last()
+	r.Told = Live(r.M).Feed().Last()
 	return out
 }
 

@@ -19,22 +19,21 @@ type Machine struct {
 // New returns the machine of a new cluster.
 func New() *Machine { return &Machine{layers: NewLayers(state.NewStore())} }
 
-// Apply applies a log entry and returns one Result per command.
-func (m *Machine) Apply(index, term uint64, e *fsmpb.Entry) ([]state.Result, error) {
+// Apply applies a log entry and reports each command's result.
+func (m *Machine) Apply(index, term uint64, e *fsmpb.Entry, report func(state.Result)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t := m.Layers()
 	t.Begin(index, term, e.TimeMs)
-	results := make([]state.Result, len(e.Commands))
 	for i, c := range e.Commands {
 		r, err := t.Apply(c)
 		if err != nil {
-			return nil, fmt.Errorf("apply command %d of log entry %d: %w", i, index, err)
+			return fmt.Errorf("apply command %d of log entry %d: %w", i, index, err)
 		}
-		results[i] = r
+		report(r)
 	}
 	t.Store.End()
-	return results, nil
+	return nil
 }
 
 // Layers returns the layers for a change, which outdates the cached view. It does not lock.

@@ -25,17 +25,10 @@ type Result struct {
 // (ECMA-323); Text is for operators.
 type Refusal struct{ Category, Value, Text string }
 
-// Gap reports that the command skipped an ordinal. Result.ID is the last one accepted.
-func (r *Refusal) Gap() bool { return r.Category == OrdinalSkipped || r.Value == "invalidMsgID" }
-
 func (r *Refusal) Error() string { return r.Category + "/" + r.Value + ": " + r.Text }
 
-// SessionHeld is the value of a refusal that is Held.
+// SessionHeld is the value of the refusal of an OpenSession that waits for a probe.
 const SessionHeld = "sessionHeld"
-
-// Held reports that other connections hold the sessions of a client's identity and are being probed.
-// Result.ID is the log index of the probe.
-func (r *Refusal) Held() bool { return r.Value == SessionHeld }
 
 func Refuse(category, value, format string, args ...any) Result {
 	return Result{Err: &Refusal{Category: category, Value: value, Text: fmt.Sprintf(format, args...)}}
