@@ -49,6 +49,8 @@ type Conn struct {
 	refused atomic.Bool  // the client is turned away
 	out     *outbox
 
+	confirmations confirmations
+
 	// The loop's.
 	Peer      Peer
 	Idle      time.Duration // without a message of the client the connection ends; 0: never
@@ -83,8 +85,12 @@ type Conn struct {
 	fetched  *fsmpb.SecretRef // the secret that was last requested from another node
 	fetching bool             // the feed waits for it
 
+	probeDue  time.Time // zero: no probe is needed
+	responses uint64    // of the client, when probeDue was last reset
+
 	lostTold time.Time // when the client was last told of lost messages
-	lostMore string    // why it has to be told again; empty: it hasn't
+	lostOwed string    // why messagesLost is due; empty: it is not
+	repairs  int       // monitors whose corrections after a crossing are still to be sent
 	linkGap  linkGap
 }
 
@@ -188,8 +194,7 @@ func label(err error) string {
 	return "connection lost"
 }
 
-// read hands messages to the loop; once that stopped, it waits for the client to
-// close.
+// read hands messages to the loop. Once that has stopped, it discards them until the client closes.
 func (c *Conn) read(stop <-chan struct{}) {
 	defer close(c.in)
 	r := bufio.NewReader(c.nc)
@@ -208,10 +213,8 @@ func (c *Conn) read(stop <-chan struct{}) {
 		select {
 		case c.in <- m:
 			c.full.Store(false)
-			continue
 		case <-stop:
 		}
-		break
 	}
 	select {
 	case <-stop:
@@ -353,16 +356,15 @@ func (c *Conn) settle(now time.Time) {
 	}
 	passing := c.Switch.passing(status, now)
 	c.reportLinkGap(settled && works(status) || !passing && c.Switch.Told != status)
+	c.reportLoss()
 	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
 		c.TellStatus(status)
-	}
-	if c.lostMore != "" && !now.Before(c.lostTold.Add(lostEvery)) {
-		c.messagesLost(c.lostMore)
 	}
 	c.Session.drainQueue()
 	c.Session.wanted()
 	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
+	c.confirm(now)
 }
 
 // keepAlive sends heartbeats into silence, and drops a client that answers
@@ -381,7 +383,7 @@ func (c *Conn) keepAlive(now time.Time) {
 		c.Session.expire()
 	case c.Idle > 0 && silent >= c.Idle && !c.full.Load():
 		c.End(ErrIdle)
-	case c.l.o.Heartbeat == 0 || c.Unasking:
+	case !c.probes():
 	case silent < c.l.o.Heartbeat:
 		c.missed = 0
 	case c.full.Load(): // it is us who don't read
@@ -400,8 +402,8 @@ func (c *Conn) nextDeadline() time.Time {
 	if c.stays() {
 		next = time.Now().Add(time.Hour)
 		heard := c.born.Add(time.Duration(c.heard.Load()))
-		if every := c.l.o.Heartbeat; every > 0 && !c.Unasking {
-			next = heard.Add(time.Duration(c.missed+1) * every)
+		if c.probes() {
+			next = heard.Add(time.Duration(c.missed+1) * c.l.o.Heartbeat)
 		} else if c.Idle > 0 {
 			next = heard.Add(c.Idle)
 		}
@@ -419,7 +421,8 @@ func (c *Conn) nextDeadline() time.Time {
 	}
 	sooner(c.Switch.passes())
 	sooner(c.Session.unserved.due)
-	if c.lostMore != "" {
+	sooner(c.probeDue)
+	if c.lostOwed != "" && c.gap == nil {
 		sooner(c.lostTold.Add(lostEvery))
 	}
 	if c.Session.queued() || c.Session.owes && c.Unasking {
@@ -448,7 +451,7 @@ func (c *Conn) farewell(err error) {
 	case <-timer.C:
 		return
 	}
-	if errors.Is(err, ErrGone) || c.out.failure() != nil {
+	if c.out.failure() != nil {
 		return
 	}
 	if w, ok := c.nc.(interface{ CloseWrite() error }); ok && w.CloseWrite() == nil {

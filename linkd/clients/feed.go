@@ -28,6 +28,7 @@ func (c *Conn) pump() {
 				continue // paused: what waits is above the limit now, or a secret is being fetched
 			}
 			c.gap = nil
+			c.reportLoss()
 			c.mark(c.at)
 		}
 		c.skip()
@@ -176,18 +177,26 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 	from := len(c.Out)
 	n := c.tell(r, hearers)
 	c.keep(from, r, hearers)
+	c.confirmations.add(n)
 	if c.sent += n; n > 0 && ok == nil {
 		c.l.d.Failover.Told(c.l.place.Switch)
 	}
 	return n
 }
 
+// holdsPosition reports whether the records that were read do not count as delivered yet: something
+// that belongs to them is still to be sent, or the client may not read on.
+func (c *Conn) holdsPosition() bool {
+	return c.gap != nil || c.lostOwed != "" || c.linkGap.owed || c.repairs > 0 || c.Leaving
+}
+
 // mark notes that everything of the feed up to at is in front of what is sent
 // from now on.
 func (c *Conn) mark(at fsm.Position) {
-	if c.Leaving {
+	if c.holdsPosition() {
 		return
 	}
+	c.Session.told = at
 	off := c.base + uint64(len(c.Out))
 	if n := len(c.marks); n > 0 && c.marks[n-1].off == off {
 		c.marks[n-1].at = at
@@ -201,12 +210,11 @@ func (c *Conn) mark(at fsm.Position) {
 // Flush hands what the client gets to the writer.
 func (c *Conn) Flush() {
 	s := &c.Session
-	if c.gap == nil {
-		if !c.Leaving {
-			s.told = c.at
-		}
-		s.report()
+	if !c.holdsPosition() {
+		s.told = c.at
 	}
+	c.confirmations.reach(s.told)
+	s.report()
 	c.keep(len(c.Out), nil, nil)
 	c.kept = 0
 	c.out.push(c.Out, c.marks, s.told)

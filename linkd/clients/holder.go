@@ -68,9 +68,13 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 	if err := l.registered(ctx); err != nil {
 		return 0, err
 	}
-	for _, s := range fsm.Holders(l.d.Replica.View(), open) {
-		if others == Take || l.d.Nodes.Ended(s.Node) {
-			open.Gone = append(open.Gone, s.Attachment)
+	v := l.d.Replica.View()
+	if s, ok := v.Session(open.Resume); ok && s.Attachment != 0 && open.Attach != nil {
+		replace(open, s, l.nodeLost(conn, s.Node))
+	}
+	for _, s := range fsm.Holders(v, open) {
+		if ended := l.d.Nodes.Ended(s.Node); ended || others == Take {
+			replace(open, s, ended || l.nodeLost(conn, s.Node))
 		}
 	}
 	probed := make(map[uint64]bool)
@@ -90,6 +94,22 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 			}
 		}
 	}
+}
+
+// replace has a client take a session from its holder. Only if the holder's node is lost can the
+// client be assumed to have read what its host received.
+func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
+	open.Gone = append(open.Gone, s.Attachment)
+	if nodeLost {
+		open.NodeLost = append(open.NodeLost, s.Attachment)
+	}
+}
+
+// nodeLost reports whether a node is known within endedLimit to be dead or excluded from the cluster.
+func (l *Listener) nodeLost(ctx context.Context, node string) bool {
+	ctx, cancel := context.WithTimeout(ctx, endedLimit)
+	defer cancel()
+	return l.d.Excluded != nil && l.d.Excluded(ctx, node) || l.d.Nodes.Vital(ctx, node) == crash.Ended
 }
 
 // freeEvery is the time between two looks whether a session is free.
@@ -157,6 +177,7 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed ma
 				return nil
 			}
 		}
+		timedOut := false
 		select {
 		case <-changed:
 			continue
@@ -170,11 +191,12 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed ma
 				continue
 			}
 		case <-limit:
+			timedOut = true
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 		for _, s := range held {
-			open.Gone = append(open.Gone, s.Attachment)
+			replace(open, s, !timedOut || l.nodeLost(ctx, s.Node))
 		}
 		return nil
 	}

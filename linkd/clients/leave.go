@@ -15,7 +15,7 @@ func (s *Session) Stop(stopped func()) {
 	}
 	s.stopping = true
 	c := s.c
-	end := endSession(s.ID, "stopped by the client")
+	end := endSession(&fsmpb.EndSession{Session: s.ID, Reason: "stopped by the client", ByClient: true})
 	c.Task(openLimit, func(ctx context.Context) func() {
 		_, err := c.l.d.Log.Propose(ctx, end)
 		return func() {
@@ -30,22 +30,24 @@ func (s *Session) Stop(stopped func()) {
 
 // expire ends a session whose client didn't say in time that it needs it.
 func (s *Session) expire() {
-	s.c.l.settle(s.ID, endSession(s.ID, "session timer expired"))
+	s.c.l.settle(s.ID, endSession(&fsmpb.EndSession{Session: s.ID, Reason: "session timer expired"}))
 	s.c.End(ErrTimer)
 }
 
-func endSession(id uint64, reason string) *fsmpb.Command {
-	return &fsmpb.Command{Kind: &fsmpb.Command_EndSession{EndSession: &fsmpb.EndSession{Session: id, Reason: reason}}}
+func endSession(end *fsmpb.EndSession) *fsmpb.Command {
+	return &fsmpb.Command{Kind: &fsmpb.Command_EndSession{EndSession: end}}
 }
 
-// leave tells the log how far the client got, unless it was still being told
-// what it had missed, and that it is gone. An explicit session that was never used ends.
+// leave tells the log how far the client got, and that it is gone.
+// An explicit session that was never used ends.
 func (s *Session) leave(why error, at fsm.Position) {
 	if s.stream == nil && (s.ID == 0 || s.ID == s.Resume) {
 		return
 	}
+	var final positions
 	if s.reports != nil {
 		s.reports.Leave()
+		final = s.c.finalPositions(why, at)
 		s.c.l.delivered.Add(s.ID, at)
 	}
 	if errors.Is(why, ErrSuperseded) || errors.Is(why, ErrSessionEnd) || errors.Is(why, ErrStopped) {
@@ -63,7 +65,7 @@ func (s *Session) leave(why error, at fsm.Position) {
 		defer cancel()
 		defer s.closeStream()
 		if s.reports != nil && !l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
-			Items: []*fsmpb.SessionProgress_Item{{Session: s.ID, Attachment: s.attachment, Position: at.Proto()}},
+			Items: []*fsmpb.SessionProgress_Item{s.reports.item(final)},
 		}}}) {
 			return
 		}

@@ -15,7 +15,7 @@ type Resume string
 // The ways to come back.
 const (
 	Replay   Resume = "replay"   // the events that it missed
-	Snapshot Resume = "snapshot" // nothing: it takes snapshots
+	Snapshot Resume = "snapshot" // messagesLost, so that it takes snapshots
 )
 
 // Serve says which nodes tell clients that the switch is usable.

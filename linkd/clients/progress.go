@@ -28,6 +28,30 @@ type Delivery interface {
 	Delivered() (p fsm.Position, pending bool)
 }
 
+// confirming is a Delivery that also knows how far the client has read.
+type confirming interface {
+	// Confirmed is the position up to which the client has read every event. probed reports whether
+	// it follows the delivered position.
+	Confirmed() (p fsm.Position, probed bool)
+}
+
+// positions is what the log records of a client.
+type positions struct {
+	delivered, confirmed fsm.Position
+	probed               bool
+}
+
+func positionsOf(d Delivery) (p positions, pending bool) {
+	p.delivered, pending = d.Delivered()
+	if k, ok := d.(confirming); ok {
+		p.confirmed, p.probed = k.Confirmed()
+	}
+	if p.delivered.Before(p.confirmed) {
+		p.confirmed = p.delivered
+	}
+	return p, pending
+}
+
 // Progress puts the delivered positions of this node's clients into the log.
 type Progress struct {
 	log    proposer.Log
@@ -55,16 +79,16 @@ type Report struct {
 	every               time.Duration // between signs of life
 
 	// Guarded by p.mu.
-	last  fsm.Position // in the log
-	sent  int          // events since last
-	alive time.Time    // last sign of life
+	last  positions // in the log
+	sent  int       // events since last
+	alive time.Time // last sign of life
 }
 
 // Join reports a session's deliveries until Leave. at is what the log has; the
 // session ends without a sign of life for as long as life.
 func (p *Progress) Join(session, attachment uint64, life time.Duration, at fsm.Position, d Delivery) *Report {
 	every := min(SignOfLife-lifeTick, life/3)
-	r := &Report{p: p, session: session, attachment: attachment, delivery: d, every: every, last: at, alive: time.Now()}
+	r := &Report{p: p, session: session, attachment: attachment, delivery: d, every: every, last: positions{delivered: at, confirmed: at}, alive: time.Now()}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.reports[r] = struct{}{}
@@ -137,26 +161,32 @@ func (p *Progress) items(now time.Time) (items []*fsmpb.SessionProgress_Item, mo
 		if r.sent == 0 && !life {
 			continue
 		}
-		at, pending := r.delivery.Delivered()
+		at, pending := positionsOf(r.delivery)
 		if r.sent > 0 && pending {
 			more = true
 		}
-		if !r.last.Before(at) && !life {
+		if !r.last.delivered.Before(at.delivered) && !r.last.confirmed.Before(at.confirmed) && !life {
 			if !pending {
 				r.sent = 0
 			}
 			continue
 		}
-		if r.last.Before(at) {
+		if !at.delivered.Before(r.last.delivered) {
 			r.last = at
 		}
 		r.alive, r.sent = now, 0
 		if pending {
 			r.sent = 1
 		}
-		items = append(items, &fsmpb.SessionProgress_Item{Session: r.session, Attachment: r.attachment, Position: r.last.Proto()})
+		items = append(items, r.item(r.last))
 	}
 	return items, more
+}
+
+func (r *Report) item(p positions) *fsmpb.SessionProgress_Item {
+	return &fsmpb.SessionProgress_Item{
+		Session: r.session, Attachment: r.attachment, Position: p.delivered.Proto(), Confirmed: p.confirmed.Proto(), Unprobed: !p.probed,
+	}
 }
 
 // propose may fail: positions go with the next proposal then, as they are kept
@@ -181,7 +211,7 @@ func (p *Progress) again(items []*fsmpb.SessionProgress_Item) {
 	for r := range p.reports {
 		for _, i := range items {
 			if i.Session == r.session && i.Attachment == r.attachment {
-				r.last, r.sent, r.alive = fsm.Position{}, max(r.sent, 1), time.Time{}
+				r.last, r.sent, r.alive = positions{}, max(r.sent, 1), time.Time{}
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 	missed := func(subject subjectOf) bool {
 		at, err := c.l.d.Gaps.of(v.Feed(), subject, from, to)
 		if err != nil {
-			c.messagesLost("records after " + from.String() + " are gone")
+			c.messagesLost(lostBeyondFeed)
 			return false
 		}
 		lists = append(lists, at)
@@ -85,16 +85,27 @@ func (c *Conn) hearAgain(r *fsm.Record, ok func(*Monitor) bool) {
 // snapshots of all, and each monitor that it claims may have lost some.
 const lostEvery = time.Second
 
-// messagesLost says that events are missing. The present status follows.
+// Reasons for messagesLost.
+const (
+	lostUnconfirmed = "the client had not confirmed its last events"
+	lostBeyondFeed  = "the feed no longer has the missed events"
+	lostNoReplay    = `the listener has resume = "snapshot"`
+)
+
+// messagesLost reports that events may be missing. The present status follows.
 func (c *Conn) messagesLost(why string) {
-	now := time.Now()
-	if now.Before(c.lostTold.Add(lostEvery)) {
-		c.lostMore = why
+	c.lostOwed = why
+	c.reportLoss()
+}
+
+// reportLoss sends the messagesLost that is owed, once it is due and no replay is running.
+func (c *Conn) reportLoss() {
+	if c.lostOwed == "" || c.gap != nil || time.Since(c.lostTold) < lostEvery {
 		return
 	}
-	c.lostTold, c.lostMore = now, ""
 	c.Count.lost.Inc()
-	c.Log.Warn("client told of lost messages", "client", c.client.Name, "session", c.Session.ID, "reason", why)
+	c.Log.Warn("client told of lost messages", "client", c.client.Name, "session", c.Session.ID, "reason", c.lostOwed)
+	c.lostTold, c.lostOwed = time.Now(), ""
 	c.TellStatus(fsm.StatusMessagesLost)
 }
 
@@ -102,45 +113,59 @@ func (c *Conn) messagesLost(why string) {
 // are known to it, so everything after what it was told follows, answers to
 // requests in flight included.
 func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
+	after := make(map[uint64]fsm.Position) // by monitor: where its replay starts
+	hasGap := false
 	for m := range v.Monitors() {
 		if m.Session == s.Id && m.Claimed && !m.Pending && !to.Before(fsm.PositionOf(m.Started)) {
 			c.Session.monitors.put(newMonitor(m))
+			after[m.Xref], hasGap = fsm.PositionOf(m.ResumeFrom), hasGap || m.Gap
 		}
 	}
 	c.endingWith(v, s, to)
 	c.Session.review()
-	if c.l.o.Resume == Snapshot {
-		return
+	why := lostNoReplay
+	if c.l.o.Resume != Snapshot {
+		why = lostUnconfirmed
+		if err := c.replaySession(*v.Feed(), fsm.PositionOf(s.Delivered), to, after); err != nil {
+			why, hasGap = lostBeyondFeed, true
+		}
 	}
-	from := fsm.PositionOf(s.Delivered)
-	begun := make(map[uint64]fsm.Position) // monitors that began inside the gap
-	feed := *v.Feed()
-	own, err := c.l.d.Gaps.of(&feed, subjectOf{session: s.Id}, from, to)
+	if hasGap {
+		c.messagesLost(why)
+	}
+}
+
+// replaySession replays the session's own records between from and to, and each monitor's events
+// after its position. A monitor without one has ended since, and starts at from.
+func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uint64]fsm.Position) error {
+	own, err := c.l.d.Gaps.of(&feed, subjectOf{session: c.Session.ID}, from, to)
+	if err != nil {
+		return err
+	}
 	for _, at := range own {
 		r, _ := feed.At(at)
-		switch k := r.GetKind().(type) {
-		case *fsmpb.Record_MonitorEnded:
-			c.Session.monitors.put(endedMonitor(k.MonitorEnded.Xref))
-		case *fsmpb.Record_Reply:
-			if m := k.Reply.GetMonitor(); m != nil && !m.Resumed {
-				begun[m.Xref] = at
-			}
+		if k := r.GetMonitorEnded(); k != nil {
+			c.Session.monitors.put(endedMonitor(k.Xref))
+		} else if m := r.GetReply().GetMonitor(); m != nil && !m.Resumed {
+			after[m.Xref] = at
 		}
 	}
-	lists := [][]fsm.Position{own}
+	lists, oldest := [][]fsm.Position{own}, from
 	for _, m := range c.Session.monitors.byXref {
-		var at []fsm.Position
-		if err == nil {
-			at, err = c.l.d.Gaps.of(&feed, c.ofMonitor(m), from, to)
+		if _, ok := after[m.Xref]; !ok {
+			after[m.Xref] = from
 		}
-		lists = append(lists, at)
+		at, err := c.l.d.Gaps.of(&feed, c.ofMonitor(m), after[m.Xref], to)
+		if err != nil {
+			return err
+		}
+		if lists = append(lists, at); after[m.Xref].Before(oldest) {
+			oldest = after[m.Xref]
+		}
 	}
-	if err != nil {
-		c.messagesLost("records after " + from.String() + " are gone")
-		return
-	}
-	c.findLinkGaps(&feed, from, to)
-	c.gap = &gap{feed: feed, at: merged(lists), judge: func(r *fsm.Record) { c.hearGap(r, begun) }}
+	c.findLinkGaps(&feed, oldest, to)
+	c.gap = &gap{feed: feed, at: merged(lists), judge: func(r *fsm.Record) { c.hearGap(r, after) }}
+	return nil
 }
 
 // endingWith takes up monitors that followed a call which ended right after the client came back: the
@@ -161,11 +186,11 @@ func endedMonitor(xref uint64) *Monitor {
 }
 
 // hearGap judges a record inside the gap of a session that was taken up again.
-func (c *Conn) hearGap(r *fsm.Record, begun map[uint64]fsm.Position) {
+func (c *Conn) hearGap(r *fsm.Record, after map[uint64]fsm.Position) {
 	at := fsm.PositionOf(r.Position)
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call, *fsmpb.Record_Agent, *fsmpb.Record_Feature, *fsmpb.Record_Private, *fsmpb.Record_Relayed:
-		c.hearAgain(r, func(m *Monitor) bool { return !at.Before(begun[m.Xref]) })
+		c.hearAgain(r, func(m *Monitor) bool { return after[m.Xref].Before(at) })
 	case *fsmpb.Record_Reply:
 		c.Session.repliedBefore(k.Reply)
 	case *fsmpb.Record_MonitorEnded:

@@ -28,9 +28,8 @@ func resetOnDeath(nc net.Conn, reset bool) {
 	}
 }
 
-// delivery is what Progress records for the connection. A connection that ends in order records its
-// exact position when it leaves.
-func (c *Conn) delivery() Delivery {
+// acknowledged is the position that the client's TCP has acknowledged, less the margin.
+func (c *Conn) acknowledged() Delivery {
 	if c.ReplayMargin == 0 {
 		return c.out
 	}

@@ -420,8 +420,8 @@ func (s *Session) replied(r *fsm.Record, k *fsmpb.Reply) {
 	s.settled(m)
 	s.refused(m, k)
 	s.c.dialect.Answer(m, s.c.maskedReply(k))
-	if s.Late && m.Work {
-		s.c.answers++
+	if m.Work {
+		s.countAnswer()
 	}
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
@@ -445,7 +445,17 @@ func (s *Session) repliedBefore(k *fsmpb.Reply) {
 		s.filterChanged(b.Filter)
 	}
 	s.c.dialect.Answer(Request{Invoke: k.Invoke}, s.c.maskedReply(k))
-	s.c.answers++
+	s.countAnswer()
+}
+
+// countAnswer counts a response as an event if the client would receive it again after a replay.
+func (s *Session) countAnswer() {
+	if s.Late || s.Explicit {
+		s.c.answers++
+	}
+	if s.Explicit && s.c.probes() { // otherwise it could only cause messagesLost, which is about events
+		s.c.confirmations.add(1)
+	}
 }
 
 // monitorStarted has a monitor's events told from here on; if the client had it before,
@@ -463,13 +473,21 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 	if !k.Resumed {
 		s.c.repairCrossing(m)
 	}
+	if to := fsm.PositionOf(r.Position); k.Resumed && !k.GapLost && s.c.l.o.Resume != Snapshot {
+		s.c.startReplay(s.c.View(), m, fsm.PositionOf(k.ResumeFrom), to)
+	} else {
+		s.c.startReplay(s.c.View(), nil, s.toldBefore, to)
+	}
 	switch {
-	case !k.Resumed || s.c.l.o.Resume == Snapshot:
-		s.c.startReplay(s.c.View(), nil, s.toldBefore, fsm.PositionOf(r.Position))
-	case k.GapLost:
-		s.c.messagesLost("records before the monitor was claimed are gone")
+	case k.Unproven:
+		s.c.messagesLost(lostUnconfirmed)
+	case !k.GapLost:
+	case !k.Resumed:
+		s.c.messagesLost("the client's earlier monitor has expired")
+	case s.c.l.o.Resume == Snapshot:
+		s.c.messagesLost(lostNoReplay)
 	default:
-		s.c.startReplay(s.c.View(), m, fsm.PositionOf(k.ResumeFrom), fsm.PositionOf(r.Position))
+		s.c.messagesLost(lostBeyondFeed)
 	}
 }
 
@@ -489,6 +507,6 @@ func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
 // report has what the client is told go into the log from here on.
 func (s *Session) report() {
 	if s.met && s.reports == nil {
-		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.c.at, s.c.delivery())
+		s.reports = s.c.l.d.Progress.Join(s.ID, s.attachment, s.life(), s.toldBefore, delivery{s.c.acknowledged(), s.c})
 	}
 }

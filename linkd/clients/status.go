@@ -35,6 +35,9 @@ func (c *Conn) Holds() bool { return len(c.held) > 0 }
 // TellStatus has the client told of a status.
 func (c *Conn) TellStatus(status string) {
 	c.Switch.Told = status
+	if status == fsm.StatusMessagesLost {
+		c.confirmations.add(1)
+	}
 	c.dialect.Status(status)
 }
 

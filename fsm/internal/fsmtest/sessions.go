@@ -71,3 +71,11 @@ func AliasOf(id, alias string) *fsmpb.Command {
 	return &fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx",
 		Devices: []*fsmpb.DeviceSetup{{Id: id, Aliases: []string{alias}}}}}}
 }
+
+// ReportsGap starts a monitor that is confirmed at once, and reports whether messagesLost follows.
+func (c *Client) ReportsGap(m *fsmpb.StartMonitor) bool {
+	c.R.T.Helper()
+	c.R.Take()
+	c.Start(m)
+	return c.R.Replies()[0].GetMonitor().GapLost
+}

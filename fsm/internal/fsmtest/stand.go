@@ -371,7 +371,7 @@ func (c *Client) Progress() fsm.Position {
 	c.R.T.Helper()
 	p := c.R.M.View().Feed().Last()
 	c.R.Ok(&fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
-		Items: []*fsmpb.SessionProgress_Item{{Session: c.Session, Attachment: c.Attachment, Position: p.Proto()}},
+		Items: []*fsmpb.SessionProgress_Item{{Session: c.Session, Attachment: c.Attachment, Position: p.Proto(), Confirmed: p.Proto()}},
 	}}})
 	return p
 }

@@ -43,7 +43,7 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 	case *fsmpb.Command_SessionProgress:
 		return t.Sessions.Progress(k.SessionProgress), nil
 	case *fsmpb.Command_EndSession:
-		return t.Sessions.End(k.EndSession.Session, k.EndSession.Reason), nil
+		return t.Sessions.Close(k.EndSession), nil
 	case *fsmpb.Command_ClaimLink:
 		return t.Links.Claim(k.ClaimLink), nil
 	case *fsmpb.Command_LinkReport:

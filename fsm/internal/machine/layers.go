@@ -52,7 +52,7 @@ func NewLayers(store *state.Store) *Layers {
 		requests.Tables{Intents: w.Intents, Routes: w.Routes, Registrations: w.Registrations},
 		t.Calls, t.Devices, t.Relay, t.Operators)
 	t.Sessions, t.Monitors = sessions.New(txn,
-		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors},
+		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors, Expired: w.ExpiredMonitors, Switches: w.Switches},
 		sessions.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes, Routers: t.Routers})
 	t.Links = links.New(txn,
 		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents},

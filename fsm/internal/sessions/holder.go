@@ -120,13 +120,26 @@ func (t *Sessions) mostRecentlyLeft(free []*fsmpb.Session) *fsmpb.Session {
 			behind = p
 		}
 	}
-	if n == 1 {
+	ambiguous := t.Level >= state.LevelConfirmed && len(free) > 1 && !t.covers(behind, free)
+	if n == 1 && !ambiguous {
 		return free[0]
 	}
 	for i, s := range free[:n] {
-		free[i] = t.table.Edit(s, func(s *fsmpb.Session) { s.Behind = behind.Proto() })
+		free[i] = t.table.Edit(s, func(s *fsmpb.Session) {
+			if s.Ambiguous = s.Ambiguous || ambiguous; n > 1 {
+				s.Behind = behind.Proto()
+			}
+		})
 	}
 	return free[0]
+}
+
+// covers reports whether a replay from a position is complete for the client of each session.
+func (t *Sessions) covers(from state.Position, free []*fsmpb.Session) bool {
+	return !slices.ContainsFunc(free, func(s *fsmpb.Session) bool {
+		_, proven := readUpTo(s)
+		return t.MonitorCounts.At(s.Id) > 0 && (!proven || t.deliveredTo(s).Before(from))
+	})
 }
 
 // disconnectedMS is the time of the first record that a session's client has not received.
@@ -141,10 +154,10 @@ func disconnectedMS(s *state.Data, o *fsmpb.Session) int64 {
 // deliveredTo is the position up to which a client has received the events of all its monitors.
 // Unclaimed monitors do not count if the client stayed long enough to claim them.
 func (t *Sessions) deliveredTo(s *fsmpb.Session) state.Position {
-	p := state.PositionOf(s.Delivered)
+	p, _ := readUpTo(s)
 	stayed := t.Level >= state.LevelCisco && disconnectedMS(t.Data, s)-s.AttachedMs > sameFailureMS
 	for _, m := range t.MonitorsOf(s.Id, 0) {
-		if from := resumesFrom(s, m); !m.Pending && (m.Claimed || !stayed) && from.Before(p) {
+		if from, _ := monitorReadUpTo(s, m); !m.Pending && (m.Claimed || !stayed) && from.Before(p) {
 			p = from
 		}
 	}
@@ -161,5 +174,6 @@ func (t *Sessions) takeUp(s, from *fsmpb.Session) {
 		t.routers.Transfer(r, s.Id)
 	}
 	s.Delivered, s.Behind, s.Resumed = from.Delivered, from.Behind, from.Resumed+1
+	s.Confirmed, s.Unprobed, s.NodeLost, s.Ambiguous = from.Confirmed, from.Unprobed, from.NodeLost, from.Ambiguous
 	t.End(from.Id, "taken up by session "+state.Decimal(s.Id))
 }

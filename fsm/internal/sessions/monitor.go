@@ -21,6 +21,9 @@ type Monitors struct {
 	relay   *streams.Relay
 	signOns *signon.SignOns
 	routers *requests.Routers
+
+	expiredTable state.Writer[string, *fsmpb.ExpiredMonitor]
+	switchTable  state.Writer[string, *fsmpb.Switch]
 }
 
 // start claims an equal monitor of the client's earlier connection, or creates one.
@@ -153,16 +156,17 @@ func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
 // claim gives an unclaimed monitor to the session's present attachment. After the response, the
 // connection replays the feed from resume_from to the response's position.
 func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) state.Result {
-	from := state.PositionOf(m.ResumeFrom)
-	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true}
-	if a.Session.SnapshotResume {
-		from = t.Feed.Last() // the client takes snapshots instead
-	} else if from.Before(t.Feed.Floor()) {
+	from, verdict := clientLeg(a.Session, m, t.Feed.Floor())
+	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true, Unproven: verdict == unproven}
+	if verdict == broken && a.Session.SnapshotResume {
+		from, started.GapLost = t.Feed.Last(), t.Level >= state.LevelConfirmed
+	} else if verdict == broken {
 		from, started.GapLost = t.Feed.Floor(), true
 	}
 	started.ResumeFrom = from.Proto()
 	started.Monitor = t.table.Edit(m, func(m *fsmpb.Monitor) {
 		m.Claimed, m.Filter, m.ResumeFrom, m.Started = true, filter, from.Proto(), t.NextPosition()
+		m.Gap = verdict != continued && t.Level >= state.LevelConfirmed
 	})
 	t.noteService(started)
 	t.Reply(a, &fsmpb.Reply{Body: &fsmpb.Reply_Monitor{Monitor: started}})
@@ -172,11 +176,12 @@ func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) sta
 
 // Confirm answers a MonitorStart. existing means that the object's earlier calls are all known.
 func (t *Monitors) Confirm(m *fsmpb.Monitor, existing bool) {
+	gap := t.succeedsExpired(m)
 	m = t.table.Edit(m, func(m *fsmpb.Monitor) {
-		m.Pending, m.Started = false, t.NextPosition()
+		m.Pending, m.Started, m.Gap = false, t.NextPosition(), gap
 		m.ResumeFrom = m.Started
 	})
-	started := &fsmpb.MonitorStarted{Xref: m.Xref, Existing: existing, Monitor: m}
+	started := &fsmpb.MonitorStarted{Xref: m.Xref, Existing: existing, Monitor: m, GapLost: gap}
 	t.noteService(started)
 	t.Reply(t.RequesterOf(m), &fsmpb.Reply{Body: &fsmpb.Reply_Monitor{Monitor: started}})
 	t.followExisting(m)

@@ -42,6 +42,7 @@ func (t *Sessions) Open(c *fsmpb.OpenSession) state.Result {
 	if t.Switches.At(c.Switch) == nil {
 		return state.Refuse("operation", "objectNotKnown", "open a session: no switch %.40q", c.Switch)
 	}
+	t.noteLostNodes(c)
 	s, ok := t.Sessions.Get(c.Resume)
 	resuming := c.Resume != 0 && ok && s.Explicit && s.Switch == c.Switch
 	var left *fsmpb.Session // an earlier session for s to take up
@@ -93,6 +94,18 @@ func (t *Sessions) Open(c *fsmpb.OpenSession) state.Result {
 		}
 	}
 	return state.Result{ID: s.Id}
+}
+
+// noteLostNodes records which sessions of a returning client were attached to a node that is lost.
+func (t *Sessions) noteLostNodes(c *fsmpb.OpenSession) {
+	if t.Level < state.LevelConfirmed || len(c.NodeLost) == 0 {
+		return
+	}
+	for _, s := range t.SessionsOf(c.Switch, c.Identity) {
+		if s.Attachment != 0 && slices.Contains(c.NodeLost, s.Attachment) {
+			t.table.Edit(s, func(s *fsmpb.Session) { s.NodeLost = true })
+		}
+	}
 }
 
 // makeRoom ends one session when the table is full: the same client's longest-detached one, or else
@@ -151,6 +164,7 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 	if s.Attachment != 0 {
 		t.emit(s, fsmpb.SessionChange_DETACHED, "attached elsewhere")
 	}
+	was := s
 	s = proto.CloneOf(s)
 	if s.AttachedMs != 0 {
 		s.Resumed++
@@ -158,16 +172,20 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 	t.Counters.Attachment++
 	s.Attachment, s.LastOrdinal = t.Counters.Attachment, 0
 	s.Node, s.Nonce, s.Peer, s.AttachedMs = c.Node, c.Nonce, c.Peer, t.TimeMS
-	behind := s.Behind
 	s.Behind, s.Edition, s.AttachedAt = nil, cmp.Or(c.Edition, s.Edition), t.NextPosition()
 	if t.Level >= state.LevelSharedIdentity {
 		s.Answered = t.Index
+	}
+	if t.Level >= state.LevelConfirmed {
+		read, _ := readUpTo(was)
+		s.Delivered, s.Confirmed = read.Proto(), read.Proto()
+		s.Unprobed, s.NodeLost, s.Ambiguous = false, false, false
 	}
 	t.emit(s, fsmpb.SessionChange_ATTACHED, "")
 	t.renew(s)
 	t.table.Put(s)
 
-	unclaimed := t.reattachMonitors(s, behind)
+	unclaimed := t.reattachMonitors(s, was)
 	if t.routers.Reattach(s) || unclaimed {
 		t.SetDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(s.Id), t.TimeMS+t.Settings.UnclaimedMs)
 	} else {
@@ -177,9 +195,9 @@ func (t *Sessions) Attach(c *fsmpb.AttachSession) state.Result {
 }
 
 // reattachMonitors gives a session's monitors to its new attachment, and reports whether some wait
-// to be claimed. Pending ones end, because the client will repeat their requests. The others replay
-// from behind, if that is set and earlier.
-func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (unclaimed bool) {
+// to be claimed. was is the session before that. Pending monitors end, because their client repeats
+// the request.
+func (t *Sessions) reattachMonitors(s, was *fsmpb.Session) (unclaimed bool) {
 	all := t.MonitorsOf(s.Id, 0)
 	for _, m := range all {
 		if m.Pending {
@@ -193,12 +211,11 @@ func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (u
 		}
 		unclaimed = !s.Resuming
 		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) {
-			if from := resumesFrom(s, m); from != state.PositionOf(m.ResumeFrom) {
+			from, verdict := clientLeg(was, m, t.Feed.Floor())
+			if from != state.PositionOf(m.ResumeFrom) {
 				m.ResumeFrom = from.Proto()
 			}
-			if behind != nil && state.PositionOf(behind).Before(state.PositionOf(m.ResumeFrom)) {
-				m.ResumeFrom = behind
-			}
+			m.Gap = verdict != continued && t.Level >= state.LevelConfirmed
 			if m.Claimed = s.Resuming; s.Resuming {
 				m.Started = s.AttachedAt
 			}
@@ -208,15 +225,6 @@ func (t *Sessions) reattachMonitors(s *fsmpb.Session, behind *fsmpb.Position) (u
 		}
 	}
 	return unclaimed
-}
-
-// resumesFrom is the position up to which a monitor's client has received its events. A client that
-// got past the monitor's start has also received the replay that follows it.
-func resumesFrom(s *fsmpb.Session, m *fsmpb.Monitor) state.Position {
-	if d := state.PositionOf(s.Delivered); m.Claimed && !d.Before(state.PositionOf(m.Started)) {
-		return d
-	}
-	return state.PositionOf(m.ResumeFrom)
 }
 
 func (t *Sessions) emit(s *fsmpb.Session, kind fsmpb.SessionChange_Kind, reason string) {
@@ -253,6 +261,7 @@ func (t *Sessions) NodeRestarted(node string) {
 	t.EndIslandSessions(node)
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		if s.Node == node && s.Attachment != 0 {
+			t.table.Edit(s, func(s *fsmpb.Session) { s.NodeLost = t.Level >= state.LevelConfirmed })
 			t.Detach(&fsmpb.DetachSession{Session: s.Id, Attachment: s.Attachment, Reason: "its node was started anew"})
 		}
 	}
@@ -267,8 +276,9 @@ func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 			continue
 		}
 		t.table.Edit(s, func(s *fsmpb.Session) {
-			if p := state.PositionOf(i.Position); state.PositionOf(s.Delivered).Before(p) && !t.Feed.Last().Before(p) {
-				s.Delivered = p.Proto()
+			s.Delivered = t.advance(s, s.Delivered, i.Position)
+			if t.Level >= state.LevelConfirmed && i.Confirmed != nil {
+				s.Confirmed, s.Unprobed, s.NodeLost = t.advance(s, s.Confirmed, i.Confirmed), i.Unprobed, false
 			}
 			if i.Answered {
 				s.Answered = t.Index
@@ -279,31 +289,53 @@ func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 	return state.Result{}
 }
 
-// End ends a session with its monitors and registrations. Its pending requests continue without a
-// reply. Monitors beyond one batch stay in a session without an identity, which expires at once.
+// advance moves one of a session's positions forward to a reported one. A connection passes the
+// records before its attachment without delivering them.
+func (t *Sessions) advance(s *fsmpb.Session, have, reported *fsmpb.Position) *fsmpb.Position {
+	p := state.PositionOf(reported)
+	early := t.Level >= state.LevelConfirmed && p.Before(state.PositionOf(s.AttachedAt))
+	if early || !state.PositionOf(have).Before(p) || t.Feed.Last().Before(p) {
+		return have
+	}
+	return p.Proto()
+}
+
+// End closes a session without its client's request.
 func (t *Sessions) End(id uint64, reason string) state.Result {
+	return t.Close(&fsmpb.EndSession{Session: id, Reason: reason})
+}
+
+// Close ends a session with its monitors and registrations. Its pending requests continue without a
+// reply. Monitors beyond one batch stay in a session without an identity, which expires at once.
+func (t *Sessions) Close(c *fsmpb.EndSession) state.Result {
+	id := c.Session
 	s, ok := t.Sessions.Get(id)
 	if !ok {
 		return state.Result{}
+	}
+	former := ""
+	if t.Level >= state.LevelConfirmed && !c.ByClient {
+		former = lastIdentity(s)
 	}
 	most := 0
 	if t.Level >= state.LevelBatchedMonitorEnd {
 		most = state.BatchLimit
 	}
 	for _, m := range t.MonitorsOf(id, most) {
+		t.monitors.noteExpired(m, former)
 		t.monitors.end(m)
 	}
 	t.table.Delete(id)
 	t.ClearDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(id))
 	t.ClearDeadline(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(id))
 	if s.Identity != "" {
-		t.emit(s, fsmpb.SessionChange_ENDED, reason)
+		t.emit(s, fsmpb.SessionChange_ENDED, c.Reason)
 	}
 	for _, r := range t.routers.OfSession(id) {
 		t.routers.Drop(r)
 	}
 	if _, left := t.MonitorCounts.Get(id); left {
-		t.table.Put(&fsmpb.Session{Id: id, Switch: s.Switch, Delivered: s.Delivered, DueMs: t.TimeMS})
+		t.table.Put(&fsmpb.Session{Id: id, Switch: s.Switch, Delivered: s.Delivered, DueMs: t.TimeMS, FormerIdentity: former})
 		t.SetDeadline(fsmpb.DeadlineKind_SESSION, state.Decimal(id), t.TimeMS)
 		t.signOns.ClientLeft(s)
 	}
@@ -335,6 +367,7 @@ func (t *Sessions) EndUnclaimed(id uint64) {
 				return
 			}
 			t.monitors.emitEnd(m, "not claimed in time", false)
+			t.monitors.noteExpired(m, s.Identity)
 			t.monitors.end(m)
 		}
 	}

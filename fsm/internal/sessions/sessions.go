@@ -13,6 +13,8 @@ import (
 type Tables struct {
 	Sessions state.Writer[uint64, *fsmpb.Session]
 	Monitors state.Writer[uint64, *fsmpb.Monitor]
+	Expired  state.Writer[string, *fsmpb.ExpiredMonitor]
+	Switches state.Writer[string, *fsmpb.Switch]
 }
 
 // Deps are the lower layers that this package calls.
@@ -28,6 +30,9 @@ type Deps struct {
 
 // New returns the package's two parts.
 func New(txn *state.Txn, w Tables, d Deps) (*Sessions, *Monitors) {
-	monitors := &Monitors{Txn: txn, table: w.Monitors, calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, routers: d.Routers}
+	monitors := &Monitors{
+		Txn: txn, table: w.Monitors, expiredTable: w.Expired, switchTable: w.Switches,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, routers: d.Routers,
+	}
 	return &Sessions{Txn: txn, table: w.Sessions, monitors: monitors, signOns: d.SignOns, intents: d.Intents, routes: d.Routes, routers: d.Routers}, monitors
 }

@@ -2,6 +2,7 @@ package sites
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -41,7 +42,7 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	parts, size := []*fsmpb.IslandPart{part(1)}, 0
 	room := func(m state.Message) *fsmpb.IslandPart {
 		p := parts[len(parts)-1]
-		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff) == partCalls {
+		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors) == partCalls {
 			p = part(len(parts) + 1)
 			parts, size = append(parts, p), m.SizeVT()
 		}
@@ -64,6 +65,12 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 		if _, still := s.SignOns.Get(state.SignOnKey(o)); o.Site == site && o.SaidMs <= s.Island.SinceMs && !still { // a later refresh came through another node of the site
 			p := room(o)
 			p.SignedOff = append(p.SignedOff, o)
+		}
+	}
+	for _, e := range sessions.IslandMonitors(s) {
+		if s.Switches.At(e.Switch).GetIsland() == node {
+			p := room(e)
+			p.Monitors = append(p.Monitors, e)
 		}
 	}
 	var all []*fsmpb.Command

@@ -127,6 +127,9 @@ func (t *Islands) importPart(p *fsmpb.IslandPart) {
 	for _, o := range p.SignOns {
 		t.signOns.ImportFromIsland(o, p.SignOn)
 	}
+	for _, e := range p.Monitors {
+		t.sessions.ImportIslandMonitor(e)
+	}
 }
 
 // importCall stores an island's call without its stamps, because the island's epochs are not the

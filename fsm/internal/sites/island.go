@@ -76,6 +76,7 @@ func (t *Islands) discardClients() {
 	for s := range t.Sessions.Values() {
 		t.signOns.ClientLeft(s) // an owner client may reconnect here
 	}
+	t.sessions.ExpireMonitors()
 	for _, table := range t.clientTables {
 		table.Clear()
 	}

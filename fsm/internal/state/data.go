@@ -51,6 +51,8 @@ type Data struct {
 	RelayedCalls  Table[uint64, *fsmpb.RelayedCall]
 	Feed          Feed
 
+	ExpiredMonitors Table[string, *fsmpb.ExpiredMonitor] // by ExpiredKey
+
 	// Derived from the tables as they change.
 	Aliases         Tree[string, string]   // DeviceKey of an alias → device ID
 	signedOn        Tree[string, string]   // DeviceKey of an agent, and device → device ID
@@ -63,6 +65,7 @@ type Data struct {
 	deadlineOrder   Tree[string, string]   // dueKey → key in Deadlines
 	roster          Tree[string, string]   // groupKey and device ID → DeviceKey
 	tallies         Tree[string, Tally]    // by groupKey
+	expiredOrder    Tree[string, string]   // log index and ExpiredKey → ExpiredKey
 	pendingMonitors Tree[string, uint64]   // switch and xref → xref of a pending monitor
 	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
@@ -106,6 +109,8 @@ func (s *Data) init() {
 		SignOns:       newTable(SignOnKey, s.signOnChanged),
 		IslandParts:   newTable(IslandPartKey, nil),
 		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
+
+		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
 	}
 	for _, x := range s.indexes() {
 		x.clear()
@@ -127,7 +132,7 @@ type stored interface {
 func (s *Data) tables() [tableCount]stored {
 	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
 		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
-		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls}
+		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors}
 }
 
 // index is derived from the tables.
@@ -139,9 +144,9 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [16]index {
+func (s *Data) indexes() [17]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams}
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -37,6 +37,7 @@ const (
 	tableSignOn
 	tableIslandPart
 	tableRelayedCall
+	tableExpiredMonitor
 	tableCount
 
 	// The kinds that are hashed besides the tables.

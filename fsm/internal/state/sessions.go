@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"strings"
 
@@ -104,4 +105,25 @@ func (s *Data) MonitorsOn(sw, device string) iter.Seq[*fsmpb.Monitor] {
 			}
 		}
 	}
+}
+
+// ExpiredKey is the key of the expired monitors of one client name on one object.
+func ExpiredKey(e *fsmpb.ExpiredMonitor) string {
+	return identityKey(e.Switch, e.Identity) + e.Device + Sep + IDKey(e.Call)
+}
+
+func (s *Data) expiredChanged(old, e *fsmpb.ExpiredMonitor) {
+	key := ExpiredKey(cmp.Or(e, old))
+	if old != nil {
+		s.expiredOrder.delete(IDKey(old.Index) + key)
+	}
+	if e != nil {
+		s.expiredOrder.put(IDKey(e.Index)+key, key)
+	}
+}
+
+// OldestExpired is the record of the monitors that expired first, or nil.
+func (s *Data) OldestExpired() *fsmpb.ExpiredMonitor {
+	key, _ := s.expiredOrder.First()
+	return s.ExpiredMonitors.At(key)
 }

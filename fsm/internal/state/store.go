@@ -125,6 +125,8 @@ type Writers struct {
 	SignOns       Writer[string, *fsmpb.SignOn]
 	IslandParts   Writer[string, *fsmpb.IslandPart]
 	RelayedCalls  Writer[uint64, *fsmpb.RelayedCall]
+
+	ExpiredMonitors Writer[string, *fsmpb.ExpiredMonitor]
 }
 
 // Writers returns the Writers of the store's tables.
@@ -152,6 +154,8 @@ func (st *Store) Writers() Writers {
 		SignOns:       writerOf(&s.SignOns),
 		IslandParts:   writerOf(&s.IslandParts),
 		RelayedCalls:  writerOf(&s.RelayedCalls),
+
+		ExpiredMonitors: writerOf(&s.ExpiredMonitors),
 	}
 }
 

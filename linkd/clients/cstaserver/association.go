@@ -21,7 +21,10 @@ func (c *conn) Begin() {
 			return
 		}
 		c.Switch.Told, c.Switch.Quiet = status, true
-		c.sendAlone(invokeAccept, &csta.SystemStatus{SystemStatus: csta.SystemStatusValue(status)})
+		c.Alone(func() {
+			c.send(invokeAccept, &csta.SystemStatus{SystemStatus: csta.SystemStatusValue(status)})
+			c.AwaitResponse(invokeAccept)
+		})
 	})
 }
 
@@ -36,7 +39,7 @@ func (c *conn) Status(status string) {
 		if !r.hears(csta.SystemStatusValue(status), c.o.Filter) {
 			continue
 		}
-		c.request(&csta.SystemStatus{SysStatRegisterID: r.id, SystemStatus: csta.SystemStatusValue(status)})
+		c.sendStatus(r, status)
 		switch {
 		case clients.Leaves(status):
 			c.Leaving, c.proof = true, 0
@@ -44,6 +47,12 @@ func (c *conn) Status(status string) {
 			c.proof = c.invoke
 		}
 	}
+}
+
+// sendStatus sends a SystemStatus, whose response confirms the events before it.
+func (c *conn) sendStatus(r register, status string) {
+	c.request(&csta.SystemStatus{SysStatRegisterID: r.id, SystemStatus: csta.SystemStatusValue(status)})
+	c.AwaitResponse(uint32(c.invoke))
 }
 
 // unassociated reports whether the client speaks BER and has no association, outside which nothing is sent.
@@ -73,7 +82,7 @@ func (c *conn) Ping() {
 	if c.Switch.Told == "" {
 		c.Switch.Told, _ = c.Switch.Normal()
 	}
-	c.request(&csta.SystemStatus{SysStatRegisterID: c.registrations()[0].id, SystemStatus: csta.SystemStatusValue(c.Switch.Told)})
+	c.sendStatus(c.registrations()[0], c.Switch.Told)
 }
 
 // Goodbye implements clients.Dialect.

@@ -56,7 +56,7 @@ func (r *reader) readBER(from *bufio.Reader) (_ any, err error) {
 		r.k.Bad("malformed BER", err)
 		return malformed{bytes.Clone(message)}, nil
 	}
-	return inbound{invoke: invoke, msg: m, body: bytes.Clone(message)}, nil
+	return r.received(inbound{invoke: invoke, msg: m, body: bytes.Clone(message)}), nil
 }
 
 // acse handles what a BER client sends apart from the services of an association, and reports

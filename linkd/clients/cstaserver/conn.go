@@ -91,7 +91,16 @@ func (r *reader) Read(from *bufio.Reader) (any, error) {
 		r.k.Bad("not well-formed", err)
 		return nil, fmt.Errorf("%w: %w", clients.ErrBad, err)
 	}
-	return inbound{f.InvokeID, m, info, bytes.Clone(f.Body)}, nil
+	return r.received(inbound{f.InvokeID, m, info, bytes.Clone(f.Body)}), nil
+}
+
+// received reports a response to SystemStatus. A negative one also shows that the client read it.
+func (r *reader) received(in inbound) inbound {
+	switch in.msg.(type) {
+	case *csta.SystemStatusResponse, *csta.CSTAErrorCode:
+		r.k.Responded(uint32(in.invoke))
+	}
+	return in
 }
 
 // failure sorts why no frame came.

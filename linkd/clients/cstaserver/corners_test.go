@@ -41,7 +41,7 @@ func TestDialledOnceWithoutALeader(t *testing.T) {
 func TestToldOnceThoughItResumesAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{})
+		n := start(t, cl, probing)
 		c := n.client(4)
 		c.session("", "1")
 		n.monitored(c, "1000")
@@ -49,6 +49,7 @@ func TestToldOnceThoughItResumesAtOnce(t *testing.T) {
 		cl.Lag(20 * time.Millisecond)
 		cl.calls("1000", "1", 1)
 		c.hear()
+		c.confirm()
 		c.send("0001", aCall)
 		c.close()
 		time.Sleep(2 * time.Millisecond)

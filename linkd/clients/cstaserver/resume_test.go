@@ -68,7 +68,7 @@ func equal(a, b story) bool { return strings.Join(a, "\n") == strings.Join(b, "\
 func TestGapIsReplayedOnAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000", "1001")
-		n, m := start(t, cl, Options{}), start(t, cl, Options{})
+		n, m := start(t, cl, probing), start(t, cl, probing)
 		c := n.client(4)
 		n.monitored(c, "1000")
 		n.monitored(c, "1001")
@@ -76,7 +76,7 @@ func TestGapIsReplayedOnAnotherNode(t *testing.T) {
 		if got := c.hear(); !equal(got, before) {
 			t.Fatalf("heard %v, want %v", got, before)
 		}
-		time.Sleep(time.Second) // delivered positions are in the log
+		c.confirm()
 		c.close()
 
 		gap := cl.calls("1000", "1", 5)
@@ -117,13 +117,14 @@ func TestGapIsReplayedOnAnotherNode(t *testing.T) {
 func TestRepeatsAreThoseOfTheWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
-		n := start(t, cl, Options{})
+		n := start(t, cl, probing)
 		c := n.client(4)
 		n.monitored(c, "1000")
 		old := cl.calls("1000", "1", 4)
 		if got := c.hear(); !equal(got, old) {
 			t.Fatal(got)
 		}
+		c.confirm()
 		time.Sleep(time.Second)
 		cl.Mute(true) // positions don't get into the log any more
 		window := cl.calls("1000", "1", 3)
@@ -151,7 +152,7 @@ func TestRepeatsAreThoseOfTheWindow(t *testing.T) {
 func TestWhatFollowsAStatusIsToldAgain(t *testing.T) {
 	for _, stays := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			cl := newCluster(t, "1000")
+			cl := newClusterAt(t, fsm.LevelConfirmed-1, "1000")
 			n := start(t, cl, Options{})
 			c := n.client(4)
 			n.monitored(c, "1000")
@@ -231,7 +232,7 @@ func TestGapInAGap(t *testing.T) {
 	})
 }
 
-// resume = snapshot: no replay.
+// resume = snapshot: messagesLost in place of the replay.
 func TestSnapshotResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
@@ -245,9 +246,8 @@ func TestSnapshotResume(t *testing.T) {
 		if got := d.monitor("0001", "1000"); got != "1" {
 			t.Fatal(got)
 		}
-		if got := d.hear(); len(got) != 0 {
-			t.Fatalf("heard %v", got)
-		}
+		d.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
+		d.quiet()
 		fresh := cl.calls("1000", "1", 1)
 		if got := d.hear(); !equal(got, fresh) {
 			t.Fatal(got)
@@ -296,7 +296,7 @@ func (c *client) session(resume, want string) {
 func TestResumeByID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000", "1001")
-		n, m := start(t, cl, Options{}), start(t, cl, Options{})
+		n, m := start(t, cl, probing), start(t, cl, probing)
 		c := n.client(4)
 		c.session("", "1")
 		n.monitored(c, "1000")
@@ -304,7 +304,7 @@ func TestResumeByID(t *testing.T) {
 		cl.calls("1000", "1", 1)
 		c.hear()
 		c.send("0042", "<MakeCall><callingDevice>1000</callingDevice><calledDirectoryNumber>2000</calledDirectoryNumber></MakeCall>")
-		time.Sleep(time.Second)
+		c.confirm()
 		c.close()
 		time.Sleep(time.Second)
 		gap := cl.calls("1000", "1", 2)

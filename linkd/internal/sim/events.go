@@ -8,8 +8,9 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
-// replayed is how many events of a device from before an episode a replay may repeat.
-const replayed = 4
+// replayed is how many events of a device from before an episode a replay may repeat: those of
+// the last second, which a client whose connection is reset has not confirmed.
+const replayed = 12
 
 // audience lists the monitored devices that a change at the switch sends a call event to.
 func (w *world) audience(t model.Transition) (devices []string) {

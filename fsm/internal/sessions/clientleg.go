@@ -1,0 +1,72 @@
+package sessions
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// The client leg runs from the feed to a client's monitor. When a connection ends, the leg has a gap
+// unless evidence shows how far the client has read. A TCP acknowledgement shows only that its host
+// has the bytes. That is enough if the node was lost, because the client then reads on to the end of
+// the stream. A client that closes, times out or is evicted may leave them unread, so only its
+// response to a later probe counts.
+
+// continuity is the verdict on a client leg.
+type continuity int
+
+const (
+	continued continuity = iota // the replay contains every event that the client has not read
+	unproven                    // it may lack some, so messagesLost follows it
+	broken                      // there is no replay, only messagesLost
+)
+
+// clientLeg decides from where a monitor is replayed to its session's next attachment, and whether
+// that replay is complete. floor is the feed's.
+func clientLeg(s *fsmpb.Session, m *fsmpb.Monitor, floor state.Position) (from state.Position, verdict continuity) {
+	from, proven := monitorReadUpTo(s, m)
+	if behind := state.PositionOf(s.Behind); s.Behind != nil && behind.Before(from) {
+		from = behind
+	}
+	switch {
+	case s.SnapshotResume || from.Before(floor):
+		return from, broken
+	case !proven || s.Ambiguous:
+		return from, unproven
+	}
+	return from, continued
+}
+
+// monitorReadUpTo is how far a session's client has read one monitor's events.
+func monitorReadUpTo(s *fsmpb.Session, m *fsmpb.Monitor) (at state.Position, proven bool) {
+	if at, proven = readUpTo(s); m.Claimed && !at.Before(state.PositionOf(m.Started)) {
+		return at, proven
+	}
+	return state.PositionOf(m.ResumeFrom), !m.Gap // the client has not finished the last replay
+}
+
+// readUpTo is how far a session's client has read. Without proof it is the acknowledged position.
+// Below LevelConfirmed no session has a confirmed position.
+func readUpTo(s *fsmpb.Session) (at state.Position, proven bool) {
+	acknowledged, confirmed := state.PositionOf(s.Delivered), state.PositionOf(s.Confirmed)
+	switch {
+	case s.Confirmed == nil, s.NodeLost, !confirmed.Before(acknowledged):
+		return acknowledged, true
+	case s.Unprobed:
+		return acknowledged, false
+	}
+	return confirmed, true
+}
+
+// OldestUnread is the position up to which every client of a switch has read its events.
+func OldestUnread(s *state.Data, sw string) state.Position {
+	oldest := s.Feed.Last()
+	for m := range s.Monitors.Values() {
+		if m.Switch != sw || m.Pending {
+			continue
+		}
+		if at, _ := monitorReadUpTo(s.Sessions.At(m.Session), m); at.Before(oldest) {
+			oldest = at
+		}
+	}
+	return oldest
+}
