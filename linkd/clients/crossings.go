@@ -13,9 +13,9 @@ import (
 
 // Sessions do not cross between the cluster's log and an island's, so nothing records what a
 // returning client last received. It may take no snapshots either. Each node therefore remembers
-// the calls that existed at a crossing. For a while, a new monitor receives ConnectionCleared for
-// those that its device has left, the device's present connections, service, agents and features,
-// and messagesLost.
+// the calls that existed at a crossing, or in an event that a client may not have read. For a while,
+// a new monitor receives ConnectionCleared for those that its device has left, the device's present
+// connections, service, agents and features, and messagesLost.
 // A client that had them right receives events that change nothing.
 
 const (
@@ -89,7 +89,7 @@ func hasIsland(v *fsm.State) bool {
 	return false
 }
 
-// note remembers a switch's calls in two states, and those that came and went in between.
+// note remembers a switch's calls in two states, and in the events that a client may not have read.
 func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -102,27 +102,60 @@ func (x *Crossings) note(sw string, before, now *fsm.State, open bool) {
 		x.switches[sw] = c
 	}
 	c.at, c.open = time.Now(), open
+	from := before.OldestUnread(sw)
 	for _, v := range []*fsm.State{before, now} {
+		feed := v.Feed()
+		if from.Before(feed.Floor()) { // nothing earlier is known
+			from = feed.Floor()
+		}
+		_ = feed.Scan(from, func(i fsm.FeedItem) bool {
+			if i.Of(sw) && i.ReplyTo() == 0 {
+				c.noteEvent(i.Record())
+			}
+			return true
+		})
+		from = feed.Last()
 		for d := range v.Devices(sw) {
-			for _, call := range d.Calls {
-				c.add(d.Id, call)
-			}
-			if d.Service == fsmpb.ServiceState_SERVICE_OUT {
-				c.out[d.Id] = true
-			}
-			if f := c.had[d.Id].with(d); f.any() {
-				c.had[d.Id] = f
-			}
+			c.noteDevice(d)
 		}
 	}
-	_ = now.Feed().After(before.Feed().Last(), func(r *fsm.Record) bool { // it fails after a Raft snapshot: nothing more is known
-		if r.Switch == sw {
-			for _, h := range r.GetCall().GetHeard() {
-				c.add(h.Device, r.GetCall().Call)
+}
+
+func (c *crossing) noteDevice(d *fsm.Device) {
+	for _, call := range d.Calls {
+		c.add(d.Id, call)
+	}
+	if d.Service == fsmpb.ServiceState_SERVICE_OUT {
+		c.out[d.Id] = true
+	}
+	if f := c.had[d.Id].with(d); f.any() {
+		c.had[d.Id] = f
+	}
+}
+
+// noteEvent remembers what a client believes before or after an event.
+func (c *crossing) noteEvent(r *fsm.Record) {
+	switch k := r.Kind.(type) {
+	case *fsmpb.Record_Call:
+		for _, h := range k.Call.Heard {
+			for _, call := range []uint64{k.Call.Call, k.Call.SecondaryCall, k.Call.ResultCall} {
+				if call != 0 {
+					c.add(h.Device, call)
+				}
 			}
 		}
-		return true
-	})
+	case *fsmpb.Record_Agent:
+		c.noteDevice(&fsm.Device{Id: k.Agent.Device, Agents: []*fsmpb.Agent{{AgentId: k.Agent.AgentId, Group: k.Agent.Group}}})
+	case *fsmpb.Record_Feature:
+		d := &fsm.Device{Id: k.Feature.Device, Dnd: k.Feature.Type == fsmpb.EventType_DO_NOT_DISTURB}
+		if k.Feature.Forward != nil {
+			d.Forwarding = append(d.Forwarding, k.Feature.Forward)
+		}
+		if t := k.Feature.Type; t == fsmpb.EventType_OUT_OF_SERVICE || t == fsmpb.EventType_BACK_IN_SERVICE {
+			d.Service = fsmpb.ServiceState_SERVICE_OUT
+		}
+		c.noteDevice(d)
+	}
 }
 
 // recent returns a switch's crossing if it still counts. The caller holds the lock.
@@ -163,7 +196,9 @@ func (c *Conn) repairCrossing(m *Monitor) {
 	if !ok || m.Device == "" {
 		return
 	}
+	c.repairs++
 	c.Present(func(v *fsm.State) {
+		c.repairs--
 		d, _ := v.Device(sw, m.Device)
 		send := func(r *fsm.Record) {
 			r.Position, r.TimeMs, r.Switch = v.Feed().Last().Proto(), v.TimeMS(), sw
