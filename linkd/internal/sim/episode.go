@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -32,6 +33,7 @@ func (w *world) episode(e Episode) {
 	for _, f := range e {
 		faults.Go(func() { w.inject(f, target(f.Node)) })
 	}
+	w.disturbClients(e, quorum, target, &faults)
 	faults.Wait()
 	var destroyed []*machine
 	for _, f := range e {
@@ -86,8 +88,9 @@ func (w *world) settle(want *expectation) {
 		if time.Since(whole) < alignTime || time.Since(quiet) < 2*step {
 			continue
 		}
-		if lacks = w.disagreement(); lacks == "" {
+		if lacks = cmp.Or(w.disagreement(), w.clientDisagreement()); lacks == "" {
 			w.check(want)
+			w.checkClients(want)
 			return
 		}
 	}

@@ -76,6 +76,7 @@ func TestRandomFaults(t *testing.T) {
 		if seed%3 == 0 { // far enough for the replication pipeline
 			o.Delay = 5 * time.Millisecond
 		}
+		o.Clients = make([]Client, setting(t, "SIM_CLIENTS", int(seed/2%3)))
 		o.Episodes = Generate(seed, o.Nodes, 8, from)
 		r := mustHold(t, o)
 		for kind, n := range r.Injected {

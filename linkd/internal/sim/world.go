@@ -54,6 +54,8 @@ type Options struct {
 	// Strict makes it a violation to lose events when the first link that is claimed after an
 	// unplanned election has just been opened. Otherwise such a loss only needs messagesLost.
 	Strict bool
+	// Clients are further clients, which are slow or away at times.
+	Clients []Client
 	// Planted are defects in the daemons that the run should detect.
 	Planted  linkd.Faults
 	LogLevel hclog.Level // of the nodes' lines in the history; default info
@@ -61,17 +63,18 @@ type Options struct {
 
 // Result is the outcome of a run.
 type Result struct {
-	Violations  []string               // of the first episode that had any; the run ends there
-	History     []string               // faults and log lines
-	LastEpisode int                    // where that episode begins in History
-	Injected    map[Kind]int           // faults by kind
-	InTraffic   map[Kind]int           // those that struck while calls were in progress
-	Failovers   int                    // changes of term
-	Events      int                    // compared one by one with the switch's
-	Resynced    int                    // episodes with losses that only Options.Strict forbids
-	Needless    int                    // episodes with messagesLost although nothing was lost
-	Requests    int                    // that reached the switch
-	LongestGap  map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
+	Violations   []string               // of the first episode that had any; the run ends there
+	History      []string               // faults and log lines
+	LastEpisode  int                    // where that episode begins in History
+	Injected     map[Kind]int           // faults by kind
+	InTraffic    map[Kind]int           // those that struck while calls were in progress
+	Failovers    int                    // changes of term
+	Events       int                    // compared one by one with the switch's
+	Resynced     int                    // episodes with losses that only Options.Strict forbids
+	Needless     int                    // episodes with messagesLost although nothing was lost
+	ClientEvents int                    // of further clients, compared with the feed's
+	Requests     int                    // that reached the switch
+	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
 
 // world is everything in one run.
@@ -82,6 +85,8 @@ type world struct {
 	machines []*machine
 	pbx      *switchsim.Switch
 	client   *tserver.TServer
+	clients  []*extraClient
+	feed     feedEvents
 	devices  []string
 	oracle   oracle
 	streams  *streams.Oracle // with Options.Relay
@@ -153,8 +158,9 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		w.machines, links = append(w.machines, m), append(links, m.ip+":1040")
 	}
 	w.layOut()
+	w.makeClients()
 	for _, m := range w.machines {
-		if m.config, err = config.Parse(m.id+".hcl", []byte(w.file(m))); err != nil {
+		if m.config, err = config.Parse(m.id+".hcl", []byte(w.file(m)+w.clientSettings(m))); err != nil {
 			return err
 		}
 		running.Go(func() { m.supervise(ctx) })
@@ -170,6 +176,7 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Gaps: w.o.Gaps || w.o.Island, NoSnapshots: w.o.Island, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { w.client.Run(ctx) })
+	w.startClients(ctx, running)
 	running.Go(func() { w.sendRequests(ctx) })
 	running.Go(func() { w.watch(ctx) })
 	return nil

@@ -1,0 +1,165 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"time"
+)
+
+// receiveBuffer is how many segments a client's host holds for one connection.
+const receiveBuffer = 1 << 12
+
+// clientHost is the machine under a client. Its TCP acknowledges data whether or not the client reads.
+type clientHost struct {
+	stack *stack
+
+	mu      sync.Mutex
+	offline bool
+	reading chan struct{}   // closed unless the client is stalled
+	doomed  map[string]bool // IP addresses of the nodes that may be lost in this episode
+	open    []*hostConn
+	current *hostConn // the one that was read last
+}
+
+func newClientHost(s *stack) *clientHost {
+	h := &clientHost{stack: s, reading: make(chan struct{})}
+	close(h.reading)
+	return h
+}
+
+func (h *clientHost) locked(f func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f()
+}
+
+// stall keeps the client from reading for a while.
+func (h *clientHost) stall(d time.Duration) {
+	reading := make(chan struct{})
+	h.locked(func() { h.reading = reading })
+	time.AfterFunc(d, func() { close(reading) })
+}
+
+// disconnect closes the client's connections, and fails new ones for a while.
+func (h *clientHost) disconnect(d time.Duration) {
+	var open []*hostConn
+	h.locked(func() { h.offline, open = true, slices.Clone(h.open) })
+	for _, c := range open {
+		c.Close()
+	}
+	time.Sleep(d)
+	h.locked(func() { h.offline = false })
+}
+
+func (h *clientHost) dial(ctx context.Context, to string) (net.Conn, error) {
+	nc, err := h.stack.dial(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	c := &hostConn{Conn: nc, h: h, buffer: make(chan segment, receiveBuffer), closed: make(chan struct{})}
+	c.node, _, _ = net.SplitHostPort(to)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.offline {
+		nc.Close()
+		return nil, errors.New("the client is away")
+	}
+	h.open = append(h.open, c)
+	go c.receive()
+	return c, nil
+}
+
+// hostConn is a client's connection. The host's mutex guards what the checks read.
+type hostConn struct {
+	net.Conn
+	h      *clientHost
+	node   string       // IP address
+	buffer chan segment // due is the time of arrival
+	rest   segment      // of the one that the client is reading
+	closed chan struct{}
+
+	readsOn   bool // the client reads the buffer although the connection is closed
+	arrived   time.Time
+	ended     time.Time
+	byNode    bool
+	events    int // that the client has read
+	responses []response
+}
+
+// response is a SystemStatusResponse of the client.
+type response struct {
+	at     time.Time
+	events int // read before it
+}
+
+func (c *hostConn) receive() {
+	defer close(c.buffer)
+	b := make([]byte, 16<<10)
+	for {
+		n, err := c.Conn.Read(b)
+		if err != nil {
+			c.h.locked(func() { c.end(errors.Is(err, io.EOF)) })
+			return
+		}
+		select {
+		case c.buffer <- segment{time.Now(), slices.Clone(b[:n])}:
+		case <-c.closed:
+			return
+		}
+	}
+}
+
+func (c *hostConn) end(byNode bool) {
+	if c.ended.IsZero() {
+		c.ended, c.byNode = time.Now(), byNode
+	}
+}
+
+func (c *hostConn) Read(b []byte) (int, error) {
+	if len(c.rest.data) == 0 {
+		next, ok := <-c.buffer
+		var reading chan struct{}
+		c.h.locked(func() { reading = c.h.reading })
+		select {
+		case <-reading:
+		case <-c.closed:
+		}
+		c.h.locked(func() {
+			ok = ok && (c.readsOn || slices.Contains(c.h.open, c))
+			if ok {
+				c.rest, c.arrived, c.h.current = next, next.due, c
+			}
+		})
+		if !ok {
+			return 0, io.EOF
+		}
+	}
+	n := copy(b, c.rest.data)
+	c.rest.data = c.rest.data[n:]
+	return n, nil
+}
+
+// Write never fails, so that the client reads what its host has.
+func (c *hostConn) Write(b []byte) (int, error) {
+	if _, err := c.Conn.Write(b); err == nil && bytes.Contains(b, []byte("<SystemStatusResponse")) {
+		c.h.locked(func() { c.responses = append(c.responses, response{time.Now(), c.events}) })
+	}
+	return len(b), nil
+}
+
+// Close discards unread data, unless the node may be lost: the guarantees then assume that the client reads on.
+func (c *hostConn) Close() error {
+	c.h.locked(func() {
+		if i := slices.Index(c.h.open, c); i >= 0 {
+			c.h.open, c.readsOn = slices.Delete(c.h.open, i, i+1), c.h.doomed[c.node]
+			c.end(false)
+			close(c.closed)
+		}
+	})
+	return c.Conn.Close()
+}

@@ -1,0 +1,162 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/drill/tserver"
+)
+
+// Habit is what a further client does during an episode.
+type Habit string
+
+// The habits.
+const (
+	Steady   Habit = "steady"
+	Slow     Habit = "slow"      // stalls, and reads on unless its keepalive expires
+	Closes   Habit = "closes"    // stalls, and closes its connection unread
+	HalfOpen Habit = "half-open" // the same, but the node does not notice
+	Away     Habit = "away"
+	Expires  Habit = "expires" // is away for longer than briefLife
+)
+
+var habits = []Habit{Steady, Slow, Slow, Closes, Closes, HalfOpen, Away, Away, Expires}
+
+// briefLife is the session_life of the listener "brief".
+const briefLife = 30 * time.Second
+
+// listener is one that further clients use.
+type listener struct {
+	name, settings string
+	lossy          bool // a client that returns may always receive messagesLost
+}
+
+var listeners = []listener{
+	{name: "any", settings: `serve = "any"`},
+	{name: "leader", settings: `serve = "leader"`},
+	{name: "brief", settings: fmt.Sprintf("serve = \"any\"\nsession_life = %q", briefLife)},
+	{name: "unprobed", settings: "serve = \"any\"\nheartbeat = \"0s\"", lossy: true},
+	{name: "snapshot", settings: "serve = \"any\"\nresume = \"snapshot\"", lossy: true},
+}
+
+// Client describes a further client. The seed chooses what is left empty.
+type Client struct {
+	Listener string // the name of one of listeners
+	Habit    Habit  // in every episode
+}
+
+// extraClient is a model T-Server beside the one that the other checks use.
+type extraClient struct {
+	*tserver.TServer
+	Client
+	listener listener
+	host     *clientHost
+	rnd      *rand.Rand
+	expired  bool // in this episode
+	leg      clientLeg
+}
+
+const firstClientPort = 1041
+
+func extraClientIP(i int) string { return fmt.Sprint("10.0.1.", i+1) }
+
+// makeClients makes the further clients of Options.Clients.
+func (w *world) makeClients() {
+	for i, o := range w.o.Clients {
+		c := &extraClient{Client: o, host: newClientHost(&stack{network: w.net, ip: extraClientIP(i)}), rnd: rand.New(rand.NewPCG(w.o.Seed, uint64(100+i)))}
+		if c.listener = listeners[c.rnd.IntN(len(listeners))]; o.Listener != "" {
+			c.listener = listeners[slices.IndexFunc(listeners, func(l listener) bool { return l.name == o.Listener })]
+		}
+		w.clients = append(w.clients, c)
+	}
+}
+
+// clientSettings are the blocks of a node's configuration that give each further client a listener.
+func (w *world) clientSettings(m *machine) string {
+	var b strings.Builder
+	for i, c := range w.clients {
+		fmt.Fprintf(&b, "csta_listener \"%s%d\" {\naddress = \"%s:%d\"\nswitch = \"pbx\"\n%s\n}\n", c.listener.name, i+1, m.ip, firstClientPort+i, c.listener.settings)
+		fmt.Fprintf(&b, "client \"extra%d\" { addresses = [%q] }\n", i+1, extraClientIP(i))
+	}
+	return b.String()
+}
+
+func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
+	for i, c := range w.clients {
+		var links []string
+		for _, m := range w.machines {
+			links = append(links, fmt.Sprint(m.ip, ":", firstClientPort+i))
+		}
+		c.TServer = tserver.New(tserver.Options{ // Gaps: clientLeg checks the events
+			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.record, Dial: c.host.dial,
+			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
+		})
+		running.Go(func() { c.Run(ctx) })
+	}
+}
+
+// disturbClients has each further client follow a habit while the faults of an episode strike.
+func (w *world) disturbClients(e Episode, quorum bool, target func(node int) *machine, faults *sync.WaitGroup) {
+	doomed, harmed := make(map[string]bool), e.harmed(len(w.machines))
+	anyNode := !quorum || slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == Cut || f.Kind == Firewall || f.Kind == Partial })
+	for node := range w.machines {
+		doomed[target(node).ip] = anyNode || slices.Contains(harmed, node)
+	}
+	for _, c := range w.clients {
+		c.host.locked(func() { c.host.doomed = doomed })
+		faults.Go(func() { w.follow(c) })
+	}
+}
+
+func (w *world) follow(c *extraClient) {
+	upTo := func(d time.Duration) time.Duration { return time.Duration(c.rnd.Int64N(int64(d))) }
+	habit, lag := c.Habit, time.Second+upTo(4*time.Second)
+	if habit == "" {
+		habit = habits[c.rnd.IntN(len(habits))]
+	}
+	if habit == Expires && c.listener.name != "brief" {
+		habit = Away
+	}
+	time.Sleep(upTo(2 * time.Second))
+	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
+	switch c.expired = habit == Expires; habit {
+	case Slow, Closes, HalfOpen:
+		c.host.stall(lag)
+		if time.Sleep(lag - step); habit == HalfOpen {
+			defer w.net.silence(both(c.host.stack.ip, append(w.machines[0].peers(), w.machines[0].ip)...)...)()
+			defer time.Sleep(5 * time.Second)
+		}
+		if habit != Slow {
+			c.host.disconnect(0)
+		}
+	case Away:
+		c.host.disconnect(2 * lag)
+	case Expires:
+		c.host.disconnect(briefLife + lag)
+	}
+}
+
+// clientDisagreement says how a further client differs from the switch.
+func (w *world) clientDisagreement() string {
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	for _, c := range w.clients {
+		if c.WaitReady(now) != nil {
+			return c.Name() + " lacks monitors"
+		}
+		var believed []string
+		for _, p := range c.Told() {
+			believed = append(believed, p.Device+" "+p.State)
+		}
+		slices.Sort(believed)
+		if truth := w.connections(); !slices.Equal(truth, believed) {
+			return fmt.Sprintf("stuck or missing calls: the switch has %q, %s has %q", truth, c.Name(), believed)
+		}
+	}
+	return ""
+}
