@@ -47,6 +47,9 @@ func failoverShow(ctx context.Context, c *cmd) error {
 				before = p.AfterUs
 				return []string{millis(p.AfterUs), millis(took), p.Step, p.Switch}
 			}))
+			for _, g := range f.Gaps {
+				s.linef("devices of %s with a gap: %d", g.Switch, g.Devices)
+			}
 		}
 		if len(r.Unreachable) > 0 {
 			s.gap()

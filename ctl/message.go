@@ -19,10 +19,11 @@ var jsonKeys = map[protoreflect.Name]string{
 	"Unreached":    "id address error",
 	"Finding":      "name object health node text todo",
 	"AlarmInfo":    "id name object health text todo raised cleared",
-	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id",
+	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +
-		"requests round_trip_us mismatches losses failed via silent_ms",
-	"FailoverInfo": "node term kind began steps",
+		"requests round_trip_us mismatches losses failed via silent_ms standby covered",
+	"FailoverInfo": "node term kind began steps gaps",
+	"FailoverGap":  "switch devices",
 	"FailoverStep": "step switch after_us",
 	"CallInfo": "id switch parties calling called began changed verified late linked_to linkage names correlator " +
 		"user_data variables version",

@@ -128,8 +128,8 @@ func (v *statusView) text(s *screen) {
 	membersTable(s, v.Members)
 	if len(v.Switches) > 0 {
 		s.gap()
-		s.table("SWITCH STATUS LINK EPOCH NODE DEVICES MONITORED UNVERIFIED CALLS SINCE REASON", each(v.Switches, func(w *apipb.SwitchStatus) []string {
-			return []string{w.Name, w.Status, w.Link, unless0(w.Epoch), w.Node, number(w.Devices), number(w.Monitored),
+		s.table("SWITCH STATUS LINK EPOCH NODE DEVICES MONITORED STANDBY COVERED UNVERIFIED CALLS SINCE REASON", each(v.Switches, func(w *apipb.SwitchStatus) []string {
+			return []string{w.Name, w.Status, w.Link, unless0(w.Epoch), w.Node, number(w.Devices), number(w.Monitored), w.Standby, number(w.Covered),
 				number(w.Unverified), number(w.Calls), when(w.SinceMs).age(v.applied.now), w.Reason}
 		}))
 	}

@@ -90,7 +90,7 @@ func (d *Daemon) linkOptions(s *shift) links.Options {
 		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All,
 		Dial: d.dialer(), TokenFile: d.c.TokenFile,
 		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), Ended: d.node.Ended, Follows: g.Role().LeaderKnown,
-		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, SkipResync: d.faults.SkipResync,
+		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, Gaps: s.failover.Gaps, SkipResync: d.faults.SkipResync,
 		Survey: d.survey, Votes: d.votes, Unheard: d.node.Unheard, Nearest: d.c.Cluster.Placement != "stay", PreferredSite: d.c.Cluster.PreferredSite,
 		Password: d.c.Password, Files: d.c.Files, MayOverhear: clients.Overhearers(d.c.Clients), Vault: d.vault, Trace: d.trace,
 	}
@@ -112,7 +112,7 @@ func (d *Daemon) linkInfos() []*apipb.LinkInfo {
 			Name: l.Name, Switch: l.Switch, Node: d.c.Node.ID, Address: l.Address, Priority: l.Priority, State: string(l.State), Epoch: l.Epoch,
 			SinceMs: l.Since.UnixMilli(), LastError: strings.ToValidUTF8(l.LastError, "?"), SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,
 			Requests: l.Requests, RoundTripUs: l.RoundTrip.Microseconds(), Monitors: uint32(l.Monitors), Mismatches: l.Mismatches,
-			FailedMs: millis(l.Failed), Via: l.Via, Losses: l.Losses, SilentMs: l.Silent.Milliseconds(),
+			FailedMs: millis(l.Failed), Via: l.Via, Losses: l.Losses, SilentMs: l.Silent.Milliseconds(), Standby: string(l.Standby), Covered: uint64(l.Covered),
 		})
 	}
 	return out

@@ -355,7 +355,7 @@ func (c *Conn) settle(now time.Time) {
 		}
 	}
 	passing := c.Switch.passing(status, now)
-	c.reportLinkGap(settled && works(status) || !passing && c.Switch.Told != status)
+	c.reportLinkGap(settled && works(status), !passing && c.Switch.Told != status)
 	c.reportLoss()
 	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
 		c.TellStatus(status)

@@ -249,6 +249,10 @@ func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
 		d.wakeFor(subjectOf{session: k.RouteOver.Session}, at)
 	case *fsmpb.Record_Unsynced, *fsmpb.Record_Renamed:
 	default:
+		if device := r.GetStatus().GetDevice(); device != "" {
+			d.wakeFor(subjectOf{device: device}, at)
+			return
+		}
 		d.all = at
 		d.wakeAll()
 	}

@@ -142,7 +142,7 @@ func (c *Conn) record(v *fsm.State, r *fsm.Record) {
 		}
 	case *fsmpb.Record_Status:
 		if isLinkGap(r) {
-			c.noteLinkGap(fsm.PositionOf(r.Position))
+			c.linkGapRead(r)
 		} else {
 			c.statusChanged(k.Status)
 		}

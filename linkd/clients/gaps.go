@@ -26,7 +26,7 @@ type Gaps struct {
 type subjectOf struct {
 	sw, device    string
 	xref, session uint64
-	linkGaps      bool // of the switch
+	gaps          gapScope // not 0: its gaps instead of its events
 }
 
 // gapsKept is how long the positions are kept after the last use.
@@ -129,7 +129,8 @@ func (x *Gaps) add(r *fsm.Record, at fsm.Position) {
 		device(k.Relayed.Device)
 	case *fsmpb.Record_Status:
 		if isLinkGap(r) {
-			put(subjectOf{sw: r.Switch, linkGaps: true})
+			put(subjectOf{sw: r.Switch, gaps: deviceGaps, device: k.Status.Device})
+			put(subjectOf{sw: r.Switch, gaps: allGaps})
 		}
 	case *fsmpb.Record_MonitorEnded:
 		put(subjectOf{session: k.MonitorEnded.Session})

@@ -1,38 +1,101 @@
 package clients
 
-import "github.com/holdline/holdline/fsm"
+import (
+	"github.com/holdline/holdline/fsm"
+)
 
-// A gap between two links is recorded at the claim, before the resync. The client receives
-// messagesLost when the switch is served again, so that its snapshots find the repaired state, or
-// before any other status that may make it leave. A client that was away finds the record in its replay.
+// The feed reports a gap on the switch's side for each device, once that device is repaired. A
+// client that monitors any of them receives one messagesLost after the last of its devices, so that
+// the snapshots it then takes are not ahead of its events. It receives it earlier only before a
+// status that may make it leave. A client that was away finds the records in its replay.
 
-// linkGap is the last such gap that concerns a client.
+// linkGap is the state of that report.
 type linkGap struct {
-	at   fsm.Position
-	owed bool // the client has not received messagesLost for it
+	reported fsm.Position // messagesLost has covered the gaps up to here
+	owed     bool
+	pending  string       // the device that last held the report back
+	due      fsm.Position // the end of the repair; zero: it goes on
 }
 
-func isLinkGap(r *fsm.Record) bool {
-	return r.GetStatus().GetStatus() == fsm.StatusMessagesLost && r.GetStatus().Device == ""
+// gapScope selects records of gaps.
+type gapScope int
+
+const (
+	deviceGaps gapScope = iota + 1 // of one device, or without one those of the whole switch
+	allGaps
+)
+
+func isLinkGap(r *fsm.Record) bool { return r.GetStatus().GetStatus() == fsm.StatusMessagesLost }
+
+// linkGapRead takes a gap's record from the feed.
+func (c *Conn) linkGapRead(r *fsm.Record) {
+	t, device := &c.Session.monitors, r.GetStatus().Device
+	if len(t.byDevice[device]) > 0 || t.unbounded > 0 || device == "" && len(t.byXref) > 0 {
+		c.noteLinkGap(fsm.PositionOf(r.Position))
+	}
 }
 
 func (c *Conn) noteLinkGap(at fsm.Position) {
-	if c.linkGap.at.Before(at) && len(c.Session.monitors.byXref) > 0 {
-		c.linkGap = linkGap{at, true}
+	if c.linkGap.reported.Before(at) {
+		c.linkGap.owed = true
 	}
 }
 
-// findLinkGaps looks for gaps in the part of the feed that is replayed.
-func (c *Conn) findLinkGaps(feed *fsm.Feed, from, to fsm.Position) {
-	if at, _ := c.l.d.Gaps.of(feed, subjectOf{sw: c.l.place.Switch, linkGaps: true}, from, to); len(at) > 0 {
-		c.noteLinkGap(at[len(at)-1])
+// findLinkGaps looks for a monitor's gaps in the part of the feed that is replayed to it.
+func (c *Conn) findLinkGaps(feed *fsm.Feed, m *Monitor, from, to fsm.Position) {
+	sw := c.l.place.Switch
+	subjects := []subjectOf{{sw: sw, gaps: allGaps}}
+	if m.bounded() {
+		subjects = []subjectOf{{sw: sw, gaps: deviceGaps}, {sw: sw, gaps: deviceGaps, device: m.Device}}
+	}
+	for _, s := range subjects {
+		if at, _ := c.l.d.Gaps.of(feed, s, from, to); len(at) > 0 {
+			c.noteLinkGap(at[len(at)-1])
+		}
 	}
 }
 
-// reportLinkGap sends the messagesLost that is owed, if it is due and no replay is running.
-func (c *Conn) reportLinkGap(due bool) {
-	if c.linkGap.owed && due && c.gap == nil {
-		c.linkGap.owed = false
+// reportLinkGap sends the messagesLost that is owed: after the repair if the switch is served, or
+// at once if the client is about to receive another status.
+func (c *Conn) reportLinkGap(served, statusChanges bool) {
+	g := &c.linkGap
+	if !g.owed || c.gap != nil {
+		return
+	}
+	if v := c.View(); g.due == (fsm.Position{}) && served && !c.awaitsRepair(v) {
+		g.due = v.Feed().Last()
+	}
+	repaired := served && g.due != (fsm.Position{}) && !c.at.Before(g.due)
+	if repaired || statusChanges && !served {
+		*g = linkGap{reported: c.at}
 		c.messagesLost("no link to the switch received all events")
 	}
+}
+
+// awaitsRepair reports whether any of the client's devices is still to be monitored or repaired.
+func (c *Conn) awaitsRepair(v *fsm.State) bool {
+	sw, g, t := c.l.place.Switch, &c.linkGap, &c.Session.monitors
+	pending := func(d *fsm.Device) bool {
+		g.pending = d.GetId()
+		if v.Reported(d) {
+			return d.EventsLost
+		}
+		return d != nil && v.Wanted(d) && !d.Refused && d.Silent == 0
+	}
+	if d, _ := v.Device(sw, g.pending); pending(d) {
+		return true
+	}
+	if t.unbounded > 0 {
+		for d := range v.Devices(sw) {
+			if pending(d) {
+				return true
+			}
+		}
+	}
+	for id := range t.byDevice {
+		if d, _ := v.Device(sw, id); pending(d) {
+			return true
+		}
+	}
+	return false
 }

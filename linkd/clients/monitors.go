@@ -33,6 +33,9 @@ func newMonitor(m *fsmpb.Monitor) *Monitor {
 // Everything tells whether the monitor hears every event of its switch, once.
 func (m *Monitor) Everything() bool { return m.typ == fsmpb.MonitorType_EVERYTHING }
 
+// bounded reports whether the monitor's events all come from one device's monitor at the switch.
+func (m *Monitor) bounded() bool { return m.typ == fsmpb.MonitorType_DEVICE_TYPE }
+
 func (m *Monitor) passes(t fsmpb.EventType) bool {
 	return t == fsmpb.EventType_EVENT_UNKNOWN || m.filter&(1<<t) != 0 // the dialect filters unknown events
 }
@@ -45,9 +48,10 @@ type Hearer struct {
 
 // monitors is the session's table of monitors.
 type monitors struct {
-	hearing  []Hearer // of the last call of hearers
-	byXref   map[uint64]*Monitor
-	byDevice map[string][]*Monitor // by cross reference ID; those on everything under ""
+	hearing   []Hearer // of the last call of hearers
+	byXref    map[uint64]*Monitor
+	byDevice  map[string][]*Monitor // by cross reference ID; those on everything under ""
+	unbounded int                   // monitors that follow calls, or everything
 }
 
 func newMonitors() monitors {
@@ -57,6 +61,9 @@ func newMonitors() monitors {
 func (t *monitors) put(m *Monitor) {
 	t.drop(m.Xref)
 	t.byXref[m.Xref] = m
+	if !m.bounded() {
+		t.unbounded++
+	}
 	if m.Device != "" || m.Everything() {
 		t.byDevice[m.Device] = append(t.byDevice[m.Device], m)
 		slices.SortFunc(t.byDevice[m.Device], byXref)
@@ -69,6 +76,9 @@ func (t *monitors) drop(xref uint64) bool {
 		return false
 	}
 	delete(t.byXref, xref)
+	if !m.bounded() {
+		t.unbounded--
+	}
 	list := slices.DeleteFunc(t.byDevice[m.Device], func(o *Monitor) bool { return o == m })
 	if len(list) == 0 {
 		delete(t.byDevice, m.Device)

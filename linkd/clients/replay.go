@@ -58,7 +58,7 @@ func (c *Conn) startReplay(v *fsm.State, m *Monitor, from, to fsm.Position) {
 		return
 	}
 	if m != nil {
-		c.findLinkGaps(v.Feed(), from, to)
+		c.findLinkGaps(v.Feed(), m, from, to)
 	}
 	if at := merged(lists); len(at) > 0 {
 		c.gap = &gap{feed: *v.Feed(), at: at, judge: func(r *fsm.Record) {
@@ -150,7 +150,7 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 			after[m.Xref] = at
 		}
 	}
-	lists, oldest := [][]fsm.Position{own}, from
+	lists := [][]fsm.Position{own}
 	for _, m := range c.Session.monitors.byXref {
 		if _, ok := after[m.Xref]; !ok {
 			after[m.Xref] = from
@@ -159,11 +159,11 @@ func (c *Conn) replaySession(feed fsm.Feed, from, to fsm.Position, after map[uin
 		if err != nil {
 			return err
 		}
-		if lists = append(lists, at); after[m.Xref].Before(oldest) {
-			oldest = after[m.Xref]
-		}
+		lists = append(lists, at)
 	}
-	c.findLinkGaps(&feed, oldest, to)
+	for _, m := range c.Session.monitors.byXref {
+		c.findLinkGaps(&feed, m, after[m.Xref], to)
+	}
 	c.gap = &gap{feed: feed, at: merged(lists), judge: func(r *fsm.Record) { c.hearGap(r, after) }}
 	return nil
 }

@@ -162,10 +162,6 @@ func (c *Conn) statusChanged(k *fsmpb.StatusChange) {
 	s := &c.Switch
 	tell := s.Told != "" && s.Serving()
 	switch k.Status {
-	case fsm.StatusMessagesLost:
-		if tell { // what stays is told again after it
-			c.TellStatus(k.Status)
-		}
 	case fsm.StatusOverloadRelieved:
 		s.now = fsm.StatusNormal
 		if tell && !s.Quiet {

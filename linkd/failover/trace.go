@@ -53,6 +53,13 @@ type Trace struct {
 	Term  uint64
 	Kind  Kind
 	Marks []Mark // in the order in which they came; the first is when it began
+	Gaps  []Gap  // of each switch's first claim
+}
+
+// Gap is the number of devices that a claim of a switch left with a gap in their events.
+type Gap struct {
+	Switch  string
+	Devices int
 }
 
 // fresh is how old the signs of an old leader's end may be to belong to an
@@ -149,6 +156,15 @@ func (r *Recorder) Mark(step Step, sw string) {
 	r.markLocked(step, sw, time.Now())
 }
 
+// Gaps notes the result of a claim, unless the switch has been claimed before in this takeover.
+func (r *Recorder) Gaps(sw string, devices int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.last.Term != 0 && len(r.last.Gaps) < maxMarks && !slices.ContainsFunc(r.last.Gaps, func(g Gap) bool { return g.Switch == sw }) {
+		r.last.Gaps = append(r.last.Gaps, Gap{sw, devices})
+	}
+}
+
 // Told notes the first event that a client was told after a takeover. It costs
 // next to nothing once that was noted.
 func (r *Recorder) Told(sw string) {
@@ -182,6 +198,6 @@ func (r *Recorder) Last() (t Trace, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t = r.last
-	t.Marks = slices.Clone(t.Marks)
+	t.Marks, t.Gaps = slices.Clone(t.Marks), slices.Clone(t.Gaps)
 	return t, t.Term != 0
 }

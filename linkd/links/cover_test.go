@@ -2,8 +2,8 @@ package links
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -65,16 +65,16 @@ func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
 	})
 }
 
-// A claim is followed by a Lost fact exactly if events may be missing.
+// A claim is followed by messagesLost exactly if events may be missing, with anchors and with the mirror.
 func TestGapsAreReported(t *testing.T) {
 	crash := func(r *rig) { r.nodes["a"].kill() }
 	switchover := func(r *rig) { r.nodes["a"].resign() }
 	for name, test := range map[string]struct {
 		standby Standby
 		change  func(*rig)
-		want    int32
+		want    bool
 	}{
-		"crash with a complete standby": {Hot, crash, 0},
+		"crash with a complete standby": {Hot, crash, false},
 		"crash with a standby that lacks a monitor": {Hot, func(r *rig) {
 			l := r.nodes["b"].links.link("l1")
 			l.mu.Lock()
@@ -85,7 +85,7 @@ func TestGapsAreReported(t *testing.T) {
 			h.conn.Unwatch("1905", func() {})
 			synctest.Wait()
 			crash(r)
-		}, 1},
+		}, true},
 		"crash long after a copy went missing": {Hot, func(r *rig) {
 			l := r.nodes["b"].links.link("l1")
 			l.mu.Lock()
@@ -94,44 +94,77 @@ func TestGapsAreReported(t *testing.T) {
 			h.sink.withMirror(func(m *mirrored) { makeOverdue(m.Mirror, "1905", r.epoch()) })
 			time.Sleep(3 * mirror.Quiet)
 			crash(r)
-		}, 0},
-		"crash with warm standby":      {Warm, crash, 1},
-		"switchover with warm standby": {Warm, switchover, 0},
+		}, false},
+		"crash with warm standby":      {Warm, crash, true},
+		"switchover with warm standby": {Warm, switchover, false},
 		"switchover whose monitors do not come up in time": {Warm, func(r *rig) {
 			r.configure("requests_per_second", "1")
 			time.Sleep(time.Second) // the standby is reopened
 			switchover(r)
-		}, 1},
+		}, true},
 	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := stillRig(t, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
-				defer r.close()
-				r.configure("standby", string(test.standby))
-				for _, n := range r.nodes {
-					n.adjust = func(o *Options) {
-						o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
-							return r.nodes[node].links.Surveyed(ctx, request)
-						}
+		for _, level := range []uint32{fsm.LevelGaps, fsm.LevelContinuity} {
+			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := stillRigAt(t, level, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
+					defer r.close()
+					r.configure("standby", string(test.standby))
+					for _, n := range r.nodes {
+						n.start()
 					}
-					n.start()
-				}
-				r.begin("a")
-				time.Sleep(2 * mirror.Quiet)
-				var lost atomic.Int32
-				defer r.nodes["b"].WatchFacts(func(f *fsmpb.Fact) {
-					if f.GetLost() != nil {
-						lost.Add(1)
+					r.begin("a")
+					time.Sleep(2 * mirror.Quiet)
+					from := r.state().Feed().Last()
+					test.change(r)
+					if got := r.takeOver("b", from); got != test.want {
+						t.Errorf("messagesLost: %t, want %t", got, test.want)
 					}
-				})()
-				test.change(r)
-				r.nodes["b"].lead()
-				r.await(time.Minute, "the claim", func(v *fsm.State) bool { l, _ := v.Link("l1"); return l.Node == "b" })
-				r.settle()
-				if got := lost.Load(); got != test.want {
-					t.Errorf("%d Lost facts, want %d", got, test.want)
-				}
+				})
 			})
-		})
+		}
 	}
+}
+
+// takeOver has a node lead until all devices are resynced, and reports whether the feed has
+// messagesLost after a position.
+func (r *rig) takeOver(node string, from fsm.Position) (lost bool) {
+	r.t.Helper()
+	r.nodes[node].lead()
+	r.await(10*time.Minute, "the claim and the resync", func(v *fsm.State) bool {
+		for range v.Unwatched("sw") {
+			return false
+		}
+		l, _ := v.Link("l1")
+		return l.Node == node && ready(v)
+	})
+	if err := r.state().Feed().After(from, func(rec *fsm.Record) bool {
+		lost = lost || rec.GetStatus().GetStatus() == fsm.StatusMessagesLost
+		return true
+	}); err != nil {
+		r.t.Fatal(err)
+	}
+	return lost
+}
+
+func TestStandbyAnchorsAfterTheFeatureLevelRises(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRigAt(t, fsm.LevelGaps, func(o *switchsim.Options) { o.Rate = 5 }, "a", "b")
+		defer r.close()
+		for _, n := range r.nodes {
+			n.start()
+		}
+		r.begin("a")
+		time.Sleep(2 * time.Second)
+		r.raise(fsm.LevelContinuity)
+		time.Sleep(2 * time.Second)
+		from := r.state().Feed().Last()
+		if got, want := r.nodes["b"].link("l1").Covered, r.state().Census("sw").Monitored; got != want {
+			t.Errorf("%d devices are covered, want %d", got, want)
+		}
+		r.nodes["a"].kill()
+		time.Sleep(time.Second)
+		if r.takeOver("b", from) {
+			t.Error("the failover had a gap")
+		}
+	})
 }

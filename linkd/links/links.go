@@ -81,6 +81,8 @@ type Options struct {
 	Vault *vault.Vault
 	// Mark notes a step of a takeover of a switch.
 	Mark func(step failover.Step, sw string)
+	// Gaps notes how many devices a claim of a switch has left with a gap. May be nil.
+	Gaps func(sw string, devices int)
 
 	// Metrics may be nil.
 	Metrics prometheus.Registerer

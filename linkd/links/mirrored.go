@@ -134,7 +134,6 @@ type cover struct {
 	overlapped time.Time // when the active link was last known to have overlapped with this one
 	needed     bool      // the claim follows a link that was not read to its end
 	all        bool      // the claim also commits the events that are not aligned
-	unproven   bool      // the claim leaves a wanted device without an anchor
 	reported   bool      // the claim has reported a gap
 }
 
@@ -192,8 +191,6 @@ func (a *activeLink) needCover() {
 	provable := a.m.o.Survey != nil && v.Level() >= fsm.LevelGaps // without surveys no standby is known to overlap
 	a.sink.mu.Lock()
 	defer a.sink.mu.Unlock()
-	proven := a.before != nil || a.conn.Redelivers() || a.sink.buffer != nil && a.sink.buffer.Covers(v) && !sw.GetLingered()
-	a.sink.cover.unproven = sw.GetEpoch() != 0 && monitored && !proven
 	a.sink.cover.needed = provable && sw.GetEpoch() != 0 && monitored && !continues
 }
 
@@ -202,8 +199,6 @@ func (a *activeLink) needCover() {
 func (s *factSink) gap() string {
 	v := s.m.o.Replica.View()
 	switch m, ok := s.buffer.(*mirrored); {
-	case !ok && s.m.anchors(v) && s.cover.unproven:
-		return "no hot standby covered the change of link"
 	case !s.cover.needed, !ok && s.m.anchors(v):
 	case !ok || !m.overlapped(v):
 		return "no hot standby covered the change of link"

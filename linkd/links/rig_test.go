@@ -91,7 +91,12 @@ func newRig(t *testing.T, change func(*switchsim.Options), nodes ...string) *rig
 
 // stillRig is newRig, with nodes that are not started.
 func stillRig(t *testing.T, change func(*switchsim.Options), nodes ...string) *rig {
+	return stillRigAt(t, fsm.MaxLevel, change, nodes...)
+}
+
+func stillRigAt(t *testing.T, level uint32, change func(*switchsim.Options), nodes ...string) *rig {
 	r := bareRig(t, nodes...)
+	r.raise(level)
 	o := switchsim.Options{Options: model.Options{Seed: 7, Agents: 12, Queues: 2, Manual: 10}}
 	for i := range 2 {
 		l, err := r.net.Listen(fmt.Sprintf("switch:%d", i+1))
@@ -122,7 +127,7 @@ func stillRig(t *testing.T, change func(*switchsim.Options), nodes ...string) *r
 		}
 	})
 	r.seed()
-	r.raise()
+	r.raise(level)
 	return r
 }
 
@@ -159,10 +164,6 @@ func (r *rig) seed() {
 	if r.ami {
 		protocol, options = "asterisk", append(options, option("ami_user", "cti"))
 	}
-	for id := range r.nodes {
-		r.apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: id, Level: fsm.MaxLevel}}}})
-	}
-	r.apply(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
 	for _, c := range []*fsmpb.Command{
 		{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: settings}}},
 		{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{
@@ -180,12 +181,12 @@ func (r *rig) seed() {
 	}
 }
 
-// raise takes the cluster to the newest feature level.
-func (r *rig) raise() {
+// raise takes the cluster to a feature level.
+func (r *rig) raise(level uint32) {
 	for id := range r.nodes {
 		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: id, Level: fsm.MaxLevel}}}})
 	}
-	r.must(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
+	r.must(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: level}}})
 }
 
 // begin has a node lead, and a client monitor every device.

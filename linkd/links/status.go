@@ -27,6 +27,8 @@ type LinkInfo struct {
 	Silent                time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
 	Outdated              bool          // it is active, and keeps the settings that it was opened with
 	Mismatches            uint64        // calls of which a hot standby did not hear what the driven link brought
+	// Standby is the mode in effect on a connection that stands by; a hot one without monitors is warm.
+	Standby Standby
 	// Covered counts the devices that this connection would continue without a gap if it became active.
 	Covered int
 }
@@ -50,7 +52,9 @@ func (m *Manager) Status() (all []LinkInfo) {
 	leading := m.leads()
 	for _, l := range m.all() {
 		n := l.status()
-		n.Covered = l.covered()
+		if n.State == StandingBy {
+			n.Standby, n.Covered = l.cover(n.Monitors)
+		}
 		if n.State == StandingBy && leading {
 			n.State = Spare
 		}
@@ -62,14 +66,21 @@ func (m *Manager) Status() (all []LinkInfo) {
 	return all
 }
 
-func (l *link) covered() (n int) {
+// cover returns the mode and the covered devices of a standby that has some number of monitors.
+func (l *link) cover(monitors int) (mode Standby, covered int) {
 	l.mu.Lock()
-	h := l.standby
+	h, redelivers := l.standby, l.conn != nil && l.conn.Redelivers()
 	l.mu.Unlock()
-	if h != nil {
-		h.sink.beforeClaim(func(b buffer) { n = b.Covered() })
+	c := l.config.Load()
+	monitored := l.m.o.Replica.View().Census(c.Switch).Monitored
+	switch {
+	case redelivers:
+		return c.settings.Standby, monitored
+	case h == nil || monitors == 0 && monitored > 0:
+		return Warm, 0
 	}
-	return n
+	h.sink.beforeClaim(func(b buffer) { covered = b.Covered() })
+	return Hot, covered
 }
 
 func (l *link) status() LinkInfo {

@@ -72,6 +72,9 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	if sw.Epoch != 0 && a.sink.resumed == nil && !a.conn.Redelivers() {
 		gaps = max(0, v.Demand(a.sw).Count-covered)
 	}
+	if a.m.o.Gaps != nil {
+		a.m.o.Gaps(a.sw, gaps)
+	}
 	a.log.Info("link claimed", "epoch", a.epoch, "term", a.leader.term, "before", sw.Epoch, "of", reader, "devices_with_gap", gaps)
 	return nil
 }

@@ -58,5 +58,8 @@ func (s *Service) lastFailover() *apipb.FailoverInfo {
 	for _, m := range t.Marks {
 		info.Steps = append(info.Steps, &apipb.FailoverStep{Step: string(m.Step), Switch: m.Switch, AfterUs: m.At.Sub(began).Microseconds()})
 	}
+	for _, g := range t.Gaps {
+		info.Gaps = append(info.Gaps, &apipb.FailoverGap{Switch: g.Switch, Devices: uint64(g.Devices)})
+	}
 	return info
 }

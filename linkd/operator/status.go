@@ -72,8 +72,24 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 		}
 	}
 	r.Links = links
+	addCover(r)
 	s.judge(r)
 	return connect.NewResponse(r), nil
+}
+
+// addCover gives each switch the best standby among the nodes that could take it over.
+func addCover(r *apipb.StatusResponse) {
+	for _, sw := range r.Switches {
+		sw.Standby = "cold"
+		for _, l := range r.Links {
+			if m := member(r, l.Node); l.Switch != sw.Name || l.Standby == "" || l.Node == sw.Node || !m.Voter || m.State != "follower" {
+				continue
+			}
+			if sw.Covered = max(sw.Covered, min(l.Covered, sw.Monitored)); sw.Standby != "hot" {
+				sw.Standby = l.Standby
+			}
+		}
+	}
 }
 
 // worth orders the answers by whose word on the cluster counts: the leader's of the

@@ -52,6 +52,7 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 	if !ok || SelfReporting(d) {
 		return // unknown device, or its agent reports its own state
 	}
+	d = src.reconstructLogOn(d, e)
 	reason := ""
 	if src.Level >= state.LevelControl && len(e.Reason) <= state.MaxName {
 		reason = e.Reason

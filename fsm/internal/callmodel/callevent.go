@@ -208,6 +208,8 @@ func (d *draft) reconstructPrecondition(e *fsmpb.CallEvent, dev string) {
 	switch {
 	case e.Type == fsmpb.EventType_RETRIEVED:
 		needs = fsmpb.ConnectionState_HOLD
+	case e.Type == fsmpb.EventType_ESTABLISHED && held == fsmpb.ConnectionState_NULL && d.inGap(e.Via):
+		needs = fsmpb.ConnectionState_ALERTING
 	case e.Type != fsmpb.EventType_HELD && (e.Type != fsmpb.EventType_ESTABLISHED || held != fsmpb.ConnectionState_HOLD):
 		return
 	}

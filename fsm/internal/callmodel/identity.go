@@ -124,6 +124,8 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 		return true
 	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
+	case src.awaitsIdentity(e):
+		return false
 	}
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
 }
@@ -154,6 +156,9 @@ func (src *Source) unidentified(ids []uint64, also func(*fsmpb.Call) bool) (out 
 // device's only unidentified call, if it is in the state that the event leaves.
 func (src *Source) soleCandidate(dev string, e *fsmpb.CallEvent) *fsmpb.Call {
 	if src.Level < state.LevelHoldIdentifiesCall || e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED {
+		return nil
+	}
+	if e.Linkage == "" && src.awaitsIdentity(e) {
 		return nil
 	}
 	from := fsmpb.ConnectionState_HOLD

@@ -171,6 +171,8 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 		switch {
 		case current && touchedSince(r.Source, state.ConnIn(c.Gone, r.device), r.began):
 			s.skip, r.conflict = true, true
+		case current && r.isLaterCall(c, s):
+			s.skip, r.conflict, r.outdated[s.Call] = true, true, true
 		case current && (has || same >= 0):
 			s.call = c
 		case current: // the ID now belongs to another call

@@ -32,6 +32,8 @@ type Observers struct {
 		AgentChanged(sw string, ch *fsmpb.AgentChange)
 		// Unwatched reports that the switch sends no more events for a device.
 		Unwatched(*fsmpb.Device)
+		// GapBegan reports that events of a device may be missing.
+		GapBegan(*fsmpb.Device)
 		// Repair follows the comparison of a device's calls with a snapshot, on a relayed switch.
 		Repair(Comparison)
 	}
@@ -65,6 +67,7 @@ type Comparison struct {
 	Snapshot  *fsmpb.DeviceSnapshot
 	Conflict  bool            // the snapshot could not settle everything
 	Ambiguous map[uint64]bool // the model's calls that match several of the snapshot's; never ranged over
+	Outdated  map[string]bool // the snapshot's call IDs that the switch has reused since; never ranged over
 }
 
 // FeatureReport names the features of a device whose state the switch has reported.

@@ -18,6 +18,7 @@ type resync struct {
 	*Source
 	device    string
 	began     uint64
+	outdated  map[string]bool // see Comparison
 	conflict  bool            // this snapshot cannot settle everything
 	detailed  map[uint64]bool // calls whose parties the snapshot lists; never ranged over
 	ambiguous map[uint64]bool // calls that match several of the snapshot's; never ranged over
@@ -30,7 +31,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	}
 	src.audit = d.Audit
 	defer func() { src.audit = false }()
-	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool)}
+	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool), outdated: make(map[string]bool)}
 	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
 	switch {
 	case featuresOnly:
@@ -45,7 +46,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		r.compare(s.Calls)
 	}
 	if !featuresOnly && src.Relayed(src.Switch) {
-		r.calls.notify.Streams.Repair(Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous})
+		r.calls.notify.Streams.Repair(Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous, Outdated: r.outdated})
 	}
 	if s.AgentsKnown {
 		r.agents(s.Agents)
@@ -284,6 +285,10 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 
 // reconstruct emits the missing events that lead a party from state held to its present state.
 func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller bool) {
+	if d.TracksGaps() && d.inGap(p.device) && LeftAndReturned(held, p.state) {
+		d.clear(p.device, CauseTerminated)
+		held = fsmpb.ConnectionState_NULL
+	}
 	for _, e := range StepsBetween(held, p.state, caller) {
 		d.c.Answered = d.c.Answered || e.Type == fsmpb.EventType_ESTABLISHED
 		d.step(d.reconstructed(e.Type, p.device), p.written, e.To, "", false)
@@ -299,6 +304,13 @@ func (r *resync) isFirstSnapshot() bool {
 type Step struct {
 	Type fsmpb.EventType
 	To   fsmpb.ConnectionState
+}
+
+// LeftAndReturned reports whether a monitored device can change between two states only by leaving
+// the call, as before a recall.
+func LeftAndReturned(from, to fsmpb.ConnectionState) bool {
+	answered := from == fsmpb.ConnectionState_CONNECTED || from == fsmpb.ConnectionState_HOLD
+	return answered && (to == fsmpb.ConnectionState_ALERTING || to == fsmpb.ConnectionState_INITIATED)
 }
 
 // StepsBetween is the shortest legal sequence of events from one state to another.
@@ -343,8 +355,9 @@ func (r *resync) conclude() {
 		}
 		// No snapshot could settle the device: report the gap and continue.
 		r.Counters.LostReports++
-		r.EmitStatus(r.Switches.At(r.Switch), state.StatusMessagesLost, "device "+d.Id+" could not be compared with the switch", d.Id)
 	}
+	r.report(d)
+	d.EventsLost = r.current().EventsLost
 	d.Tries, d.Audit = 0, false
 	if r.Reported(d) {
 		d.VerifiedEpoch = r.Epoch

@@ -46,11 +46,16 @@ func (t *Links) Accept(f *fsmpb.Fact) (*fsmpb.Link, state.Result) {
 // Lost applies a link's report of a gap, at one device or at all.
 func (t *Links) Lost(src *callmodel.Source, lost *fsmpb.EventsLost) {
 	switch {
+	case lost.Unrepaired && src.TracksGaps():
+		if d, _ := t.Device(src.Switch, lost.Device); d.GetEventsLost() {
+			src.ReportGap(d, lost.Reason)
+		}
 	case lost.Device != "":
+		src.BeginGap(t.DeviceID(src.Switch, lost.Device))
 		src.RequestSnapshots(t.DeviceID(src.Switch, lost.Device))
 	case src.Ordinal == 1 && t.Level >= state.LevelGaps: // the claim has already made everything unverified
 		t.EmitStatus(t.Switches.At(src.Switch), state.StatusMessagesLost, lost.Reason, "")
 	default:
-		t.eventsLost(src.Switch)
+		t.eventsLost(src)
 	}
 }

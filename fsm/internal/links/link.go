@@ -2,6 +2,7 @@ package links
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
@@ -189,7 +190,7 @@ func clientStatus(status string) string {
 func (t *Links) SystemStatus(src *callmodel.Source, status string) {
 	switch status {
 	case state.StatusMessagesLost:
-		t.eventsLost(src.Switch)
+		t.eventsLost(src)
 		return
 	case state.StatusDisabled, state.StatusPartiallyDisabled, state.StatusEnabled, state.StatusInitializing, state.StatusNormal,
 		state.StatusOverloadImminent, state.StatusOverloadReached, state.StatusOverloadRelieved:
@@ -229,9 +230,15 @@ func (t *Links) monitorsLost(sw string) {
 	t.unverifyCalls(sw)
 }
 
-// eventsLost makes all of a switch's devices and calls unverified. Clients receive messagesLost only
-// if the resync cannot settle a device.
-func (t *Links) eventsLost(sw string) {
+// eventsLost begins a gap for all devices of a switch. Where gaps are not tracked, clients receive
+// messagesLost only for a device that its snapshots cannot settle.
+func (t *Links) eventsLost(src *callmodel.Source) {
+	sw := src.Switch
+	for _, d := range slices.Collect(t.DevicesOf(sw)) {
+		if src.TracksGaps() && t.Reported(d) {
+			src.BeginGap(d.Id)
+		}
+	}
 	if t.Relayed(sw) {
 		t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return !d.Gap && t.Reported(d) }, func(d *fsmpb.Device) { d.Gap = true })
 	}

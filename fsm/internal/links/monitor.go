@@ -24,6 +24,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		return
 	}
 	if m.Up {
+		resumes := !t.Reported(d) && (!m.Stood || m.Incomplete) && src.HasClients(d)
 		if !t.relay.MonitorStarted(d, m) {
 			return
 		}
@@ -32,7 +33,10 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 			t.devices.SetService(d, true)
 		}
 		d.Silent = 0
-		t.devices.Put(d)
+		if t.devices.Put(d); resumes {
+			src.BeginGap(d.Id)
+			d, _ = t.DeviceByID(d.Switch, d.Id)
+		}
 		if t.Level >= state.LevelStandbyCallIDs {
 			src.KeepCallIDs(m.Calls)
 			t.relay.KeepCallIDs(m.Calls)
@@ -40,7 +44,8 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		t.monitors.AnswerPending(d, false)
 		return
 	}
-	d.MonitoredEpoch, d.VerifiedEpoch, d.Compared, d.ReleaseMs = 0, 0, false, 0
+	hadClients, wasRefused := src.TracksGaps() && src.HasClients(d), d.Refused
+	d.MonitoredEpoch, d.VerifiedEpoch, d.Compared, d.ReleaseMs, d.EventsLost = 0, 0, false, 0, hadClients
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id))
 	refused := m.Category != "" && !m.Ended
 	if refused {
@@ -49,6 +54,9 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 	t.devices.Put(d)
 	if refused {
 		t.monitors.RejectPending(d, m.Category, m.Value)
+	}
+	if refused && hadClients && !wasRefused { // no repair is in sight
+		src.ReportGap(d, "the switch refused the monitor of device "+d.Id)
 	}
 	t.devices.CleanUp(d.Switch, d.Id)
 }

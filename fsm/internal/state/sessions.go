@@ -124,6 +124,6 @@ func (s *Data) expiredChanged(old, e *fsmpb.ExpiredMonitor) {
 
 // OldestExpired is the record of the monitors that expired first, or nil.
 func (s *Data) OldestExpired() *fsmpb.ExpiredMonitor {
-	key, _ := s.expiredOrder.First()
+	_, key, _ := s.expiredOrder.m.Min()
 	return s.ExpiredMonitors.At(key)
 }

@@ -81,3 +81,6 @@ func (s *Data) eventSeenChanged(old, h *fsmpb.Heard) {
 }
 
 func EventKey(sw, event string) string { return sw + Sep + event }
+
+// SpeaksCSTA reports whether a switch's protocol is CSTA.
+func SpeaksCSTA(sw *fsmpb.Switch) bool { return sw.GetProtocol() == "" || sw.GetProtocol() == "csta" }

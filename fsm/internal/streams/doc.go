@@ -7,6 +7,7 @@
 //	binding.go  the clients' call ID for each of the switch's
 //	stream.go   the connections that each device's stream has reported
 //	repair.go   events that close a gap
+//	precede.go  events that a real one presupposes after a gap
 //	request.go  requests and responses
 //
 // The package changes the relayed calls, and the stream fields of devices through callmodel. It never

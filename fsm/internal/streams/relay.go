@@ -43,7 +43,7 @@ func New(txn *state.Txn, w Tables, calls *callmodel.Calls, devices *callmodel.De
 // Configure turns the relay on or off as the switch's options say. Calls go on: streams start
 // from the model, whose events the clients have received so far, and return to it.
 func (t *Relay) Configure(s *fsmpb.Switch) {
-	on := t.Level >= state.LevelRelay && (s.Protocol == "" || s.Protocol == "csta") &&
+	on := t.Level >= state.LevelRelay && state.SpeaksCSTA(s) &&
 		slices.ContainsFunc(s.Settings, func(o *fsmpb.Option) bool { return o.Name == "relay" && o.Value == "true" })
 	if on == s.Relayed {
 		return
@@ -131,15 +131,19 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 		return
 	}
 	if len(d.Owed) > 0 && f.GetAgent() != nil {
+		missing := t.precedeAgent(d, f)
 		d = t.devices.Edit(d, func(d *fsmpb.Device) { d.Owed = nil })
+		for _, m := range missing {
+			t.forwardEvent(m, "", callmodel.Verdict{})
+		}
+		d, _ = t.DeviceByID(src.Switch, t.via)
 	}
-	needsSnapshot := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
-	if len(d.HeldEvents) > 0 || needsSnapshot {
+	unidentified := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
+	if len(d.HeldEvents) > 0 || unidentified || d.EventsLost && t.isForeign(f) {
 		t.hold(d, f)
-		return
+	} else if t.carry(d, f, subject) {
+		t.deliver(f)
 	}
-	t.carry(f, subject)
-	t.deliver(f)
 }
 
 // overruled reports whether an event's service or agent state is configured to come from a source
@@ -154,6 +158,13 @@ func overruled(d *fsmpb.Device, f *fsmpb.Fact) bool {
 
 // deliver puts the present fact's event into the feed.
 func (t *Relay) deliver(f *fsmpb.Fact) {
+	if e := f.GetAgent(); e != nil && f.Verbatim == nil {
+		t.synthesiseAgent(t.src.Switch, &fsmpb.AgentChange{
+			Type: e.Type, Device: e.Device, AgentId: e.AgentId, Group: e.Group, Cause: e.Cause, Pending: e.Pending,
+			Site: t.SiteAt(t.src.Switch, e.Device), Reconstructed: true,
+		})
+		return
+	}
 	r := &fsmpb.RelayedEvent{Device: t.via, Name: f.GetOther().GetName(), Verbatim: t.Translate(false)}
 	switch b := f.Body.(type) {
 	case *fsmpb.Fact_Call:
@@ -257,7 +268,7 @@ const maxOwed = 4
 // device's own copy normally follows; after a gap it is synthesised.
 func (t *Relay) AgentChanged(sw string, ch *fsmpb.AgentChange) {
 	d, ok := t.DeviceByID(sw, ch.Device)
-	if !t.relaying || !ok || ch.Device == t.via || !t.Watched(sw, d.Id) {
+	if !t.relaying || !ok || ch.Device == t.via && !(ch.Reconstructed && d.EventsLost) || !t.Watched(sw, d.Id) {
 		return
 	}
 	owed := proto.CloneOf(ch)

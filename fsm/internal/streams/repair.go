@@ -42,8 +42,9 @@ func (t *Relay) release(d *fsmpb.Device, all bool) bool {
 			}
 			t.bindEndedCall(d, f.GetCall())
 		}
-		t.carry(f, t.src.SubjectOf(f.GetCall()))
-		t.deliver(f)
+		if omitted := d.EventsLost && t.isForeign(f); !omitted && t.carry(d, f, t.src.SubjectOf(f.GetCall())) {
+			t.deliver(f)
+		}
 	}
 	t.message = outer
 	if len(held) < len(d.HeldEvents) {
@@ -108,6 +109,9 @@ type repair struct {
 func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 	p := state.PartIn(c, x.d.Id)
 	if p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began {
+		if x.d.EventsLost { // the call's other parties are still to be compared
+			x.resyncWithin(x.d, confirmMS)
+		}
 		return false
 	}
 	ahead := func(o *fsmpb.RelayedPart) bool {
@@ -184,57 +188,120 @@ func (x repair) set(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedPart)) *fsmp
 // compared only after a gap, since switches differ in which of their events they send.
 func (x repair) reconcile(c *fsmpb.RelayedCall, s *fsmpb.SnapshotCall, sure bool) {
 	own, p, model := x.d.Id, state.PartIn(c, x.d.Id), x.Calls.At(c.Model)
-	others := sure && model != nil && (x.d.Gap || !state.Present(p))
+	others := sure && model != nil && (x.d.Gap || p.GetAfterGap() || !state.Present(p))
 	if s.State == fsmpb.ConnectionState_STATE_UNKNOWN || s.State == p.GetState() && !others || !x.comparable(c) {
 		return
 	}
-	calling := cmp.Or(s.Calling, callmodel.CallingOf(model))
-	caller := state.IsParty(model.GetCalling(), own) || state.IsParty(calling, own)
-	st := p.GetState()
-	step := func(e callmodel.Step, device, written string) {
-		ch := &fsmpb.CallChange{
-			Type: e.Type, Call: c.Id, Device: cmp.Or(written, device), Subject: state.DeviceParty(device), State: st, Cause: callmodel.CauseOf(e.Type), Reconstructed: true,
-			Calling: calling, Called: cmp.Or(s.Called, model.GetCalled()), LastRedirection: model.GetLastRedirection(), Linkage: cmp.Or(s.Linkage, c.Linkage),
-		}
-		if e.Type == fsmpb.EventType_CONNECTION_CLEARED {
-			ch.Cause = callmodel.CauseTerminated
-		}
-		if data := model.GetData(); !state.Present(p) && (data.GetCorrelator() != nil || data.GetUserData() != nil) {
-			ch.Data, ch.DataPresent = &fsmpb.CallData{Correlator: data.Correlator, UserData: data.UserData}, true
-		}
-		x.synthesise(c, own, ch)
+	if x.d.EventsLost && callmodel.LeftAndReturned(p.GetState(), s.State) {
+		x.clear(c, p)
+		p = state.PartIn(x.RelayedCalls.At(c.Id), own)
 	}
-	if st != s.State && st != fsmpb.ConnectionState_STATE_UNKNOWN {
-		for _, e := range callmodel.StepsBetween(st, s.State, caller) {
-			st = e.To
-			step(e, own, p.GetWritten())
-		}
-	}
-	st = s.State
+	change := x.changeOf(c, s)
+	x.stepOwn(c, change, s.State)
 	view := p.GetOthers()
 	if others {
-		for _, h := range view {
-			if state.ConnOf(model, h.Device) == nil && h.Device != p.Written && !callmodel.IsWithheld(model, h.Device) {
-				step(callmodel.Step{Type: fsmpb.EventType_CONNECTION_CLEARED, To: fsmpb.ConnectionState_NULL}, h.Device, state.ConnIn(model.Gone, h.Device).GetSwitchDevice())
-			}
-		}
-		for _, y := range model.Connections {
-			was := fsmpb.ConnectionState_NULL
-			if i := slices.IndexFunc(view, func(h *fsmpb.Hearer) bool { return h.Device == y.Device }); i >= 0 {
-				was = view[i].State
-			}
-			isOwn := y.Device == own || y.Device == p.GetWritten()
-			joinedFirst := was == fsmpb.ConnectionState_NULL && (!caller || model.Merged) // so this stream has no event of it
-			if isOwn || was == y.State || callmodel.IsWithheld(model, y.Device) || joinedFirst {
-				continue
-			}
-			for _, e := range callmodel.StepsBetween(was, y.State, false) {
-				step(e, y.Device, y.SwitchDevice)
-			}
-		}
+		x.reconcileOthers(c, change, p, s.State)
 		view = othersIn(model, own)
 	}
-	x.set(c, func(p *fsmpb.RelayedPart) { p.State, p.Others = st, view })
+	x.set(c, func(p *fsmpb.RelayedPart) {
+		p.Reconstructed = p.Reconstructed || x.d.EventsLost && p.State != s.State
+		p.State, p.Others, p.AfterGap = s.State, view, p.AfterGap || x.d.EventsLost
+	})
+}
+
+// reconcileOthers brings the other parties in p to their states in the model. own is the state of
+// the stream's device.
+func (x repair) reconcileOthers(c *fsmpb.RelayedCall, change changeTemplate, p *fsmpb.RelayedPart, own fsmpb.ConnectionState) {
+	model := x.Calls.At(c.Model)
+	isOther := func(device string) bool { return device != p.GetWritten() && !callmodel.IsWithheld(model, device) }
+	for _, h := range p.GetOthers() {
+		if state.ConnOf(model, h.Device) == nil && isOther(h.Device) {
+			x.step(c, change, fsmpb.EventType_CONNECTION_CLEARED, h.Device, state.ConnIn(model.Gone, h.Device).GetSwitchDevice(), own)
+		}
+	}
+	for _, y := range model.Connections {
+		was := otherState(p, y.Device)
+		// A party that was in the call first has no event on this stream.
+		first := was == fsmpb.ConnectionState_NULL && (!change.caller || model.Merged)
+		if y.Device == x.d.Id || !isOther(y.Device) || was == y.State || first {
+			continue
+		}
+		for _, e := range callmodel.StepsBetween(was, y.State, false) {
+			x.step(c, change, e.Type, y.Device, y.SwitchDevice, own)
+		}
+	}
+}
+
+// changeTemplate is what the reconstructed events of one call have in common.
+type changeTemplate struct {
+	calling, called, lastRedirection *fsmpb.Party
+	linkage                          string
+	data                             *fsmpb.CallData // for a call that is new to the stream
+	caller                           bool            // the stream's device has made the call
+}
+
+// changeOf takes a call's details from a snapshot or a real event, and else from the model.
+func (x repair) changeOf(c *fsmpb.RelayedCall, s *fsmpb.SnapshotCall) changeTemplate {
+	model := x.Calls.At(c.Model)
+	t := changeTemplate{
+		calling: cmp.Or(s.Calling, callmodel.CallingOf(model)), called: cmp.Or(s.Called, model.GetCalled()),
+		lastRedirection: model.GetLastRedirection(), linkage: cmp.Or(s.Linkage, c.Linkage),
+	}
+	t.caller = state.IsParty(model.GetCalling(), x.d.Id) || state.IsParty(t.calling, x.d.Id)
+	isNew := !state.Present(state.PartIn(x.RelayedCalls.At(c.Id), x.d.Id))
+	if data := model.GetData(); isNew && (data.GetCorrelator() != nil || data.GetUserData() != nil) {
+		t.data = &fsmpb.CallData{Correlator: data.Correlator, UserData: data.UserData}
+	}
+	return t
+}
+
+// step synthesises one event about a device, which the switch writes as written. own is the state
+// of the stream's device after it.
+func (x repair) step(c *fsmpb.RelayedCall, t changeTemplate, typ fsmpb.EventType, device, written string, own fsmpb.ConnectionState) {
+	ch := &fsmpb.CallChange{
+		Type: typ, Call: c.Id, Device: cmp.Or(written, device), Subject: state.DeviceParty(device), State: own, Cause: callmodel.CauseOf(typ),
+		Calling: t.calling, Called: t.called, LastRedirection: t.lastRedirection, Linkage: t.linkage,
+		Data: t.data, DataPresent: t.data != nil, Reconstructed: true,
+	}
+	if typ == fsmpb.EventType_CONNECTION_CLEARED {
+		ch.Cause = callmodel.CauseTerminated
+	}
+	x.synthesise(c, x.d.Id, ch)
+}
+
+// stepOwn synthesises the events that take the stream's device to a state. It reports whether any were needed.
+func (x repair) stepOwn(c *fsmpb.RelayedCall, t changeTemplate, to fsmpb.ConnectionState) bool {
+	p := state.PartIn(x.RelayedCalls.At(c.Id), x.d.Id)
+	if p.GetState() == to || p.GetState() == fsmpb.ConnectionState_STATE_UNKNOWN {
+		return false
+	}
+	for _, e := range callmodel.StepsBetween(p.GetState(), to, t.caller) {
+		x.step(c, t, e.Type, x.d.Id, p.GetWritten(), e.To)
+	}
+	return true
+}
+
+// moveOwn takes the stream's device to a state that a real event presupposes.
+func (x repair) moveOwn(c *fsmpb.RelayedCall, details *fsmpb.SnapshotCall, to fsmpb.ConnectionState) {
+	if to != fsmpb.ConnectionState_NULL && x.stepOwn(c, x.changeOf(c, details), to) {
+		x.set(c, func(p *fsmpb.RelayedPart) { p.State, p.AfterGap = to, true })
+	}
+}
+
+// moveOther is moveOwn for another party. The real event then records that party's state.
+func (x repair) moveOther(c *fsmpb.RelayedCall, details *fsmpb.SnapshotCall, device, written string, from, to fsmpb.ConnectionState) {
+	if from == to || from == fsmpb.ConnectionState_STATE_UNKNOWN {
+		return
+	}
+	t, own := x.changeOf(c, details), state.PartIn(x.RelayedCalls.At(c.Id), x.d.Id).GetState()
+	for _, e := range callmodel.StepsBetween(from, to, false) {
+		x.step(c, t, e.Type, device, written, own)
+	}
+}
+
+func (t *Relay) synthesiseAgent(sw string, ch *fsmpb.AgentChange) {
+	t.Counters.Repairs++
+	t.emitEvent(sw, &fsmpb.RelayedEvent{Device: ch.Device, Type: ch.Type, Agent: ch}, nil)
 }
 
 func (t *Relay) synthesise(c *fsmpb.RelayedCall, device string, ch *fsmpb.CallChange) {
@@ -321,7 +388,7 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 	ambiguous := false
 	for _, c := range s.Calls {
 		switch {
-		case c.GetState() == fsmpb.ConnectionState_NULL || !state.ValidName(c.Call):
+		case c.GetState() == fsmpb.ConnectionState_NULL || !state.ValidName(c.Call) || r.Outdated[c.Call]:
 		case t.knows(c.Call):
 			if id := t.resolve(c.Call, nil).Id; told[id] == nil {
 				there, told[id] = append(there, id), c
@@ -342,8 +409,7 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 	}
 	if x.d.Gap && final {
 		for _, ch := range x.d.Owed {
-			t.Counters.Repairs++
-			t.emitEvent(d.Switch, &fsmpb.RelayedEvent{Device: d.Id, Type: ch.Type, Agent: ch}, nil)
+			t.synthesiseAgent(d.Switch, ch)
 		}
 		t.devices.Edit(t.Devices.At(key), func(d *fsmpb.Device) { d.Gap, d.Owed = false, nil })
 	}

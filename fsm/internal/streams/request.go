@@ -106,5 +106,5 @@ func AwaitsNames(s *state.Data, sw, device string) bool {
 			return true
 		}
 	}
-	return len(d.HeldEvents) > 0
+	return len(d.HeldEvents) > 0 || d.EventsLost
 }

@@ -20,6 +20,7 @@ func editPart(c *fsmpb.RelayedCall, device string) *fsmpb.RelayedPart {
 	if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return o.Device == device }); i >= 0 {
 		o := parts[i]
 		p.Written, p.State, p.Others, p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = o.Written, o.State, o.Others, o.Epoch, o.Ordinal, o.TimeMs, o.Type, o.Subject
+		p.AfterGap, p.Reconstructed = o.AfterGap, o.Reconstructed
 		parts = slices.Delete(parts, i, i+1)
 	} else if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return !state.Present(o) }); i >= 0 && len(parts) >= state.MaxParties+state.MaxGone {
 		parts = slices.Delete(parts, i, i+1)
@@ -34,6 +35,14 @@ func setOther(p *fsmpb.RelayedPart, device string, st fsmpb.ConnectionState) {
 	if st != fsmpb.ConnectionState_NULL && state.ValidName(device) && len(p.Others) < state.MaxParties {
 		p.Others = append(p.Others, &fsmpb.Hearer{Device: device, State: st})
 	}
+}
+
+// otherState returns another party's state according to a stream.
+func otherState(p *fsmpb.RelayedPart, device string) fsmpb.ConnectionState {
+	if i := slices.IndexFunc(p.GetOthers(), func(h *fsmpb.Hearer) bool { return h.Device == device }); i >= 0 {
+		return p.Others[i].State
+	}
+	return fsmpb.ConnectionState_NULL
 }
 
 // othersIn lists the other parties of the model's call.
@@ -86,24 +95,34 @@ func (t *Relay) Unwatched(d *fsmpb.Device) {
 	}
 }
 
-// carry records an event in the stream of the present fact's device.
-func (t *Relay) carry(f *fsmpb.Fact, subject string) {
+// carry records an event in the stream of d, the present fact's device. It reports whether the
+// event is to be delivered.
+func (t *Relay) carry(d *fsmpb.Device, f *fsmpb.Fact, subject string) bool {
 	e := f.GetCall()
 	if !state.ValidName(e.GetSubject().GetCall()) {
-		return
+		return true
 	}
-	if callmodel.IsMerger(e.Type) {
-		t.carryMerger(e, subject)
-		return
+	if e.Type == fsmpb.EventType_TRANSFERRED || e.Type == fsmpb.EventType_CONFERENCED {
+		t.carryMerger(d, e, subject)
+		return true
 	}
 	c := t.resolve(e.Subject.Call, e)
 	to, moves := callmodel.TargetState(e, subject)
-	if !moves && e.Type != fsmpb.EventType_CALL_CLEARED {
-		return
+	if moves && !t.precede(d, c, e, subject, to) {
+		return false
 	}
+	if moves || e.Type == fsmpb.EventType_CALL_CLEARED {
+		t.carryChange(d, t.RelayedCalls.At(c.Id), e, subject, to)
+	}
+	return true
+}
+
+// carryChange records an event that moves subject to a state, or clears the call.
+func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string, to fsmpb.ConnectionState) {
 	t.edit(c, func(c *fsmpb.RelayedCall) {
 		known := state.PartIn(c, t.via) != nil
 		p := t.touch(c, e, subject)
+		p.AfterGap = p.AfterGap || d.EventsLost
 		switch {
 		case e.Type == fsmpb.EventType_CALL_CLEARED:
 			p.State = fsmpb.ConnectionState_NULL
@@ -133,6 +152,7 @@ func (t *Relay) carry(f *fsmpb.Fact, subject string) {
 func (t *Relay) touch(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string) *fsmpb.RelayedPart {
 	p := editPart(c, t.via)
 	p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = t.src.Epoch, t.src.Ordinal, t.TimeMS, e.Type, subject
+	p.Reconstructed = false
 	if len(e.Linkage) <= state.MaxName {
 		c.Linkage = cmp.Or(e.Linkage, c.Linkage)
 	}
@@ -179,7 +199,7 @@ func ownState(p *fsmpb.RelayedPart, e *fsmpb.CallEvent, to fsmpb.ConnectionState
 }
 
 // carryMerger records a transfer or conference in the present stream.
-func (t *Relay) carryMerger(e *fsmpb.CallEvent, subject string) {
+func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string) {
 	via := t.via
 	controller := subject
 	if state.IsDevice(e.Device) {
@@ -189,6 +209,7 @@ func (t *Relay) carryMerger(e *fsmpb.CallEvent, subject string) {
 	if name := e.GetSecondaryOld().GetCall(); state.ValidName(name) && name != e.Subject.Call {
 		old = append(old, t.resolve(name, nil).Id)
 	}
+	t.precedeMerger(d, e, controller, old)
 	result := t.resolve(callmodel.ResultCallID(e), nil).Id
 	st, written, follows := state.PartIn(t.RelayedCalls.At(result), via).GetState(), "", false
 	for _, id := range old {
@@ -219,6 +240,7 @@ func (t *Relay) carryMerger(e *fsmpb.CallEvent, subject string) {
 	}
 	t.edit(t.RelayedCalls.At(result), func(c *fsmpb.RelayedCall) {
 		p := t.touch(c, e, controller)
+		p.AfterGap = p.AfterGap || d.EventsLost
 		p.State, p.Written, p.Others = st, cmp.Or(p.Written, written), nil
 		if state.Present(p) {
 			p.Others = othersIn(t.Calls.At(c.Model), via)

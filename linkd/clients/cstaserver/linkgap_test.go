@@ -51,3 +51,26 @@ func TestGapBetweenLinksIsReportedOnceToAReturningClient(t *testing.T) {
 		d.quiet()
 	})
 }
+
+func TestOneMessagesLostFollowsTheRepairOfAClientsDevices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001", "1002")
+		n := start(t, cl, Options{})
+		affected, other := n.client(4), n.client(4)
+		n.monitored(affected, "1000")
+		n.monitored(affected, "1001")
+		n.monitored(other, "1002")
+		for _, device := range []string{"1000", "1001"} {
+			cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device}}})
+		}
+		repair := func(device string) {
+			cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, Began: 1 << 30}}})
+			time.Sleep(2 * time.Second)
+		}
+		repair("1000")
+		affected.quiet()
+		repair("1001")
+		affected.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
+		other.quiet()
+	})
+}

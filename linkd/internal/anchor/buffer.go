@@ -143,8 +143,9 @@ func (b *Buffer) Commit(f *fsmpb.Fact) {
 	case *fsmpb.Fact_Lost:
 		if body.Lost.Device == "" {
 			b.Forget()
+		} else if !body.Lost.Unrepaired {
+			b.restart(body.Lost.Device)
 		}
-		b.restart(body.Lost.Device)
 	case *fsmpb.Fact_Status:
 		if body.Status.Status == fsm.StatusMessagesLost {
 			b.Forget()
