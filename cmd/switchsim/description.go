@@ -35,6 +35,7 @@ HTTP
       clearcall digits record data private agent dnd forward service
    POST /fault/KIND
       crash        {"seconds": 2, "restart": false}
+      restart      {"seconds": 2}
       drop         {"link": 1, "association": 0, "orderly": false}
       refuse       {"link": 1, "seconds": 5}
       hang         {"link": 1, "seconds": 5}

@@ -93,7 +93,7 @@ func (s *Switch) Truth() Truth {
 	var t Truth
 	s.Locked(func() {
 		t = Truth{Truth: s.Model.Truth(), Rename: s.CSTA.Rename(), HidesCallers: s.Model.Habits.HideCallers}
-		if t.Rename == host.RenameOff {
+		if t.Rename == host.RenameOff && s.opt.CSTA.Numbering == cstaface.NumberingModel {
 			return
 		}
 		t.Names = make(map[string][]string, len(t.Calls))

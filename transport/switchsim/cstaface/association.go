@@ -24,6 +24,7 @@ type association struct {
 	out   chan []byte   // frames for the writer; closed when the association ends
 	gate  chan struct{} // closed when the association ends, for a reader that a black hole has stopped
 
+	tapped   bool // it only writes the events for Options.Tap
 	ended    bool
 	surplus  bool // above the limit of its link: refused with its first message
 	edition  int  // of ECMA-323, 0 = not yet known

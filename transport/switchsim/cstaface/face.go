@@ -18,6 +18,7 @@ type Face struct {
 	links     []*link
 	lastID    int // of an association
 	routers   routers
+	numbers   *numbers
 	exchanged map[string]Exchanged // by root element
 
 	status           string // what SystemStatus says
@@ -36,7 +37,7 @@ type link struct {
 // New makes the CSTA face of a switch. The options have their defaults.
 func New(s *host.Switch, opt Options) *Face {
 	f := &Face{s: s, opt: opt, exchanged: map[string]Exchanged{}, status: "normal", rng: s.Rand(0x4641554c5453)}
-	f.routers.f = f
+	f.routers.f, f.numbers = f, newNumbers(opt.Numbering)
 	s.Model.Router, s.Model.Unrouted = f.routers.ask, f.routers.forget
 	for i, l := range opt.Links {
 		x := &link{}
@@ -98,6 +99,7 @@ func (f *Face) Hear(events []*model.Event) {
 			l.each(0, func(a *association) { a.monitors.hear(ev, a.sendEvent) })
 		}
 	}
+	f.numbers.release(&f.s.Model.Calls)
 }
 
 // Rename says how the links name calls now. Like Names it is for who holds the switch.
@@ -107,7 +109,7 @@ func (f *Face) Rename() host.Rename { return f.opt.Rename }
 func (f *Face) Names(id model.CallID) []string {
 	var names []string
 	for _, l := range f.links {
-		names = append(names, f.opt.Rename.Name(l.Number, id))
+		names = append(names, f.opt.Rename.Name(l.Number, f.numbers.of(id)))
 	}
 	return names
 }

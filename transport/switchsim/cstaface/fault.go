@@ -2,6 +2,7 @@ package cstaface
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
 )
@@ -35,6 +36,8 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 			l.each(0, func(a *association) { a.end("fault: dropped", true) })
 			l.Refuse(x.Duration())
 		})
+	case "restart":
+		f.restart(x.Duration())
 	case "refuse":
 		f.on(x, func(l *link) { l.Refuse(x.Duration()) })
 	case "hang":
@@ -67,6 +70,20 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		return false, nil
 	}
 	return true, nil
+}
+
+// restart restarts the switch behind a CTI server that keeps the associations.
+func (f *Face) restart(lasts time.Duration) {
+	f.s.Model.Restart()
+	f.numbers = newNumbers(f.opt.Numbering)
+	for _, l := range f.links {
+		l.each(0, func(a *association) {
+			a.lagging.flush()
+			a.monitors = newMonitors()
+		})
+	}
+	_ = f.changeStatus("enabled") // both are valid
+	f.s.Model.After(lasts, func() { _ = f.changeStatus("normal") })
 }
 
 // on does something with the links that a fault is about.

@@ -138,10 +138,27 @@ func (x *monitors) hearCall(ev *model.Event, send func(*monitor, *model.Event, m
 	}
 }
 
+// monitorLimit returns the refusal of one more monitor for a device, or nil.
+func (a *association) monitorLimit(device string) error {
+	total, ofDevice := 0, 0
+	for _, l := range a.f.links {
+		for _, other := range l.associations {
+			total, ofDevice = total+len(other.monitors.byRef), ofDevice+len(other.monitors.byDevice[device])
+		}
+	}
+	switch o := &a.f.opt; {
+	case len(a.monitors.byRef) >= o.MaxMonitors, o.MaxTotalMonitors > 0 && total >= o.MaxTotalMonitors:
+		return model.NoResource("overallMonitorLimitExceeded")
+	case o.MaxDeviceMonitors > 0 && ofDevice >= o.MaxDeviceMonitors:
+		return &model.Refusal{Category: "subscribedResourceAvailability", Value: "objectMonitorLimitExceeded"}
+	}
+	return nil
+}
+
 func serveMonitorStart(q *request) error {
 	a, object := q.a, q.n.Get("monitorObject")
-	if len(a.monitors.byRef) >= a.f.opt.MaxMonitors {
-		return model.NoResource("overallMonitorLimitExceeded")
+	if err := a.monitorLimit(object.Value("deviceObject")); err != nil {
+		return err
 	}
 	m, kind := &monitor{device: object.Value("deviceObject")}, q.n.Value("monitorType")
 	m.setFilter(q.n.Get("requestedMonitorFilter"), a.f.opt.InvertFilter)

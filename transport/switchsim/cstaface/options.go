@@ -35,11 +35,16 @@ type Options struct {
 	StatusRequest StatusRequest
 	// Rename says which call IDs the links use; see host.RenameOff and its neighbours.
 	Rename host.Rename
+	// Numbering says how call IDs are issued, before Rename applies. Default NumberingModel.
+	Numbering Numbering
 
 	// MaxAssociations limits the associations of one link; 0 means no limit.
 	MaxAssociations int
 	// MaxMonitors limits the monitors of one association. Default 20000.
 	MaxMonitors int
+	// MaxDeviceMonitors and MaxTotalMonitors limit the monitors of one device and all monitors, counted over all
+	// associations; 0 means no limit.
+	MaxDeviceMonitors, MaxTotalMonitors int
 	// SegmentItems is the number of connections from which on a snapshot is sent in segments. Default 50.
 	SegmentItems int
 	// SegmentGap is the pause between two segments of a snapshot. Default none.
@@ -52,9 +57,11 @@ type Options struct {
 	// Variety makes copies of an event differ and lag.
 	Variety Variety
 	// Tap, if set, gets each event that a device's monitor is due, before any link sends it. It
-	// is written in TapEdition (default 4) with the first link's call IDs. Tap must not wait.
+	// is written in TapEdition (default 4) with the model's call IDs. Tap must not wait.
 	Tap        func(device string, event []byte)
 	TapEdition int
+	// BeforeRequest, if set, may change the model just before a request is executed. It holds the switch.
+	BeforeRequest func(r *host.Request) `json:"-"`
 
 	// Wrap, if set, translates an accepted connection between XML and another encoding.
 	Wrap func(net.Conn) net.Conn `json:"-"`
@@ -77,12 +84,13 @@ func (o *Options) SetDefaults() error {
 	o.Edition, o.MaxMonitors, o.SegmentItems = cmp.Or(o.Edition, 6), cmp.Or(o.MaxMonitors, 20000), cmp.Or(o.SegmentItems, 50)
 	o.Keepalive, o.ReplyTimeout = cmp.Or(o.Keepalive, 30*time.Second), cmp.Or(o.ReplyTimeout, 2*time.Second)
 	o.StatusRequest, o.Rename = cmp.Or(o.StatusRequest, StatusAnswered), cmp.Or(o.Rename, host.RenameOff)
-	o.TapEdition = cmp.Or(o.TapEdition, 4)
+	o.TapEdition, o.Numbering = cmp.Or(o.TapEdition, 4), cmp.Or(o.Numbering, NumberingModel)
 	known := o.StatusRequest == StatusAnswered || o.StatusRequest == StatusRefused || o.StatusRequest == StatusIgnored
 	return errors.Join(
 		model.BadIf(o.Edition < 3 || o.Edition > 6, "edition is %d, want 3 to 6", o.Edition),
 		model.BadIf(o.SegmentItems < 1, "segment items is %d, want 1 or more", o.SegmentItems),
 		model.BadIf(!known, "status request is %q, want answered, refused or ignored", o.StatusRequest),
 		model.BadIf(!o.Rename.Valid(), "rename is %q, want off, distinct or swapped", o.Rename),
+		model.BadIf(o.Numbering != NumberingModel && newNumbers(o.Numbering) == nil, "numbering is %q, want model, counted or lowest", o.Numbering),
 	)
 }

@@ -201,6 +201,10 @@ func denial(f host.Fault) error {
 
 // execute carries a request out.
 func (q *request) execute() {
+	if before := q.a.f.opt.BeforeRequest; before != nil {
+		before(q.log)
+		q.a.f.s.Tell()
+	}
 	q.w = q.a.message(q.n.Name + "Response")
 	if serve := services[q.n.Name]; serve != nil {
 		q.settle(serve(q))
@@ -242,7 +246,7 @@ func (q *request) finish() {
 
 // call finds the live call that a ConnectionID names.
 func (q *request) call(n *xmltree.Node) (*model.Call, error) {
-	c := q.m.Calls.Live(q.a.f.opt.Rename.Named(q.a.link.Number, n.Value("callID")))
+	c := q.m.Calls.Live(q.a.f.numbers.call(q.a.f.opt.Rename.Named(q.a.link.Number, n.Value("callID"))))
 	if c == nil {
 		return nil, model.ErrCall
 	}

@@ -19,6 +19,9 @@ type Variety struct {
 	LinkLag time.Duration
 	// MonitorLag delays the events of devices with an odd number, but not past a response.
 	MonitorLag time.Duration
+	// LateMonitors delays the events of every third station, past responses too. Which stations
+	// these are differs between associations.
+	LateMonitors time.Duration
 }
 
 // VendorNamespace is that of the elements and the service that Variety adds.
@@ -102,11 +105,19 @@ func (d *delayLine) flush() {
 
 // sendCopy sends an event on a monitor, late if the monitor lags.
 func (a *association) sendCopy(m *monitor, w *writer) {
-	if n, _ := strconv.Atoi(m.device); n%2 == 1 && a.f.opt.Variety.MonitorLag > 0 {
-		a.lagging.add(a.f.s.Model, a.f.opt.Variety.MonitorLag, func() { a.send(eventInvokeID, w) })
-		return
+	v, pbx := a.f.opt.Variety, a.f.s.Model
+	switch n, _ := strconv.Atoi(m.device); {
+	case v.LateMonitors > 0 && (n+a.id)%3 == 0 && pbx.Own(m.device, model.Station) != nil:
+		pbx.After(v.LateMonitors, func() {
+			if a.monitors.byRef[m.ref] == m {
+				a.send(eventInvokeID, w)
+			}
+		})
+	case v.MonitorLag > 0 && n%2 == 1:
+		a.lagging.add(pbx, v.MonitorLag, func() { a.send(eventInvokeID, w) })
+	default:
+		a.send(eventInvokeID, w)
 	}
-	a.send(eventInvokeID, w)
 }
 
 // send sends a message, late if the association lags.
@@ -123,7 +134,7 @@ func (a *association) send(id int, w *writer) {
 
 // tap gives Options.Tap what a monitor on each device would get on the first link.
 func (f *Face) tap(ev *model.Event) {
-	a := &association{f: f, link: f.links[0], edition: f.opt.TapEdition}
+	a := &association{f: f, link: f.links[0], edition: f.opt.TapEdition, tapped: true}
 	for _, p := range ev.Heard {
 		for _, w := range a.copies(&monitor{ref: "0", device: p.Device}, ev, p.State) {
 			f.opt.Tap(p.Device, w.end())

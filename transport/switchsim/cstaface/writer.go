@@ -12,6 +12,7 @@ type dialect struct {
 	edition int
 	link    int
 	rename  host.Rename
+	numbers *numbers
 	linkage bool
 	habits  model.Habits
 }
@@ -32,6 +33,9 @@ func (a *association) message(root string, texts ...string) *writer {
 		edition: a.edition, link: a.link.Number, rename: a.f.opt.Rename, linkage: !a.f.opt.NoLinkage && a.edition >= 6,
 		habits: a.f.s.Model.Habits,
 	}}
+	if !a.tapped {
+		w.numbers = a.f.numbers
+	}
 	w.begin(cstaName(a.edition))
 	for i := 0; i+1 < len(texts); i += 2 {
 		w.some(texts[i], texts[i+1])
@@ -94,7 +98,7 @@ func (w *writer) escape(s string) {
 // connection writes a ConnectionID, callID first; that of a call has no deviceID.
 func (w *writer) connection(name string, ref model.Ref) {
 	w.within(name, func() {
-		w.text("callID", w.rename.Name(w.link, ref.Call))
+		w.text("callID", w.rename.Name(w.link, w.numbers.of(ref.Call)))
 		w.some("deviceID", connectionDevice(w.habits, ref.Device))
 	})
 }

@@ -13,6 +13,8 @@ import (
 // 0 end it. The kinds, and what they know:
 //
 //	crash        drop all associations; {"seconds": 2} refuses connections so long; {"restart": true} loses all calls
+//	restart      lose all calls, agent logons and CSTA monitors, but keep the associations; the status is enabled for
+//	             {"seconds": 2}, then normal
 //	drop         drop the associations of {"link": 1} or one {"association": 7}; {"orderly": true} writes what is queued
 //	refuse       refuse new connections on {"link": 1} for {"seconds": 5}
 //	hang         accept and read, but answer and send nothing for {"seconds": 5}; what was due in that time is lost

@@ -33,12 +33,13 @@ type people struct {
 	scale    float64 // of all durations
 	rate     float64 // calls per second
 	arrivals *Timer
+	pause    pause
 	stations []*Device // whose people make traffic
 }
 
 // later plans a move after about a time.
 func (p *people) later(mean time.Duration, move func()) *Timer {
-	return p.m.After(time.Duration(float64(mean)*p.scale*(0.5+p.rng.Float64())), move)
+	return p.after(time.Duration(float64(mean)*p.scale*(0.5+p.rng.Float64())), move)
 }
 
 // then replaces what happens next in a call.
@@ -71,7 +72,7 @@ func (p *people) setRate(rate float64) {
 
 func (p *people) nextArrival() {
 	gap := -math.Log(1-p.rng.Float64()) / p.rate
-	p.arrivals = p.m.After(time.Duration(gap*float64(time.Second)), func() {
+	p.arrivals = p.after(time.Duration(gap*float64(time.Second)), func() {
 		p.nextArrival()
 		p.newCall()
 	})

@@ -17,6 +17,8 @@ type Timer struct {
 	At      time.Time
 	move    func()
 	stopped bool
+	// pausable timers are those of the traffic.
+	pausable bool
 }
 
 // Stop keeps the move from being made. It may be called on a nil timer.
@@ -30,9 +32,13 @@ func (t *Timer) Stop() {
 // everything.
 func (p *Plan) After(d time.Duration, move func()) *Timer {
 	t := &Timer{At: p.Now.Add(d), move: move}
+	p.insert(t)
+	return t
+}
+
+func (p *Plan) insert(t *Timer) {
 	i := sort.Search(len(p.due), func(i int) bool { return p.due[i].At.After(t.At) })
 	p.due = slices.Insert(p.due, i, t)
-	return t
 }
 
 // Next returns the earliest timer that hasn't been stopped, or nil.

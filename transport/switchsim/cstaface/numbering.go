@@ -1,0 +1,72 @@
+package cstaface
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+// Numbering is how a switch issues call IDs.
+type Numbering string
+
+const (
+	// NumberingModel uses the model's call IDs.
+	NumberingModel Numbering = "model"
+	// NumberingCounted counts from 1, and from 1 again after a restart.
+	NumberingCounted Numbering = "counted"
+	// NumberingLowest issues the lowest number that no call has.
+	NumberingLowest Numbering = "lowest"
+)
+
+// numbers maps the model's calls to their IDs on the wire. Nil is NumberingModel.
+type numbers struct {
+	lowest bool
+	last   model.CallID
+	issued map[model.CallID]model.CallID
+}
+
+func newNumbers(n Numbering) *numbers {
+	if n != NumberingCounted && n != NumberingLowest {
+		return nil
+	}
+	return &numbers{lowest: n == NumberingLowest, issued: map[model.CallID]model.CallID{}}
+}
+
+// of returns a call's number, which it issues at the first use.
+func (n *numbers) of(call model.CallID) model.CallID {
+	if n == nil {
+		return call
+	}
+	if n.issued[call] == 0 {
+		if n.lowest {
+			n.last = 0
+		}
+		used := slices.Collect(maps.Values(n.issued))
+		for n.last++; slices.Contains(used, n.last); {
+			n.last++
+		}
+		n.issued[call] = n.last
+	}
+	return n.issued[call]
+}
+
+// call returns the call that has a number, or 0.
+func (n *numbers) call(number model.CallID) model.CallID {
+	if n == nil {
+		return number
+	}
+	for call, issued := range n.issued {
+		if issued == number {
+			return call
+		}
+	}
+	return 0
+}
+
+// release frees the numbers of ended calls. Their events must have been written.
+func (n *numbers) release(calls *model.Calls) {
+	if n != nil {
+		maps.DeleteFunc(n.issued, func(call, _ model.CallID) bool { return calls.Live(call) == nil })
+	}
+}
