@@ -27,12 +27,14 @@ type Options struct {
 	Pair *Pair
 	// Journal keeps every call event that was told, repetitions included.
 	Journal bool
-	// Gaps says that events may follow a gap unannounced, so that only states are checked.
+	// Gaps turns the checks of event order off.
 	Gaps bool
 	// NoSnapshots takes one snapshot per device, at the start, and relies on events from then on.
 	NoSnapshots bool
 	// Tap, if set, gets every event as it was received, and the number of the connection.
 	Tap func(device string, connection int, event []byte)
+	// TapLost, if set, is called for each messagesLost, with the number of the connection.
+	TapLost func(connection int)
 	// Patience is how long a link may say nothing before it is asked, and then before it is
 	// left; 0: for ever.
 	Patience time.Duration
@@ -233,7 +235,9 @@ func (t *TServer) monitorStarted(l *link, device string, e *element) {
 func (t *TServer) messagesLost(l *link) {
 	var again []string
 	t.update(func() {
-		t.report.Lost++
+		if t.report.Lost++; t.o.TapLost != nil {
+			t.o.TapLost(t.links)
+		}
 		for device, m := range t.monitors {
 			if m.synced = false; m.up && !t.o.NoSnapshots {
 				again = append(again, device)

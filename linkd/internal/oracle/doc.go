@@ -1,9 +1,12 @@
-// Package oracle checks that each client monitor of a relayed switch receives what the switch
-// sent on that device's monitor: every event, in order, element by element.
+// Package oracle compares the events of client monitors with those that the switch sent.
 //
-// Four differences are allowed. Call IDs and cross references are Holdline's own, but one call
-// keeps one ID. A secret value may be empty. The text of a stamp element differs between links.
-// A new connection may start with a replay of recent events.
+// An Oracle checks a relayed switch while it runs: each monitor receives every event, in order,
+// element by element. Four differences are allowed. Call IDs and cross references are Holdline's
+// own, but one call keeps one ID. A secret value may be empty. The text of a stamp element differs
+// between links. A new connection may start with a replay of recent events.
 //
-// It never uses Holdline's codecs or call model.
+// A Judge checks one client whenever no event is in flight, with or without the relay, and also
+// across gaps: the order of events, the final state, the identity of calls, and messagesLost.
+//
+// The package never uses Holdline's codecs or call model.
 package oracle

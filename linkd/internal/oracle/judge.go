@@ -1,0 +1,265 @@
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Fidelity is how closely a client's events follow the switch's.
+type Fidelity int
+
+const (
+	// Modelled events have the switch's type, subject and order.
+	Modelled Fidelity = iota
+	// Relayed events equal the switch's element by element.
+	Relayed
+	// Unordered events are modelled from copies that lag, so only those about the monitored
+	// device itself are compared, and not their order.
+	Unordered
+)
+
+// Promise is what the guarantees require of the events between two checks, beyond what always holds:
+// every stream is legal and leads to the switch's state, one ID stands for one call, and
+// messagesLost follows the last lost or reconstructed event.
+type Promise struct {
+	// Replay is how long before the last event of a lost connection a replayed one may have been received.
+	Replay time.Duration
+	// NoLoss forbids lost and reconstructed events, and NoNotice forbids messagesLost.
+	NoLoss, NoNotice bool
+	// KeepsCalls forbids clearing a connection that continues at the switch.
+	KeepsCalls bool
+	// Restates allows a new connection to state the present in any order, up to its first messagesLost.
+	Restates bool
+}
+
+// Verdict is the result of a check.
+type Verdict struct {
+	Problems []string
+	Compared int  // events that equal the switch's
+	Lost     bool // events were lost or reconstructed
+	Notices  int  // messagesLost
+}
+
+// Judge checks one client against one switch. It follows events only, never snapshots.
+type Judge struct {
+	fidelity Fidelity
+	began    time.Time
+	devices  []string
+
+	mu             sync.Mutex
+	monitors       map[string]*monitor
+	identities     identities
+	pairing        pairing
+	spans          []span
+	notices        []time.Time // of messagesLost
+	noticeOn       int         // the connection of the last one
+	sent, received int
+	// At the last check:
+	checkedNotices, checkedConnection int
+}
+
+// monitor is one device's events on both sides.
+type monitor struct {
+	truth, belief *view                // belief: at the last check
+	lives         map[string]*lifetime // of the device's connections at the switch, by call
+	known         []receipt            // up to the last check, without replays
+	// Since the last check:
+	sent     []*message
+	received []receipt
+}
+
+type lifetime struct{ from, to time.Time }
+
+// NewJudge returns a Judge for a client that monitors devices without calls.
+func NewJudge(devices []string, f Fidelity) *Judge {
+	j := &Judge{
+		fidelity: f, began: time.Now(), devices: devices, monitors: map[string]*monitor{},
+		identities: identities{map[string]string{}, map[string]string{}}, pairing: pairing{},
+	}
+	for _, d := range devices {
+		j.monitors[d] = &monitor{truth: newView(d), belief: newView(d), lives: map[string]*lifetime{}}
+	}
+	return j
+}
+
+// Begin discards the events so far. The agents at the given devices are ready.
+func (j *Judge) Begin(agents []string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, device := range agents {
+		j.monitors[device].truth.settings[agent] = "Ready"
+	}
+	for _, m := range j.monitors {
+		m.belief, m.known, m.sent, m.received = m.truth.clone(), m.received, nil, nil
+	}
+	j.checkedNotices = len(j.notices)
+}
+
+// Sent takes an event that is due on a device's monitors. Its call IDs must never be reused.
+func (j *Judge) Sent(device string, body []byte) {
+	m := j.monitors[device]
+	if m == nil {
+		return
+	}
+	e := parseMessage(body)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.sent++
+	j.identities.learn(e)
+	m.send(e)
+}
+
+// Restarted notes that the switch has lost all calls and agent logons.
+func (j *Judge) Restarted() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, m := range j.monitors {
+		if len(m.truth.began) > 0 || m.truth.settings[agent] != "" {
+			m.send(&message{name: restart, event: event{at: time.Now()}})
+		}
+	}
+}
+
+func (m *monitor) send(e *message) {
+	before := slices.Collect(maps.Keys(m.truth.began))
+	m.truth.apply(e)
+	m.sent = append(m.sent, e)
+	for _, call := range before {
+		m.lives[call].to = e.at
+	}
+	for call := range m.truth.began {
+		if !slices.Contains(before, call) {
+			m.lives[call] = &lifetime{from: e.at}
+		}
+		m.lives[call].to = time.Time{}
+	}
+}
+
+// Received takes an event of the client. Its connections are numbered from 1.
+func (j *Judge) Received(device string, connection int, body []byte) {
+	e := parseMessage(body)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.received++
+	if len(j.spans) == 0 || j.spans[len(j.spans)-1].connection != connection {
+		j.spans = append(j.spans, span{connection: connection, first: e.at})
+	}
+	j.spans[len(j.spans)-1].last = e.at
+	m := j.monitors[device]
+	m.received = append(m.received, receipt{e, len(j.notices), connection, e.at, j.noticeOn != connection})
+}
+
+// MessagesLost notes that the client has received that status.
+func (j *Judge) MessagesLost(connection int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.received++
+	j.notices, j.noticeOn = append(j.notices, time.Now()), connection
+}
+
+// Counts returns how many events the switch has sent, and how many events and messagesLost the client has received.
+func (j *Judge) Counts() (sent, received int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.sent, j.received
+}
+
+// Check judges the events since the last check that found no problem. None may be in flight.
+func (j *Judge) Check(p Promise) Verdict {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	v, paired := Verdict{Notices: len(j.notices) - j.checkedNotices}, j.pairing
+	if p.NoNotice && v.Notices > 0 {
+		v.Problems = append(v.Problems, "needless messagesLost at "+j.clock(j.notices[j.checkedNotices]))
+	}
+	var reviews []*review
+	var truth, belief []*view
+	for _, device := range j.devices {
+		r := j.bestReview(j.monitors[device], p, paired)
+		reviews, truth, belief, paired = append(reviews, r), append(truth, r.truth), append(belief, r.view), r.paired
+		v.Compared, v.Lost = v.Compared+r.compared, v.Lost || r.lost
+		if r.problem != "" {
+			v.Problems = append(v.Problems, device+": "+r.problem+j.excerpt(r.monitor, r.problemAt))
+		}
+	}
+	if j.fidelity == Relayed && !v.Lost {
+		v.Problems = append(v.Problems, changedIDs(reviews)...)
+	}
+	if missing, stuck := difference(describe(truth), describe(belief)); len(missing)+len(stuck) > 0 {
+		text := fmt.Sprintf("stuck or missing calls or states: only the switch has %q, only the client %q", missing, stuck)
+		for _, r := range reviews {
+			if a, b := difference(describe([]*view{r.truth}), describe([]*view{r.view})); len(a)+len(b) > 0 {
+				text += "\n" + r.view.device + ":" + j.excerpt(r.monitor, time.Now())
+				break
+			}
+		}
+		v.Problems = append(v.Problems, text)
+	}
+	if len(v.Problems) == 0 {
+		for _, r := range reviews {
+			r.belief, r.known, r.sent, r.received = r.view, r.events, nil, nil
+		}
+		if j.pairing, j.checkedNotices = paired, len(j.notices); len(j.spans) > 0 {
+			j.checkedConnection = j.spans[len(j.spans)-1].connection
+		}
+	}
+	return v
+}
+
+// changedIDs checks that call IDs correspond one to one in complete relayed streams.
+func changedIDs(reviews []*review) []string {
+	o := Oracle{clientID: map[string]string{}, switchID: map[string]string{}}
+	for _, r := range reviews {
+		for got, sent := range r.matches {
+			for i, id := range sent.calls {
+				o.pair(r.view.device, id, got.calls[i])
+			}
+		}
+	}
+	return o.result.Problems[:min(1, len(o.result.Problems))]
+}
+
+// difference returns the items that only a has, and those that only b has, counting repeated ones.
+func difference[T comparable](a, b []T) (onlyA, onlyB []T) {
+	onlyB = slices.Clone(b)
+	for _, item := range a {
+		if i := slices.Index(onlyB, item); i >= 0 {
+			onlyB = slices.Delete(onlyB, i, i+1)
+		} else {
+			onlyA = append(onlyA, item)
+		}
+	}
+	return onlyA, onlyB
+}
+
+func (j *Judge) clock(t time.Time) string { return fmt.Sprintf("%.3f", t.Sub(j.began).Seconds()) }
+
+// excerpt lists a monitor's events on both sides around a time.
+func (j *Judge) excerpt(m *monitor, at time.Time) string {
+	const before, after = 24, 10
+	type line struct {
+		at   time.Time
+		text string
+	}
+	var lines []line
+	for _, e := range m.sent {
+		lines = append(lines, line{e.at, "switch    " + e.String()})
+	}
+	for _, r := range slices.Concat(m.known[max(0, len(m.known)-4):], m.received) {
+		lines = append(lines, line{r.at, fmt.Sprintf("    client, connection %d: %s", r.connection, r.message)})
+	}
+	for _, t := range j.notices[j.checkedNotices:] {
+		lines = append(lines, line{t, "    client: messagesLost"})
+	}
+	slices.SortStableFunc(lines, func(a, b line) int { return a.at.Compare(b.at) })
+	i, _ := slices.BinarySearchFunc(lines, at, func(l line, t time.Time) int { return l.at.Compare(t) })
+	var text strings.Builder
+	for _, l := range lines[max(0, i-before):min(len(lines), i+after)] {
+		fmt.Fprintf(&text, "\n  %9s %s", j.clock(l.at), l.text)
+	}
+	return text.String()
+}

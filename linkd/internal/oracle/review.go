@@ -1,0 +1,151 @@
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// review is the result for one monitor's events since the last check.
+type review struct {
+	*monitor
+	events    []receipt // all, without replays
+	view      *view
+	paired    pairing
+	matches   map[*message]*message // the switch's event for a received one, where it is certain
+	compared  int
+	lost      bool
+	problem   string // the first
+	problemAt time.Time
+}
+
+func (r *review) fail(at time.Time, format string, args ...any) {
+	if r.problem == "" {
+		r.problem, r.problemAt = fmt.Sprintf(format, args...), at
+	}
+}
+
+// bestReview reviews the most favourable reading of a monitor's replays.
+func (j *Judge) bestReview(m *monitor, p Promise, paired pairing) (best *review) {
+	floor := func(connection int) time.Time { return replayFloor(j.spans, connection, p.Replay) }
+	for events := range withoutReplays(m.known, m.received, floor) {
+		r := &review{monitor: m, events: events, view: m.belief.clone(), paired: maps.Clone(paired), matches: map[*message]*message{}}
+		fresh := events[len(m.known):]
+		// Holdline reports the service state of its own monitor, which the switch does not send.
+		ofSwitch := slices.DeleteFunc(slices.Clone(fresh), func(e receipt) bool { return e.setting == service })
+		var at time.Time
+		var problem string
+		if j.fidelity == Unordered {
+			at, problem = j.compareCounts(r, ofSwitch, p)
+		} else {
+			at, problem = j.compare(r, ofSwitch, p)
+		}
+		j.follow(r, fresh, p)
+		if problem != "" {
+			r.fail(at, "%s", problem)
+		}
+		if r.problem == "" && !r.lost {
+			return r
+		}
+		if best == nil || best.problem != "" && (r.problem == "" || r.problemAt.After(best.problemAt)) {
+			best = r
+		}
+	}
+	return best
+}
+
+func (j *Judge) equal(got, sent *message) bool {
+	if j.fidelity == Relayed {
+		return got.equals(sent.event)
+	}
+	return got.summary() == sent.summary()
+}
+
+// compare finds where the received events differ from the switch's, and whether the promise allows it.
+func (j *Judge) compare(r *review, got []receipt, p Promise) (at time.Time, problem string) {
+	sent, head, tail := r.sent, 0, 0
+	both := min(len(got), len(sent))
+	for head < both && j.equal(got[head].message, sent[head]) {
+		head++
+	}
+	for tail < both && j.equal(got[len(got)-1-tail].message, sent[len(sent)-1-tail]) {
+		tail++
+	}
+	if r.lost = head < max(len(got), len(sent)); !r.lost {
+		for i, e := range got {
+			r.matches[e.message] = sent[i]
+		}
+		r.compared = len(got)
+		return at, ""
+	}
+	noticed := len(j.notices) > j.checkedNotices
+	if p.NoLoss || !noticed {
+		how := valueIf(!noticed, " without messagesLost")
+		if head < len(got) {
+			return got[head].at, fmt.Sprintf("events were lost, duplicated or altered%s: received %s at %s", how, got[head].message, j.clock(got[head].at))
+		}
+		return sent[head].at, fmt.Sprintf("events were lost%s, from %s at %s", how, sent[head], j.clock(sent[head].at))
+	}
+	if i := len(got) - 1 - tail; i >= 0 && got[i].notices == len(j.notices) {
+		return got[i].at, fmt.Sprintf("the repair went on after the last messagesLost: %s at %s", got[i].message, j.clock(got[i].at))
+	}
+	if i := len(sent) - 1 - tail; i >= 0 && sent[i].at.After(j.notices[len(j.notices)-1]) {
+		return sent[i].at, fmt.Sprintf("an event was lost after the last messagesLost: %s at %s", sent[i], j.clock(sent[i].at))
+	}
+	for i := 1; i <= tail && got[len(got)-i].notices == len(j.notices); i++ {
+		r.matches[got[len(got)-i].message] = sent[len(sent)-i]
+		r.compared++
+	}
+	return at, ""
+}
+
+// compareCounts is compare for Unordered events.
+func (j *Judge) compareCounts(r *review, got []receipt, p Promise) (at time.Time, problem string) {
+	own := func(all [][4]string, e *message) [][4]string {
+		if e.subject != "" && e.subject != r.view.device {
+			return all
+		}
+		return append(all, e.summary())
+	}
+	var sent, received [][4]string
+	for _, e := range r.sent {
+		sent = own(sent, e)
+	}
+	for _, e := range got {
+		received = own(received, e.message)
+	}
+	missing, surplus := difference(sent, received)
+	r.lost, r.compared = len(missing)+len(surplus) > 0, len(sent)-len(missing)
+	if noticed := len(j.notices) > j.checkedNotices; r.lost && (p.NoLoss || !noticed) {
+		return time.Now(), fmt.Sprintf("events were lost or duplicated%s: missing %v, surplus %v", valueIf(!noticed, " without messagesLost"), missing, surplus)
+	}
+	return at, ""
+}
+
+// follow applies the received events to the view, and checks their order and their calls.
+func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
+	for _, e := range fresh {
+		if problem := j.identities.identify(r.paired, e.message, r.matches[e.message]); problem != "" {
+			r.fail(e.at, "%s, in %s at %s", problem, e.message, j.clock(e.at))
+		}
+		if p.Restates && e.leading && e.connection > j.checkedConnection {
+			r.view.restate(e.message)
+			continue
+		}
+		if p.KeepsCalls && r.clearsLiveCall(e.message) {
+			r.fail(e.at, "a call that continues was cleared: %s at %s", e.message, j.clock(e.at))
+		}
+		if illegal := r.view.apply(e.message); illegal != "" {
+			r.fail(e.at, "illegal event: %s at %s, but %s", e.message, j.clock(e.at), illegal)
+		}
+	}
+}
+
+func (r *review) clearsLiveCall(e *message) bool {
+	if e.name != "ConnectionCleared" || e.subject != r.view.device || r.matches[e] != nil {
+		return false
+	}
+	life, began := r.lives[r.paired[e.call]], r.view.began[e.call]
+	return life != nil && !life.from.After(began) && (life.to.IsZero() || life.to.After(e.at))
+}
