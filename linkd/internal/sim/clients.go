@@ -143,12 +143,7 @@ func (w *world) follow(c *extraClient) {
 
 // clientDisagreement says how a further client differs from the switch.
 func (w *world) clientDisagreement() string {
-	now, cancel := context.WithCancel(context.Background())
-	cancel()
 	for _, c := range w.clients {
-		if c.WaitReady(now) != nil {
-			return c.Name() + " lacks monitors"
-		}
 		var believed []string
 		for _, p := range c.Told() {
 			believed = append(believed, p.Device+" "+p.State)

@@ -4,17 +4,23 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+	streams "github.com/holdline/holdline/linkd/internal/oracle"
 )
 
 const (
 	// settleLimit is how long the cluster may take to be whole after the last repair.
 	settleLimit = 90 * time.Second
-	// alignTime is how long a hot standby follows the switch before it can fill a gap.
-	alignTime = 8 * time.Second
+	// standbyTime is how long a hot standby needs its monitors before it can fill a gap.
+	standbyTime = time.Second
+	// repairLimit is how long after that the client may still differ from the switch.
+	repairLimit = 3 * time.Second
+	// restTime lies between two episodes, unless Options.Hurried.
+	restTime = 5 * time.Second
 	// termsPerCut bounds the elections that one cut and its repair may cause.
 	termsPerCut = 6
 	step        = 100 * time.Millisecond
@@ -29,19 +35,19 @@ func (w *world) episode(e Episode) {
 	if f := e[0]; f.Kind == Cut {
 		quorum = target(f.Node).servable(f.Variant)
 	}
+	want := &expectation{episode: e, began: time.Now(), quorum: quorum, standbys: w.healthyStandbys(e, target)}
 	var faults sync.WaitGroup
 	for _, f := range e {
 		faults.Go(func() { w.inject(f, target(f.Node)) })
 	}
 	w.disturbClients(e, quorum, target, &faults)
 	faults.Wait()
-	var destroyed []*machine
 	for _, f := range e {
 		if kinds[f.Kind].destroys {
-			destroyed = append(destroyed, target(f.Node))
+			want.destroyed = append(want.destroyed, target(f.Node))
 		}
 	}
-	w.settle(&expectation{episode: e, quorum: quorum, destroyed: destroyed})
+	w.settle(want)
 }
 
 func (w *world) inject(f Fault, m *machine) {
@@ -66,18 +72,13 @@ func (w *world) missed(k Kind) {
 	w.count(func(r *Result) { r.Injected[k], r.InTraffic[k] = r.Injected[k]-1, max(0, r.InTraffic[k]-1) })
 }
 
-// expectation is what an episode allows.
-type expectation struct {
-	episode   Episode
-	quorum    bool       // a quorum was unharmed throughout
-	destroyed []*machine // these may have set their data aside
-}
-
-// settle waits until the cluster has been whole for alignTime and the switch is between two
-// events, so that nothing is on its way, and then checks. want is nil after the start.
+// settle waits until the cluster has been whole for standbyTime, pauses the traffic until nothing
+// is in flight, and checks. want is nil after the start.
 func (w *world) settle(want *expectation) {
+	defer w.pbx.Locked(w.pbx.Model.Resume)
 	began := time.Now()
-	whole, quiet, seq, lacks := began, began, uint64(0), ""
+	whole, quiet, seq, lacks := began, began, uint64(0), "the switch is never quiet"
+	var paused time.Time
 	for ; time.Since(began) < settleLimit && !w.failed(); time.Sleep(step) {
 		if now := w.switchSeq(); now != seq {
 			seq, quiet = now, time.Now()
@@ -85,13 +86,37 @@ func (w *world) settle(want *expectation) {
 		if why := w.incomplete(); why != "" {
 			whole, lacks = time.Now(), why
 		}
-		if time.Since(whole) < alignTime || time.Since(quiet) < 2*step {
+		if time.Since(whole) < standbyTime {
 			continue
 		}
-		if lacks = cmp.Or(w.disagreement(), w.clientDisagreement()); lacks == "" {
-			w.check(want)
+		if paused.IsZero() {
+			w.pbx.Locked(w.pbx.Model.Pause)
+			paused = time.Now()
+		}
+		if time.Since(paused) < w.lag+2*step || time.Since(quiet) < 2*step {
+			continue
+		}
+		late := time.Since(whole) > standbyTime+repairLimit+w.lag
+		differs := cmp.Or(w.disagreement(), w.clientDisagreement())
+		if differs != "" && !late {
+			continue
+		}
+		var v streams.Verdict
+		if want == nil {
+			w.judge.Begin(w.devices)
+		} else {
+			v = w.judge.Check(w.promise(want))
+		}
+		if differs != "" {
+			v.Problems = append(v.Problems, differs)
+		}
+		if len(v.Problems) == 0 {
+			w.check(want, v)
 			w.checkClients(want)
 			return
+		}
+		if late {
+			w.fail("%s", strings.Join(v.Problems, "\n"))
 		}
 	}
 	if !w.failed() {
@@ -115,6 +140,42 @@ func (w *world) incomplete() string {
 		case n.Drained(m.id) && (m != w.witness() || m == leader):
 			return m.id + " is drained"
 		}
+	}
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	for _, c := range w.clients {
+		if c.WaitReady(now) != nil {
+			return c.Name() + " lacks monitors"
+		}
+	}
+	return w.unserved(leader)
+}
+
+// unserved says what the switch or the client still lacks; empty: nothing.
+func (w *world) unserved(leader *machine) string {
+	n := leader.running()
+	if n == nil {
+		return "there is no leader"
+	}
+	sw, _ := n.Replica().View().Switch("pbx")
+	island, _ := n.Replica().View().Node("n1")
+	monitoring := 1
+	if w.o.hot() && !w.o.Island {
+		if monitoring = len(w.machines) + w.o.links() - 1; w.o.Witness {
+			monitoring--
+		}
+	}
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	switch {
+	case w.o.Island && island.GetCutOff():
+		return "the island has not healed"
+	case !sw.GetLinkUp() || sw.Status != "normal":
+		return "the switch has no active link with the status normal"
+	case w.client.WaitReady(now) != nil:
+		return "the client lacks monitors"
+	case len(w.monitoring()) < monitoring:
+		return "the active link or a standby lacks monitors"
 	}
 	return ""
 }

@@ -41,9 +41,11 @@ const (
 	ClockStep Kind = "clock-step" // the wall clock is off by a minute to a year
 	Drain     Kind = "drain"
 	Transfer  Kind = "transfer"  // of leadership, to the node or to any
-	LinkDrop  Kind = "link-drop" // the switch closes one of its links; for Options.Relay, which has two
-	LinkMute  Kind = "link-mute" // the open connections to the first link carry nothing more; for Options.Relay
+	LinkDrop  Kind = "link-drop" // the switch closes one of its two links
+	LinkMute  Kind = "link-mute" // the open connections to the first link carry nothing more
 	Reconnect Kind = "reconnect" // the client's connection is reset
+
+	SwitchRestart Kind = "switch-restart" // it loses its calls, logons and monitors; odd variants keep the links
 )
 
 // kind describes a Kind.
@@ -91,6 +93,8 @@ var kinds = map[Kind]kind{
 	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, apart: true},
 	LinkMute:  {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
+
+	SwitchRestart: {inject: restartSwitch, harmless: true, apart: true},
 }
 
 // Kinds lists the kinds that the cluster is expected to survive.
@@ -186,8 +190,12 @@ func latency(ctx context.Context, m *machine, variant int) {
 	<-ctx.Done()
 }
 
+func diskDelay(variant int) time.Duration {
+	return []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, 4 * time.Second}[variant%4]
+}
+
 func slowDisk(ctx context.Context, m *machine, variant int) {
-	delay := []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, 4 * time.Second}[variant%4]
+	delay := diskDelay(variant)
 	m.disk.delay.Add(int64(delay))
 	defer m.disk.delay.Add(-int64(delay))
 	<-ctx.Done()

@@ -29,7 +29,6 @@ type machine struct {
 	disk   *disk
 	uptime clock.Clock
 	offset atomic.Int64 // of the wall clock, in nanoseconds
-	linked atomic.Int64 // when the daemon last opened its link, since the start of the run
 	pause  atomic.Pointer[pause]
 
 	diskName string      // of the last process that ran Raft
@@ -169,20 +168,8 @@ func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(arg
 
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
-	if strings.HasPrefix(text, "standing for election") || strings.HasPrefix(text, "pre-vote successful") {
-		l.m.w.oracle.unplanned.Store(true)
-	}
-	switch now := time.Since(l.m.w.began); text {
-	case "link associated":
-		l.m.linked.Store(int64(now))
-	case "entering leader state":
-		if !strings.Contains(l.Name(), "island") { // which has terms of its own
-			l.m.w.elected(l.m)
-		}
-	case "link claimed":
-		if l.m.w.oracle.unplanned.Swap(false) && now-time.Duration(l.m.linked.Load()) < alignTime {
-			l.m.w.oracle.unaligned.Store(true)
-		}
+	if text == "entering leader state" && !strings.Contains(l.Name(), "island") { // which has terms of its own
+		l.m.w.elected(l.m)
 	}
 	if p := l.m.pause.Load(); p != nil && p.line == text && l.m.pause.CompareAndSwap(p, nil) {
 		p.struck.Store(true)

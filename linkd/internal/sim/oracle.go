@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/drill/tserver"
+	streams "github.com/holdline/holdline/linkd/internal/oracle"
 )
 
 const (
@@ -25,16 +25,8 @@ const (
 // oracle remembers what has been checked.
 type oracle struct {
 	// At the end of the last episode:
-	seq      uint64                     // of the switch
-	received map[string]int             // events by device
-	happened map[string][]tserver.Entry // the last ones, which a replay may repeat
-	report   tserver.Report
-	term     uint64
-
-	// unplanned: no link has been claimed since an unplanned election.
-	unplanned atomic.Bool
-	// unaligned: in this episode, the first link claimed after one had just been opened.
-	unaligned atomic.Bool
+	faults int // of the client
+	term   uint64
 
 	// islands: in this episode, the island's node was cut off.
 	islands atomic.Bool
@@ -61,7 +53,7 @@ func (w *world) sendRequests(ctx context.Context) {
 func (w *world) watch(ctx context.Context) {
 	w.oracle.committed = map[uint64]entry{}
 	compared := map[*machine]uint64{}
-	var seq, received uint64
+	var sent, received int
 	var waiting time.Time // since when the switch has sent an event, and the client got none
 	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
 		for _, m := range w.machines {
@@ -72,20 +64,20 @@ func (w *world) watch(ctx context.Context) {
 				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
 			}
 		}
-		sent := false
-		for _, t := range w.pbx.History(seq) {
-			seq, sent = t.Seq, sent || len(w.audience(t)) > 0
-		}
-		switch now := w.client.Received(); {
-		case now != received:
-			received, waiting = now, time.Time{}
+		var paused bool
+		w.pbx.Look(func() { paused = w.pbx.Model.Paused() })
+		sentNow, receivedNow := w.judge.Counts()
+		switch {
+		case receivedNow != received || paused:
+			waiting = time.Time{}
 		case !waiting.IsZero():
 			w.oracle.mu.Lock()
 			w.oracle.longest = max(w.oracle.longest, time.Since(waiting))
 			w.oracle.mu.Unlock()
-		case sent:
+		case sentNow != sent:
 			waiting = time.Now()
 		}
+		sent, received = sentNow, receivedNow
 	}
 }
 
@@ -135,11 +127,13 @@ func (w *world) connections() (all []string) {
 func (w *world) disagreement() string {
 	var believed []string
 	for _, p := range w.client.Told() {
-		believed = append(believed, p.Device+" "+p.State)
+		if p.Device != queue {
+			believed = append(believed, p.Device+" "+p.State)
+		}
 	}
 	slices.Sort(believed)
 	if truth := w.connections(); !slices.Equal(truth, believed) {
-		return fmt.Sprintf("stuck or missing calls: the switch has %q, the client %q", truth, believed)
+		return fmt.Sprintf("stuck or missing calls: the switch has %q, the client with its snapshots %q", truth, believed)
 	}
 	var first []byte
 	for _, m := range w.machines {
@@ -154,26 +148,22 @@ func (w *world) disagreement() string {
 }
 
 // check verifies a settled episode, and starts the next.
-func (w *world) check(want *expectation) {
+func (w *world) check(want *expectation, v streams.Verdict) {
 	o, leader := &w.oracle, w.leader().running()
 	report, term := w.client.Report(), leader.Raft().CurrentTerm()
 	o.mu.Lock()
 	gap := o.longest
 	o.longest = 0
 	o.mu.Unlock()
-	// An island may form although a quorum goes on. Without a quorum, a loss needs messagesLost.
-	exact := want != nil && want.quorum && !(o.islands.Swap(false) && report.Lost > o.report.Lost)
-	reported := report.Lost > o.report.Lost
-	excused := o.unaligned.Swap(false) && reported && !w.o.Strict
-	if w.o.Relay {
-		w.checkStreams(exact && !w.o.Island, excused)
-	}
-	// checkStreams has compared the events of a relayed switch whose copies vary.
-	plain := !w.o.Relay || w.o.Switch == nil
-	whole := w.checkEvents(plain && (exact && !w.o.Gaps || want != nil && !reported), excused)
-	if whole && reported {
-		w.count(func(r *Result) { r.Needless++ })
-	}
+	o.islands.Store(false)
+	w.count(func(r *Result) {
+		switch r.Events += v.Compared; {
+		case v.Lost:
+			r.Resynced++
+		case v.Notices > 0:
+			r.Needless++
+		}
+	})
 	if want != nil {
 		w.checkRequests()
 		for _, m := range w.machines {
@@ -181,7 +171,7 @@ func (w *world) check(want *expectation) {
 				w.fail("%s set correct data aside", m.id)
 			}
 		}
-		for _, fault := range report.Faults[len(o.report.Faults):] {
+		for _, fault := range report.Faults[o.faults:] {
 			// Without a quorum MonitorStart fails. The client must still have its monitors in the end.
 			refused := !want.quorum && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
 			if !w.crossed(fault) && !refused {
@@ -195,16 +185,16 @@ func (w *world) check(want *expectation) {
 			w.fail("leadership went back and forth: %d terms", term-o.term)
 		}
 		allowed, worst := want.episode.allowedGap()
-		if want.quorum && gap > allowed {
+		if w.boundsGap(want) && gap > allowed+w.lag {
 			w.fail("no event for %s with a healthy quorum; the bound is %s", gap, allowed)
 		}
 		w.count(func(r *Result) {
-			if r.Failovers += int(term - o.term); want.quorum {
+			if r.Failovers += int(term - o.term); w.boundsGap(want) {
 				r.LongestGap[worst] = max(r.LongestGap[worst], gap)
 			}
 		})
 	}
-	o.report, o.term = report, term
+	o.faults, o.term = len(report.Faults), term
 }
 
 func (w *world) checkRequests() {

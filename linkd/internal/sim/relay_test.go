@@ -42,7 +42,7 @@ func relayFailovers(t *testing.T, o Options) {
 		r := mustHold(t, relaySeed(t, o, seed))
 		total.Failovers, total.Events = total.Failovers+max(r.Failovers, 1), total.Events+r.Events
 	}
-	if t.Logf("%d failovers, %d events compared", total.Failovers, total.Events); total.Events == 0 && !o.Gaps {
+	if t.Logf("%d failovers, %d events compared", total.Failovers, total.Events); total.Events == 0 {
 		t.Error("nothing was compared")
 	}
 }
@@ -50,7 +50,7 @@ func relayFailovers(t *testing.T, o Options) {
 func TestRelayWithHotStandby(t *testing.T) { relayFailovers(t, Options{}) }
 
 func TestRelayWithWarmStandby(t *testing.T) {
-	relayFailovers(t, Options{Settings: `standby = "warm"`, Gaps: true})
+	relayFailovers(t, Options{Traits: []Trait{Warm}})
 }
 
 // A call begins just before a crash, and its first copy reaches the other link after the claim.

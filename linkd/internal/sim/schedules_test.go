@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/linkd"
-	"github.com/holdline/holdline/linkd/drill/tserver"
 )
 
 // schedules have each exposed a defect. They are {kind, node, at, for, variant}.
@@ -57,27 +56,28 @@ func TestSkippedResyncIsDetected(t *testing.T) {
 	mustHold(t, o)
 	o.Planted = linkd.Faults{SkipResync: true}
 	r := simulate(t, o)
-	if found := strings.Join(r.Violations, "\n"); r.Injected[Outage] == 0 || !strings.Contains(found, "stuck or missing calls") && !strings.Contains(found, "protocol violation") {
+	if found := strings.Join(r.Violations, "\n"); r.Injected[Outage] == 0 || !strings.Contains(found, "stuck or missing calls") && !strings.Contains(found, "illegal event") {
 		t.Errorf("after %d outages without a resync, the violations are %q", r.Injected[Outage], found)
 	}
 }
 
-func TestCompleteAllowsOnlyReplays(t *testing.T) {
-	// Letters are events, and "|" starts a new connection.
-	events := func(text string) (all []tserver.Entry) {
-		for link, part := range strings.Split(text, "|") {
-			for _, r := range part {
-				all = append(all, tserver.Entry{Event: string(r), Link: link})
-			}
+// The leader's path to the switch falls silent, and leadership is transferred before it has noticed.
+func TestSwitchoverFromASilentLinkIsReported(t *testing.T) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+		r := mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{Warm}, Episodes: []Episode{{{SwitchCut, 0, 0, 5000, 0}, {Transfer, 1, 1000, 100, 0}}}})
+		if r.Resynced+r.Needless == 0 {
+			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
 		}
-		return all
 	}
-	for received, want := range map[string]bool{
-		"abcd": true, "ab|cd": true, "abc|bcd": true, "|zabcd": true,
-		"abc": false, "bcd": false, "abd": false, "acbd": false, "abbcd": false, "ab|d": false, "abcde": false, "zabcd": false,
-	} {
-		if got := complete(events("z"), events("abcd"), events(received)); got != want {
-			t.Errorf("%q for abcd: %t", received, got)
+}
+
+// The old leader, which is the island's node, offers a switchover and crashes. No node reads the
+// switch for 5 s. The latency harms a second node, which waives the bound on the gap.
+func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+		r := mustHold(t, Options{Seed: 1 + seed, Island: true, Gaps: true, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Crash, 0, 100, 5000, 0}, {Latency, 2, 0, 100, 0}}}})
+		if r.Resynced+r.Needless == 0 {
+			t.Errorf("seed %d: the client received no messagesLost", 1+seed)
 		}
 	}
 }

@@ -37,8 +37,8 @@ func mustHold(t *testing.T, o Options) Result {
 	t.Helper()
 	r := simulate(t, o)
 	if len(r.Violations) > 0 {
-		t.Errorf("seed %d, %d nodes: %s\nschedule: %v\nhistory of the last episode:\n%s",
-			o.Seed, cmp.Or(o.Nodes, 3), strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
+		t.Errorf("seed %d, %d nodes, traits %v: %s\nschedule: %v\nhistory of the last episode:\n%s",
+			o.Seed, cmp.Or(o.Nodes, 3), o.Traits, strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
 	}
 	return r
 }
@@ -52,13 +52,30 @@ func setting(t *testing.T, name string, otherwise int) int {
 	return n
 }
 
+// traits returns those that SIM_TRAITS lists, or else the seed's, without those that SIM_WITHOUT lists.
+func traits(t *testing.T, seed uint64) []Trait {
+	t.Helper()
+	list := func(variable string) (all []Trait) {
+		for name := range strings.FieldsSeq(os.Getenv(variable)) {
+			if !slices.Contains(slices.Concat(choices...), Trait(name)) {
+				t.Fatalf("%s: %q is no trait; traits.go lists them", variable, name)
+			}
+			all = append(all, Trait(name))
+		}
+		return all
+	}
+	if _, set := os.LookupEnv("SIM_TRAITS"); set {
+		return list("SIM_TRAITS")
+	}
+	return slices.DeleteFunc(DrawTraits(seed), func(trait Trait) bool { return slices.Contains(list("SIM_WITHOUT"), trait) })
+}
+
 // TestRandomFaults runs seeds from SIM_SEED on until SIM_FAULTS faults are injected.
 // SIM_KINDS limits the kinds, SIM_SETTINGS is added to the switch block, and SIM_STRICT
 // sets Options.Strict.
 func TestRandomFaults(t *testing.T) {
-	from := Kinds()
+	var from []Kind
 	if names := strings.Fields(os.Getenv("SIM_KINDS")); len(names) > 0 {
-		from = nil
 		for _, name := range names {
 			if _, ok := kinds[Kind(name)]; !ok {
 				t.Fatalf("SIM_KINDS: %q is not one of %v", name, slices.Sorted(maps.Keys(kinds)))
@@ -77,7 +94,12 @@ func TestRandomFaults(t *testing.T) {
 			o.Delay = 5 * time.Millisecond
 		}
 		o.Clients = make([]Client, setting(t, "SIM_CLIENTS", int(seed/2%3)))
-		o.Episodes = Generate(seed, o.Nodes, 8, from)
+		o.Traits, o.Hurried = traits(t, seed), seed%4 != 0
+		drawn := from
+		if drawn == nil {
+			drawn = append(Kinds(), o.switchKinds()...)
+		}
+		o.Episodes = Generate(seed, o.Nodes, 8, drawn)
 		r := mustHold(t, o)
 		for kind, n := range r.Injected {
 			faults += n
@@ -93,11 +115,11 @@ func TestRandomFaults(t *testing.T) {
 		}
 	}
 	var table strings.Builder
-	for _, kind := range from {
-		fmt.Fprintf(&table, "%-11s %8d %14d %12s\n", kind, total.Injected[kind], total.InTraffic[kind], total.LongestGap[kind])
+	for _, kind := range slices.Sorted(maps.Keys(total.Injected)) {
+		fmt.Fprintf(&table, "%-14s %8d %14d %12s\n", kind, total.Injected[kind], total.InTraffic[kind], total.LongestGap[kind])
 	}
-	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes lost events to an unaligned leader, %d had messagesLost without a loss\n"+
-		"kind        injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, total.Needless, &table)
+	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes reported a loss, %d had messagesLost without a loss\n"+
+		"kind           injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, total.Needless, &table)
 	if total.Events == 0 || total.Requests == 0 {
 		t.Error("nothing was compared")
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,15 +17,10 @@ import (
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	streams "github.com/holdline/holdline/linkd/internal/oracle"
 	"github.com/holdline/holdline/transport/switchsim"
-	"github.com/holdline/holdline/transport/switchsim/cstaface"
-	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 const (
-	switchIP   = "10.0.0.100"
-	switchPort = switchIP + ":7001"
-	clientIP   = "10.0.0.200"
-	agents     = 6
+	clientIP = "10.0.0.200"
 	// patience is the model T-Server's keepalive interval.
 	patience = time.Second
 )
@@ -47,12 +41,16 @@ type Options struct {
 	Island bool
 	// Relay turns the relay on, adds a second link, and compares events element by element.
 	Relay bool
-	// Gaps says that the settings cannot prevent lost events, so that only states are compared.
+	// Traits are further settings and habits of the switch.
+	Traits []Trait
+	// Gaps says that Settings cannot prevent lost events, so that a loss only needs messagesLost.
 	Gaps bool
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
-	// Strict makes it a violation to lose events when the first link that is claimed after an
-	// unplanned election has just been opened. Otherwise such a loss only needs messagesLost.
+	// Hurried starts each episode as soon as the standbys' monitors have been up for a second.
+	Hurried bool
+	// Strict forbids a loss with hot standby and a quorum even if overlapping faults have replaced
+	// every standby. Otherwise such a loss only needs messagesLost.
 	Strict bool
 	// Clients are further clients, which are slow or away at times.
 	Clients []Client
@@ -70,7 +68,7 @@ type Result struct {
 	InTraffic    map[Kind]int           // those that struck while calls were in progress
 	Failovers    int                    // changes of term
 	Events       int                    // compared one by one with the switch's
-	Resynced     int                    // episodes with losses that only Options.Strict forbids
+	Resynced     int                    // episodes with a loss and messagesLost
 	Needless     int                    // episodes with messagesLost although nothing was lost
 	ClientEvents int                    // of further clients, compared with the feed's
 	Requests     int                    // that reached the switch
@@ -79,18 +77,20 @@ type Result struct {
 
 // world is everything in one run.
 type world struct {
-	o        Options
-	began    time.Time
-	net      *network
-	machines []*machine
-	pbx      *switchsim.Switch
-	client   *tserver.TServer
-	clients  []*extraClient
-	feed     feedEvents
-	devices  []string
-	oracle   oracle
-	streams  *streams.Oracle // with Options.Relay
-	draining atomic.Bool
+	o         Options
+	began     time.Time
+	net       *network
+	machines  []*machine
+	pbx       *switchsim.Switch
+	client    *tserver.TServer
+	devices   []string      // the agents' stations
+	monitored []string      // by the client: those, and perhaps the queue
+	lag       time.Duration // of late monitors
+	oracle    oracle
+	judge     *streams.Judge
+	draining  atomic.Bool
+	clients   []*extraClient
+	feed      feedEvents
 
 	mu     sync.Mutex
 	result Result
@@ -126,6 +126,9 @@ func (w *world) play() {
 		if w.failed() {
 			return
 		}
+		if i == 0 || !w.o.Hurried {
+			time.Sleep(restTime)
+		}
 		w.count(func(r *Result) { r.LastEpisode = len(r.History) })
 		w.note("episode %d: %v", i+1, e)
 		w.episode(e)
@@ -133,21 +136,8 @@ func (w *world) play() {
 }
 
 func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
-	pbx := &stack{network: w.net, ip: switchIP}
-	port, err := pbx.listen(switchPort)
+	err := w.makeSwitch()
 	if err != nil {
-		return err
-	}
-	options := switchsim.Options{Options: model.Options{Seed: w.o.Seed, Agents: agents, Queues: 1, Rate: 1}, CSTA: cstaface.Options{Links: []net.Listener{port}}}
-	if w.o.Switch != nil {
-		w.o.Switch(&options)
-	}
-	if w.o.Relay {
-		if err := w.startRelay(pbx, &options); err != nil {
-			return err
-		}
-	}
-	if w.pbx, err = switchsim.New(options); err != nil {
 		return err
 	}
 	running.Go(func() { _ = w.pbx.Run(ctx) }) // it fails only with an HTTP server
@@ -165,15 +155,9 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		}
 		running.Go(func() { m.supervise(ctx) })
 	}
-	for i := range agents {
-		w.devices = append(w.devices, fmt.Sprint(1000+i))
-	}
-	var tap func(string, int, []byte)
-	if w.o.Relay {
-		tap = w.streams.Client("client", w.devices)
-	}
-	w.client = tserver.New(tserver.Options{
-		Name: "client", Links: links, Devices: w.devices, Journal: true, Tap: tap, Gaps: w.o.Gaps || w.o.Island, NoSnapshots: w.o.Island, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
+	w.client = tserver.New(tserver.Options{ // Gaps: the judge checks the order of events, more strictly
+		Name: "client", Links: links, Devices: w.monitored, Tap: w.judge.Received, TapLost: w.judge.MessagesLost, Gaps: true,
+		NoSnapshots: w.o.Island, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { w.client.Run(ctx) })
 	w.startClients(ctx, running)

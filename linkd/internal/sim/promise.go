@@ -1,0 +1,103 @@
+package sim
+
+import (
+	"math/bits"
+	"slices"
+	"strings"
+	"time"
+
+	streams "github.com/holdline/holdline/linkd/internal/oracle"
+	"github.com/holdline/holdline/transport/switchsim/cstaface"
+)
+
+// This file states docs/reference/guarantees.md for an episode. It reads the schedule and the
+// switch, never the nodes' own account of what they could prove.
+
+const (
+	// replayTime covers the second between two probes of a client, and the commit of its position.
+	replayTime = 1500 * time.Millisecond
+	linger     = 30 * time.Second
+)
+
+// expectation is what an episode allows.
+type expectation struct {
+	episode   Episode
+	began     time.Time
+	quorum    bool       // a quorum was unharmed throughout
+	destroyed []*machine // these may have set their data aside
+	// standbys are the associations that had all monitors at the start, on nodes that are neither harmed nor drained.
+	standbys []cstaface.Association
+}
+
+func (e Episode) has(kinds ...Kind) bool {
+	return slices.ContainsFunc(e, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
+}
+
+// only reports whether the episode is a single fault of one of the kinds.
+func (e Episode) only(kinds ...Kind) bool { return len(e) == 1 && e.has(kinds...) }
+
+// oneFailure reports whether at most one node, host, link or path fails, once.
+func (e Episode) oneFailure() bool {
+	return len(e) == 1 && !e.has(Outage, Firewall, SwitchRestart) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
+}
+
+// switchFails reports whether the switch restarts, or a link fails beside another fault.
+func (e Episode) switchFails() bool {
+	return e.has(SwitchRestart) || len(e) > 1 && e.has(LinkDrop, LinkMute)
+}
+
+// replay bounds the replay after a reconnect. Faults that delay commits lengthen it.
+func (e Episode) replay() time.Duration {
+	d := replayTime
+	for _, f := range e {
+		switch f.Kind {
+		case SlowDisk:
+			d += 2 * diskDelay(f.Variant)
+		case Latency:
+			d += kinds[f.Kind].gap / 2
+		}
+	}
+	return d
+}
+
+// healthyStandbys lists the associations with all monitors on the nodes that an episode leaves able to lead.
+func (w *world) healthyStandbys(e Episode, target func(node int) *machine) []cstaface.Association {
+	return slices.DeleteFunc(w.monitoring(), func(a cstaface.Association) bool {
+		return slices.ContainsFunc(e, func(f Fault) bool {
+			return (!kinds[f.Kind].harmless || f.Kind == Drain) && strings.HasPrefix(a.Peer, target(f.Node).ip+":")
+		})
+	})
+}
+
+// standbySurvived reports whether one healthy standby has monitored the switch throughout an episode.
+func (w *world) standbySurvived(want *expectation) bool {
+	return slices.ContainsFunc(w.monitoring(), func(now cstaface.Association) bool {
+		return slices.ContainsFunc(want.standbys, func(a cstaface.Association) bool { return a.ID == now.ID })
+	})
+}
+
+// promise returns what the client's events must satisfy once an episode is over.
+func (w *world) promise(want *expectation) streams.Promise {
+	e, island := want.episode, w.oracle.islands.Load()
+	p := streams.Promise{Replay: e.replay(), Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
+	planned := len(e.harmed(len(w.machines))) == 0
+	switch {
+	case !want.quorum || island || e.switchFails() || w.lag > 0 || w.o.Gaps:
+	case w.o.hot():
+		p.NoNotice = e.oneFailure() && !w.o.Island
+		p.NoLoss = len(e) == 1 || planned || w.o.Strict || w.standbySurvived(want)
+	default: // the active link is unharmed, or is read until the next one has all monitors
+		ofFollower := e.only(Crash, Restart) && e[0].Node != 0
+		overlaps := e.only(Transfer, Drain) && w.o.has(Warm) && !w.o.limited()
+		p.NoLoss = e.only(Reconnect) || ofFollower || overlaps
+		p.NoNotice = p.NoLoss
+	}
+	return p
+}
+
+// boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the
+// keepalive finds a silent link; and a dead node may hold the switch's last association or monitor.
+func (w *world) boundsGap(want *expectation) bool {
+	_, worst := want.episode.allowedGap()
+	return want.quorum && !want.episode.switchFails() && !w.o.limited() && (!w.o.has(Warm, Cold) || kinds[worst].gap <= detected)
+}

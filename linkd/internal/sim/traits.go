@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// Trait is a setting of the cluster or a habit of the switch.
+type Trait string
+
+// The traits.
+const (
+	Relayed        Trait = "relay" // Options.Relay
+	Warm           Trait = "warm"  // standby mode; the default is hot
+	Cold           Trait = "cold"
+	TwoLinks       Trait = "two-links"
+	OneAssociation Trait = "one-association" // per link
+	OneMonitor     Trait = "one-monitor"     // per device
+	TwoMonitors    Trait = "two-monitors"
+	FewMonitors    Trait = "few-monitors" // in all: two more than there are devices
+	CountedIDs     Trait = "counted-ids"  // call IDs count from 1 after a restart
+	LowestIDs      Trait = "lowest-ids"   // a call gets the lowest free ID
+	LinkIDs        Trait = "link-ids"     // each link has its own call IDs
+	NoLinkage      Trait = "no-linkage"   // without the relay there are never linkage IDs
+	Restarts       Trait = "restarts"     // the switch restarts
+	LateMonitors   Trait = "late-monitors"
+	BusyQueue      Trait = "busy-queue" // a monitored queue has events between any two requests
+	Races          Trait = "races"      // calls change just before snapshot requests
+)
+
+// choices are drawn independently. An empty trait is the default.
+var choices = [][]Trait{
+	{"", Relayed},
+	{"", "", "", "", Warm, Cold},
+	{"", TwoLinks},
+	{"", "", "", "", "", "", "", "", OneAssociation, OneMonitor, TwoMonitors, FewMonitors},
+	{"", CountedIDs, LowestIDs},
+	{"", LinkIDs},
+	{"", NoLinkage},
+	{"", "", "", Restarts},
+	{"", "", "", "", "", LateMonitors},
+	{"", BusyQueue},
+	{"", Races},
+}
+
+// DrawTraits returns the traits of a seed.
+func DrawTraits(seed uint64) (all []Trait) {
+	rnd := rand.New(rand.NewPCG(seed, 5))
+	for _, choice := range choices {
+		if t := choice[rnd.IntN(len(choice))]; t != "" {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// has reports whether a run has any of the traits.
+func (o *Options) has(traits ...Trait) bool {
+	return slices.ContainsFunc(traits, func(t Trait) bool { return slices.Contains(o.Traits, t) || t == Relayed && o.Relay })
+}
+
+func (o *Options) links() int {
+	if o.has(Relayed, TwoLinks) {
+		return 2
+	}
+	return 1
+}
+
+// limited reports whether the switch refuses some associations or monitors of a cluster with hot standby.
+func (o *Options) limited() bool { return o.has(OneAssociation, OneMonitor, TwoMonitors, FewMonitors) }
+
+// hot reports whether every standby can have all monitors.
+func (o *Options) hot() bool { return !o.Gaps && !o.has(Warm, Cold) && !o.limited() }
+
+// switchKinds lists the faults of the switch and its links that the traits allow.
+func (o *Options) switchKinds() (all []Kind) {
+	if o.links() > 1 {
+		all = append(all, LinkDrop, LinkMute)
+	}
+	if o.has(Restarts) {
+		all = append(all, SwitchRestart, SwitchRestart)
+	}
+	return all
+}
