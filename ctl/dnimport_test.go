@@ -248,15 +248,23 @@ func TestImportPastTheLimitAsksNoNode(t *testing.T) {
 	for i := range api.MaxDevices {
 		text = append(strconv.AppendInt(text, int64(i), 10), '\n')
 	}
-	if _, rows := planDNs("dns.csv", text, csvOptions{}); rows != api.MaxDevices {
+	if _, rows, _ := planDNs("dns.csv", text, csvOptions{}); rows != api.MaxDevices {
 		t.Errorf("%d rows were counted", rows)
 	}
 	r := run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, string(text)+"x\n"))
 	r.want(t, exitFailed, "more than 500000 DNs")
 }
 
+func TestImportTooLargeToExportAsksNoNode(t *testing.T) {
+	text := []byte("id,aliases\n")
+	for i := range 250_000 {
+		text = fmt.Appendf(text, "%d,+%040[1]d\n", i)
+	}
+	run(t, []string{loopback.Address(t)}, "dn", "import", "--dry-run", write(t, string(text))).want(t, exitFailed, "more than 16 MiB")
+}
+
 func TestPlanListsIDsBySwitch(t *testing.T) {
-	planned, _ := planDNs("dns.csv", []byte("switch;ext\na;'01\n;2\nswitch;ext\na;3.0\n"), csvOptions{sw: "b"})
+	planned, _, _ := planDNs("dns.csv", []byte("switch;ext\na;'01\n;2\nswitch;ext\na;3.0\n"), csvOptions{sw: "b"})
 	if got := fmt.Sprint(each(planned, func(p *apipb.PlannedDevices) any { return fmt.Sprint(p.Switch, p.Ids) })); got != "[a[01 3] b[2]]" {
 		t.Error(got)
 	}

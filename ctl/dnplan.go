@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 // fewRows is the size of an import that costs little to parse and send before it is refused.
@@ -18,9 +19,12 @@ const fewRows = 10_000
 // small fraction of the cost of whole rows, and sums them over the switches, which are imported
 // one by one.
 func (c *cmd) checkRoom(ctx context.Context, file string, text []byte, o csvOptions) error {
-	planned, rows := planDNs(file, text, o)
+	planned, rows, size := planDNs(file, text, o)
 	if rows > api.MaxDevices {
 		return fmt.Errorf("%s has more than %d DNs, which is the limit of a cluster", file, api.MaxDevices)
+	}
+	if size > textfile.MaxBytes {
+		return fmt.Errorf("the DNs of %s would take more than %d MiB in the cluster's export, which is the limit: import fewer DNs or aliases", file, textfile.MaxBytes>>20)
 	}
 	if rows <= fewRows && len(planned) < 2 {
 		return nil
@@ -39,11 +43,12 @@ func (c *cmd) checkRoom(ctx context.Context, file string, text []byte, o csvOpti
 }
 
 // planDNs lists a file's IDs by switch, and counts them up to one more than the limit. It leaves
-// errors to readDNs.
-func planDNs(file string, text []byte, o csvOptions) (planned []*apipb.PlannedDevices, rows int) {
+// errors to readDNs. size is a lower bound of their bytes in an export: a DN with aliases needs a
+// block of its own.
+func planDNs(file string, text []byte, o csvOptions) (planned []*apipb.PlannedDevices, rows, size int) {
 	d := newDNReader(file, text, o)
 	if len(d.errs) > 0 {
-		return nil, 0
+		return nil, 0, 0
 	}
 	d.csv.ReuseRecord = true
 	value := func(cells []string, column string) string {
@@ -72,6 +77,10 @@ func planDNs(file string, text []byte, o csvOptions) (planned []*apipb.PlannedDe
 		}
 		p.Ids = append(p.Ids, id)
 		rows++
+		if i := slices.Index(d.order, "aliases"); i >= 0 && i < len(cells) && strings.TrimSpace(cells[i]) != "" {
+			aliases, _ := readCell("aliases", cells[i])
+			size += len("  dn \"\" {\n    aliases = [\"\"]\n  }\n") + len(id) + len(strings.Join(aliases, `", "`))
+		}
 	}
-	return planned, rows
+	return planned, rows, size
 }

@@ -43,6 +43,9 @@ const asked = "an operator wants it to join anew"
 // Rejoin has a node set its data aside and join its cluster anew, as soon as the others can do
 // without them: at once if it runs, else when it starts.
 func Rejoin(c *config.Config) error {
+	if data, _ := store.Inspect(c.Node.DataDir); data.Node != "" && data.Node != c.Node.ID { // Condemn reports an unusable directory
+		return fmt.Errorf("data_dir belongs to node %s, and this file is node %s's: correct node.id or data_dir", data.Node, c.Node.ID)
+	}
 	if err := store.Condemn(c.Node.DataDir, asked); err != nil {
 		return fmt.Errorf("note in node.data_dir that its data are to be set aside: %w", err)
 	}

@@ -219,7 +219,7 @@ func roomHealth(free, size uint64) string {
 // ahead is how long before its end a certificate is spoken of.
 const ahead = 30 * 24 * time.Hour
 
-// certificates watches those that the node's file names.
+// certificates checks the certificates and the secret that the node's file names.
 func (d *Daemon) certificates() (out []*apipb.Finding) {
 	look := func(block, cert, key, ca string) {
 		ends, err := tlsfiles.Ends(cert, key, ca)
@@ -234,6 +234,12 @@ func (d *Daemon) certificates() (out []*apipb.Finding) {
 			say(operator.Unhealthy, "has a certificate that ended on %s", ends.UTC().Format(time.DateOnly))
 		case left < ahead:
 			say(operator.Degraded, "has a certificate that ends on %s", ends.UTC().Format(time.DateOnly))
+		}
+	}
+	if secret := d.c.Secret(); secret != nil {
+		if err := secret.Check(); err != nil {
+			out = append(out, operator.CertificateEnds.Finding(operator.Unhealthy, d.c.Node.ID, "correct the secret file: it is read without a restart",
+				"cannot use its secret file, so the earlier secrets and their tokens stay valid, and it would not start again: %v", err))
 		}
 	}
 	if t := d.c.TLS; t != nil {

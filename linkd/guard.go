@@ -26,6 +26,9 @@ func (d *Daemon) guarded() error {
 			return fmt.Errorf("there is no %s: copy it from another node, or make one for all of them: linkctl secret new > %[1]s", secret.File)
 		}
 	}
+	if d.c.OpensAPI() {
+		d.log.Warn("operator API is open to other hosts without authentication", "address", d.c.Node.APIListen, "advice", howGuarded)
+	}
 	if !d.c.Unguarded() || d.c.Node.Insecure {
 		return nil
 	}

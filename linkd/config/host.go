@@ -25,6 +25,11 @@ func (d *decoder) host(c *Config) {
 	d.checkPorts(c, data.Running)
 	d.checkAdmission(c)
 	d.checkFileModes(c)
+	if dir := filepath.Dir(c.Node.APISocket); c.Node.APISocket != "" && dir != filepath.Clean(c.Node.DataDir) {
+		if _, err := os.Stat(dir); err != nil {
+			d.warnf(d.at[&c.Node.APISocket], "api_socket cannot be opened: %v: create its directory", err)
+		}
+	}
 	if h := c.HTTPS; h != nil {
 		_, err := tlsfiles.Pair(h.Cert, h.Key)
 		d.wrong(d.at[h], err)
@@ -34,12 +39,14 @@ func (d *decoder) host(c *Config) {
 func (d *decoder) checkDataDir(c *Config) store.Contents {
 	dir, at := c.Node.DataDir, d.at[&c.Node.DataDir]
 	data, err := store.Inspect(dir)
-	if err == nil && filepath.Dir(filepath.Clean(dir)) != "/var/lib" { // systemd creates those
+	if err == nil && filepath.Clean(dir) != "/var/lib/holdline" { // the package's service creates it
 		for err = store.Writable(dir); errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir); err = store.Writable(dir) {
 			dir = filepath.Dir(dir)
 		}
 	}
-	if err != nil {
+	if err != nil && dir == "/var/lib" {
+		d.warnf(at, "data_dir does not exist, and this user cannot create it: create it, or have the service manager do so")
+	} else if err != nil {
 		d.errorf(at, "data_dir cannot be used: %v", err)
 	} else if data.Node != "" && data.Node != c.Node.ID {
 		d.errorf(at, "data_dir belongs to node %s, and this node is %s: correct node.id or data_dir", data.Node, c.Node.ID)
@@ -59,6 +66,8 @@ func (d *decoder) checkAuthentication(c *Config, hasData bool) {
 		d.errorf(at, "a new node does not start without a secret, because %s: %s, or set node.insecure = true", open, remedy)
 	case c.Unguarded():
 		d.warnf(at, "the node has no secret, so %s: %s", open, remedy)
+	case c.OpensAPI():
+		d.warnf(at, "the node has no secret, so anyone who reaches api_listen %s could act as an operator: listen on 127.0.0.1, or %s", c.Node.APIListen, remedy)
 	case c.Node.Insecure && !c.OnOneHost():
 		d.warnf(at, "insecure = true admits nodes without the secret: remove it once every node has the secret")
 	}
@@ -134,7 +143,8 @@ func (d *decoder) checkAdmission(c *Config) {
 	}
 }
 
-// checkFileModes warns of secrets, keys and passwords that every user of the host can read or change.
+// checkFileModes warns of secrets, keys and passwords that every user of the host can read, or that any
+// but their owner can change.
 func (d *decoder) checkFileModes(c *Config) {
 	if runtime.GOOS == "windows" {
 		return
@@ -170,7 +180,7 @@ func (d *decoder) checkFileModes(c *Config) {
 	}
 	slices.Sort(files)
 	for _, path := range slices.Compact(files) {
-		if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o006 != 0 {
+		if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o026 != 0 {
 			d.warnf(fileStart, "%s is secret, and other users can read or change it (mode %04o): chmod 600", path, info.Mode().Perm())
 		}
 	}

@@ -63,21 +63,23 @@ client "t" { addresses = ["10.0.1.11"] }
 		edits         []string
 		fails, warned string
 	}{
-		"a good file":                 {},
-		"a new node without a secret": {[]string{withSecret, ""}, "does not start without a secret", ""},
-		"after a refused start":       {[]string{withSecret, "", `"new"`, `"never-formed"`}, "does not start without a secret", ""},
-		"a member without a secret":   {[]string{withSecret, "", `"new"`, `"member"`}, "", "has no secret"},
-		"declared insecure":           {[]string{withSecret, "", `id = "n1"`, "id = \"n1\"\ninsecure = true"}, "", "has no secret"},
-		"a readable secret":           {[]string{`"secret"`, `"open-secret"`}, "", "other users can read"},
-		"another node's data":         {[]string{`"new"`, `"foreign"`}, "belongs to node n2", ""},
-		"data_dir under a file":       {[]string{`"new"`, `"secret/data"`}, "data_dir cannot be used", ""},
-		"one port, spelled twice":     {[]string{csta, raft}, "has the port of raft_listen", ""},
-		"a port in use":               {[]string{csta, busy.Addr().String()}, "", "cannot be opened now"},
-		"another host's address":      {[]string{csta, "192.0.2.1:1040"}, "not an address of this host", ""},
-		"a missing certificate":       {[]string{"cluster {", "https {\ncert = \"a\"\nkey = \"b\"\n}\ncluster {"}, "read certificate a", ""},
-		"no client":                   {[]string{`client "t"`, "#"}, "", "admits no client"},
-		"only an application ID":      {[]string{"addresses", "applications"}, "", "admits no client"},
-		"unknown clients are served":  {[]string{`client "t"`, "#", `switch = "pbx"`, "switch = \"pbx\"\nstrangers = \"serve\""}, "", ""},
+		"a good file":                    {},
+		"a new node without a secret":    {[]string{withSecret, ""}, "does not start without a secret", ""},
+		"after a refused start":          {[]string{withSecret, "", `"new"`, `"never-formed"`}, "does not start without a secret", ""},
+		"a member without a secret":      {[]string{withSecret, "", `"new"`, `"member"`}, "", "has no secret"},
+		"declared insecure":              {[]string{withSecret, "", `id = "n1"`, "id = \"n1\"\ninsecure = true"}, "", "has no secret"},
+		"a readable secret":              {[]string{`"secret"`, `"open-secret"`}, "", "other users can read"},
+		"an open API":                    {[]string{withSecret, "", `":` + raftPort, `"127.0.0.1:` + raftPort, "n1.example", "127.0.0.1", "n2.example:7400", "127.0.0.1:7402", "n3.example:7400", "127.0.0.1:7403", `api_listen = "127.0.0.1:0"`, `api_listen = ":0"`}, "", "could act as an operator"},
+		"a socket without its directory": {[]string{`id = "n1"`, "id = \"n1\"\napi_socket = \"missing/api.sock\""}, "", "api_socket cannot be opened"},
+		"another node's data":            {[]string{`"new"`, `"foreign"`}, "belongs to node n2", ""},
+		"data_dir under a file":          {[]string{`"new"`, `"secret/data"`}, "data_dir cannot be used", ""},
+		"one port, spelled twice":        {[]string{csta, raft}, "has the port of raft_listen", ""},
+		"a port in use":                  {[]string{csta, busy.Addr().String()}, "", "cannot be opened now"},
+		"another host's address":         {[]string{csta, "192.0.2.1:1040"}, "not an address of this host", ""},
+		"a missing certificate":          {[]string{"cluster {", "https {\ncert = \"a\"\nkey = \"b\"\n}\ncluster {"}, "read certificate a", ""},
+		"no client":                      {[]string{`client "t"`, "#"}, "", "admits no client"},
+		"only an application ID":         {[]string{"addresses", "applications"}, "", "admits no client"},
+		"unknown clients are served":     {[]string{`client "t"`, "#", `switch = "pbx"`, "switch = \"pbx\"\nstrangers = \"serve\""}, "", ""},
 	} {
 		path := filepath.Join(dir, "linkd.hcl")
 		must(os.WriteFile(path, []byte(strings.NewReplacer(tc.edits...).Replace(good)), 0o600))

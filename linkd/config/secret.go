@@ -91,3 +91,10 @@ func (c *Config) Password(sw string) (string, error) {
 	}
 	return "", fmt.Errorf("no password: it is each node's own: set password_file in switch %q%s in this node's linkd.hcl, or %s in its environment, and restart linkd", sw, block, PasswordVariable(sw))
 }
+
+// OpensAPI reports whether other hosts reach the operator API without a credential although the Raft
+// port is on loopback.
+func (c *Config) OpensAPI() bool {
+	host, _, _ := net.SplitHostPort(c.Node.APIListen)
+	return c.TLS == nil && c.Secret() == nil && !c.Unguarded() && !ownHost(host) && !(host == "" && c.ListensHere())
+}

@@ -61,7 +61,7 @@ func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) 
 		}
 	}
 	if len(candidates) == 0 {
-		return api.Refused("no other voter could lead: undrain another one first")
+		return api.Refused("no other voter could lead: undrain another one first, or add one")
 	}
 	ctx, cancel := asking(ctx)
 	defer cancel()

@@ -172,6 +172,9 @@ func (j *judgement) settings() {
 				each, values[s.of(m)] = append(each, fmt.Sprintf("%s has %q", m.Id, s.of(m))), true
 			}
 		}
+		if s.name == "timing" && values["standard"] {
+			delete(values, "metro") // they have the same lease
+		}
 		if len(values) > 1 {
 			j.say("", SettingsDiffer.Finding(Degraded, s.name, "set the same "+s.name+" in every node's file, and restart the changed nodes one at a time",
 				"%s differs between nodes (%s): %s", s.name, strings.Join(each, ", "), s.harm))

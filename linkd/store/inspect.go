@@ -63,7 +63,7 @@ func inspectVotes(path string) (c Contents) {
 
 func withOwnerRemedy(dir string, err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%w: everything in %s must belong to the user that runs linkd (chown -R)", err, dir)
+		return fmt.Errorf("%w: run this as the owner of %s or with sudo; everything in it must belong to the user that runs linkd (chown -R)", err, dir)
 	}
 	return err
 }
