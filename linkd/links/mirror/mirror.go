@@ -63,6 +63,10 @@ type Mirror struct {
 
 	overdue map[string]time.Time // since when a device's copies may arrive without a credit
 
+	// behind holds the devices with events that were dropped although the Raft log lacks them, until it
+	// has a later event or a snapshot of the device.
+	behind map[string]bool
+
 	forgot  time.Time // when all that waited was last dropped
 	dropped bool      // Left has left out events that the Raft log may lack
 
@@ -98,7 +102,7 @@ func New(link string, limit int) *Mirror {
 	return &Mirror{
 		link: link, limit: limit, flows: make(map[string]map[string]*flow), unpaired: make(map[string]map[string]*flow),
 		ownNames: make(map[string]string), theirNames: make(map[string]string), ownMonitors: make(map[string]keptFact), compared: make(map[string]time.Time), theirMonitors: make(map[string]time.Time),
-		unread: make(map[string][]unread), overdue: make(map[string]time.Time),
+		unread: make(map[string][]unread), overdue: make(map[string]time.Time), behind: make(map[string]bool),
 	}
 }
 
@@ -124,12 +128,14 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	}
 	if s := f.GetDeviceSnapshot(); s.GetCallsKnown() {
 		m.compared[s.Device] = proposed
+		delete(m.behind, s.Device)
 	}
 	via, name := FlowOf(f)
 	if via == "" {
 		return
 	}
 	m.lastTheirs, m.lastProposed = now, proposed
+	defer delete(m.behind, via)
 	if m.recognise(f, via, name, now) {
 		return
 	}
@@ -151,6 +157,8 @@ func (m *Mirror) CommitLate(f *fsmpb.Fact, late time.Duration) {
 	s.last = now
 	m.passOver(via, own, s)
 	switch i := s.find(f); {
+	case i >= 0 && proposed.Before(m.ownMonitors[via].started) && s.waiting[i].at.Sub(proposed) > settle:
+		// The fact predates our monitor, so that event only resembles it.
 	case i == 0:
 		ours := s.waiting[0]
 		if s.aligned { // else it may be the copy of a later one
@@ -290,6 +298,7 @@ func (m *Mirror) passOver(via, name string, s *flow) {
 	}
 	missed := s.aligned && !s.waiting[n-1].at.Before(heard) // the other connection was to bring it
 	if m.took(s, n); missed {
+		m.behind[via] = true
 		m.disagree(via, name)
 	}
 }
@@ -427,7 +436,7 @@ func (m *Mirror) Full() bool { return m.waiting+len(m.single) >= m.limit }
 func (m *Mirror) Forgot() time.Time { return m.forgot }
 
 // Dropped reports whether Left omitted events because it could not compare them with the Raft log.
-func (m *Mirror) Dropped() bool { return m.dropped }
+func (m *Mirror) Dropped() bool { return m.dropped || len(m.behind) > 0 }
 
 // WouldDrop reports whether Left would omit such events now.
 func (m *Mirror) WouldDrop() bool {
@@ -440,7 +449,7 @@ func (m *Mirror) WouldDrop() bool {
 			}
 		}
 	}
-	return m.NeedsProbe()
+	return m.NeedsProbe() || len(m.behind) > 0
 }
 
 // WaitsSince tells whether a copy that came before at still waits.
