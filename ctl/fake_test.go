@@ -107,7 +107,7 @@ func (f *fake) ChangeLink(_ context.Context, q *connect.Request[apipb.ChangeLink
 func (f *fake) Failover(context.Context, *connect.Request[apipb.FailoverRequest]) (*connect.Response[apipb.FailoverResponse], error) {
 	return answer(&apipb.FailoverResponse{
 		Applied: f.applied(), Unreachable: []string{"n2"},
-		Failover: &apipb.FailoverInfo{Node: "n1", Term: 7, Kind: "crash", BeganMs: 1790000000000, Steps: []*apipb.FailoverStep{
+		Failover: &apipb.FailoverInfo{Node: "n1", Term: 7, Kind: "crash", Gaps: []*apipb.FailoverGap{{Switch: "pbx1", Devices: 3}}, BeganMs: 1790000000000, Steps: []*apipb.FailoverStep{
 			{Step: "stream ended"}, {Step: "process found ended", AfterUs: 1100}, {Step: "majority agreed", AfterUs: 2500},
 			{Step: "elected", AfterUs: 9800}, {Step: "log applied", AfterUs: 12000}, {Step: "link claimed", Switch: "pbx1", AfterUs: 15300},
 		}},
@@ -388,7 +388,7 @@ func newFake() *fake {
 			member("n2", "berlin", "follower", 184201, 0),
 			member("n3", "munich", "follower", 184199, 2),
 		},
-		Switches: []*apipb.SwitchStatus{{Name: "pbx1", Protocol: "csta", Status: "normal", Link: "pbx1-a", Epoch: 12, Devices: 200, Monitored: 200, Calls: 2, SinceMs: now - 3*3600_000, Node: "n1", PeripheralId: 5000}},
+		Switches: []*apipb.SwitchStatus{{Name: "pbx1", Protocol: "csta", Status: "normal", Link: "pbx1-a", Epoch: 12, Devices: 200, Monitored: 200, Calls: 2, SinceMs: now - 3*3600_000, Node: "n1", PeripheralId: 5000, Standby: "hot", Covered: 200}},
 		Counters: []*apipb.Counter{{Name: "facts_applied", Value: 90210}, {Name: "replayed_events", Value: 3}},
 	}
 	f.links = &apipb.LinksResponse{Applied: f.status.Applied, Links: []*apipb.LinkInfo{

@@ -15,8 +15,8 @@ func linksCommand() *cli.Command {
 		Name:  "links",
 		Usage: "list and manage CTI links",
 		Description: "Lists each link on each node: active or spare on the leader, standby on followers. Hot standby links\n" +
-			"and spares hold the same monitors as the active link; MISMATCHES counts the calls for which they\n" +
-			"received different events. VIA names the node that relays a link that the leader cannot reach\n" +
+			"and spares hold the same monitors as the active link; MISMATCHES counts the events in which they\n" +
+			"differed from it. VIA names the node that relays a link that the leader cannot reach\n" +
 			"directly.\n\n" +
 			examples("linkctl links", "linkctl links --json"),
 		Action: do(links),

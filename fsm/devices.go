@@ -90,3 +90,6 @@ func Routable(s *State, d *Device) bool { return requests.Routable(s.data(), d) 
 // DialledAs is the number by which a site calls a device: number, unless the device has another one
 // for that site.
 func DialledAs(d *Device, site, number string) string { return requests.DialledAs(d, site, number) }
+
+// StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it.
+func (s *State) StillVerified(d *Device) bool { return s.data().StillVerified(d) }

@@ -17,8 +17,8 @@
 //
 // # Changing the state
 //
-// Only [Machine.Apply] and [Machine.Restore] change it. The package example follows one call
-// through a transfer and a failover. DESIGN.md describes the layers under internal.
+// Only [Machine.Apply], [Machine.ApplyEntry] and [Machine.Restore] change it. The package example
+// follows one call through a transfer and a failover. DESIGN.md describes the layers under internal.
 //
 // The package never opens a socket or file, reads a clock, a random source or the environment,
 // starts a goroutine, uses floating point, depends on map order, or panics on input. Time arrives

@@ -244,6 +244,7 @@ const (
 	DeadlineKind_STREAM             DeadlineKind = 12
 	DeadlineKind_ISLAND             DeadlineKind = 20
 	DeadlineKind_DEFERRED_RECORDS   DeadlineKind = 30
+	DeadlineKind_RECHECK            DeadlineKind = 31
 )
 
 // Enum value maps for DeadlineKind.
@@ -264,6 +265,7 @@ var (
 		12: "STREAM",
 		20: "ISLAND",
 		30: "DEFERRED_RECORDS",
+		31: "RECHECK",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -281,6 +283,7 @@ var (
 		"STREAM":             12,
 		"ISLAND":             20,
 		"DEFERRED_RECORDS":   30,
+		"RECHECK":            31,
 	}
 )
 
@@ -544,7 +547,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55, 0}
+	return file_state_proto_rawDescGZIP(), []int{56, 0}
 }
 
 // Position is a place in the feed.
@@ -1112,6 +1115,8 @@ type Switch struct {
 	Relayed          bool   `protobuf:"varint,21,opt,name=relayed,proto3" json:"relayed,omitempty"`                                          // level 11: CSTA clients receive the switch's own messages
 	MonitorEpoch     uint64 `protobuf:"varint,22,opt,name=monitor_epoch,json=monitorEpoch,proto3" json:"monitor_epoch,omitempty"`            // level 11: the earlier epoch whose monitors this one inherited; 0: none
 	NameEpoch        uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`                     // level 11: the same for the switch's call IDs
+	Interrupted      bool   `protobuf:"varint,24,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                  // level 12: this epoch followed an outage, or the switch has restarted in it
+	KeptIds          uint32 `protobuf:"varint,25,opt,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`                           // level 12: calls that have kept the switch's ID across a gap of this epoch, up to a few
 	IslandNumber     uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
 	ForgottenClients []byte `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
 	unknownFields    protoimpl.UnknownFields
@@ -1277,6 +1282,20 @@ func (x *Switch) GetMonitorEpoch() uint64 {
 func (x *Switch) GetNameEpoch() uint64 {
 	if x != nil {
 		return x.NameEpoch
+	}
+	return 0
+}
+
+func (x *Switch) GetInterrupted() bool {
+	if x != nil {
+		return x.Interrupted
+	}
+	return false
+}
+
+func (x *Switch) GetKeptIds() uint32 {
+	if x != nil {
+		return x.KeptIds
 	}
 	return 0
 }
@@ -1950,12 +1969,14 @@ type Device struct {
 	Silent          uint32       `protobuf:"varint,52,opt,name=silent,proto3" json:"silent,omitempty"`     // level 4: monitors that the switch didn't answer for, in a row, up to 2: then clients were told that it is out of service
 	Compared        bool         `protobuf:"varint,53,opt,name=compared,proto3" json:"compared,omitempty"` // level 4: with the switch, since its events are heard
 	// Level 11, on a relayed switch.
-	Gap            bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                            // its event stream may lack events until the next snapshot
+	Gap            bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                            // the next snapshot repairs its stream at once, other parties and owed agent events included
 	HeldEvents     []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`             // wait for a snapshot that identifies their calls, oldest first
 	MonitorData    []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`          // private data that its clients gave in MonitorStart
 	MonitorPrivate []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"` // private data of the switch's response
 	Owed           []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                           // agent events that only another monitor has carried so far
 	EventsLost     bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`            // level 12: its events have a gap that is neither repaired nor reported yet
+	Doubts         []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                       // level 12: how its last snapshot differed although its events had no gap
+	WasOut         bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                        // level 12: it was out of service before a gap, which may hide its return
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2305,6 +2326,73 @@ func (x *Device) GetEventsLost() bool {
 	return false
 }
 
+func (x *Device) GetDoubts() []*Doubt {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
+}
+
+func (x *Device) GetWasOut() bool {
+	if x != nil {
+		return x.WasOut
+	}
+	return false
+}
+
+// Doubt is a difference between a snapshot and events that had no gap.
+type Doubt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Object        string                 `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"` // and the last fact that changed it
+	SinceMs       int64                  `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Doubt) Reset() {
+	*x = Doubt{}
+	mi := &file_state_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Doubt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Doubt) ProtoMessage() {}
+
+func (x *Doubt) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
+func (*Doubt) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Doubt) GetObject() string {
+	if x != nil {
+		return x.Object
+	}
+	return ""
+}
+
+func (x *Doubt) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
 // SignOn keeps a DN in service whose service doesn't come from the switch: its phone's
 // registration, an owner client's monitor, an agent's channel. Level 7.
 type SignOn struct {
@@ -2322,7 +2410,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2422,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2435,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{14}
+	return file_state_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -2410,7 +2498,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2510,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2523,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{15}
+	return file_state_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -2487,7 +2575,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2499,7 +2587,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2512,7 +2600,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{16}
+	return file_state_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Call) GetId() uint64 {
@@ -2723,7 +2811,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2823,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2836,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -2836,7 +2924,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2936,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2949,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -2952,7 +3040,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3052,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2977,7 +3065,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CallName) GetLink() string {
@@ -3022,7 +3110,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3122,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3135,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3149,7 +3237,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3249,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3262,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3238,7 +3326,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3250,7 +3338,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3263,7 +3351,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -3375,7 +3463,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3475,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3488,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Session) GetId() uint64 {
@@ -3629,7 +3717,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3641,7 +3729,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3654,7 +3742,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -3777,7 +3865,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3789,7 +3877,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3802,7 +3890,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -3858,7 +3946,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +3958,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +3971,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -3928,7 +4016,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4028,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4041,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Request) GetService() Service {
@@ -4100,7 +4188,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4112,7 +4200,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4125,7 +4213,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Relay) GetName() string {
@@ -4211,7 +4299,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4223,7 +4311,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4236,7 +4324,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4388,7 +4476,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4488,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4501,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -4503,7 +4591,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4515,7 +4603,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4528,7 +4616,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Route) GetId() uint64 {
@@ -4693,7 +4781,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4705,7 +4793,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4718,7 +4806,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -4767,7 +4855,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4779,7 +4867,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4792,7 +4880,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -4836,7 +4924,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4848,7 +4936,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4861,7 +4949,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -4986,7 +5074,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5086,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5099,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5293,7 +5381,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5305,7 +5393,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5318,7 +5406,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -5484,7 +5572,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5496,7 +5584,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5509,7 +5597,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -5909,7 +5997,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5921,7 +6009,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5934,7 +6022,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -5982,7 +6070,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5994,7 +6082,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6007,7 +6095,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -6290,7 +6378,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6302,7 +6390,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6315,7 +6403,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -6379,7 +6467,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6391,7 +6479,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6404,7 +6492,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -6475,7 +6563,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6487,7 +6575,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6500,7 +6588,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -6772,7 +6860,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6784,7 +6872,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6797,7 +6885,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -6828,7 +6916,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6840,7 +6928,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6853,7 +6941,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -6916,7 +7004,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +7016,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7029,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7030,7 +7118,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7042,7 +7130,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7055,7 +7143,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7128,7 +7216,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7140,7 +7228,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7153,7 +7241,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -7206,7 +7294,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7218,7 +7306,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7231,7 +7319,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -7298,7 +7386,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7310,7 +7398,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7323,7 +7411,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -7457,7 +7545,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7469,7 +7557,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7482,7 +7570,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -7566,7 +7654,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7578,7 +7666,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7591,7 +7679,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -7631,7 +7719,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7643,7 +7731,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7656,7 +7744,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -7724,7 +7812,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7736,7 +7824,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7749,7 +7837,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -7771,7 +7859,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7783,7 +7871,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7796,7 +7884,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -7841,7 +7929,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7853,7 +7941,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7866,7 +7954,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -7921,7 +8009,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7933,7 +8021,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7946,7 +8034,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -7980,7 +8068,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7992,7 +8080,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8005,7 +8093,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8087,7 +8175,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8099,7 +8187,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8112,7 +8200,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -8176,7 +8264,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8188,7 +8276,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8201,7 +8289,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -8285,7 +8373,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xf2\x04\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xaf\x05\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -8309,7 +8397,9 @@ const file_state_proto_rawDesc = "" +
 	"\arelayed\x18\x15 \x01(\bR\arelayed\x12#\n" +
 	"\rmonitor_epoch\x18\x16 \x01(\x04R\fmonitorEpoch\x12\x1d\n" +
 	"\n" +
-	"name_epoch\x18\x17 \x01(\x04R\tnameEpoch\x12#\n" +
+	"name_epoch\x18\x17 \x01(\x04R\tnameEpoch\x12 \n" +
+	"\vinterrupted\x18\x18 \x01(\bR\vinterrupted\x12\x19\n" +
+	"\bkept_ids\x18\x19 \x01(\rR\akeptIds\x12#\n" +
 	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12+\n" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
@@ -8372,7 +8462,7 @@ const file_state_proto_rawDesc = "" +
 	"\fapplications\x18\x03 \x03(\tR\fapplications\x12\"\n" +
 	"\fcertificates\x18\x04 \x03(\tR\fcertificates\x12\x10\n" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
-	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xe2\f\n" +
+	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xab\r\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8426,7 +8516,12 @@ const file_state_proto_rawDesc = "" +
 	"\x0fmonitor_private\x189 \x01(\fR\x0emonitorPrivate\x120\n" +
 	"\x04owed\x18: \x03(\v2\x1c.holdline.fsm.v1.AgentChangeR\x04owed\x12\x1f\n" +
 	"\vevents_lost\x18F \x01(\bR\n" +
-	"eventsLost\"\xa2\x01\n" +
+	"eventsLost\x12.\n" +
+	"\x06doubts\x18G \x03(\v2\x16.holdline.fsm.v1.DoubtR\x06doubts\x12\x17\n" +
+	"\awas_out\x18H \x01(\bR\x06wasOut\":\n" +
+	"\x05Doubt\x12\x16\n" +
+	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
+	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xa2\x01\n" +
 	"\x06SignOn\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
@@ -9046,7 +9141,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xf3\x01\n" +
+	"EVERYTHING\x10\x02*\x80\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -9068,7 +9163,8 @@ const file_state_proto_rawDesc = "" +
 	"\x06STREAM\x10\f\x12\n" +
 	"\n" +
 	"\x06ISLAND\x10\x14\x12\x14\n" +
-	"\x10DEFERRED_RECORDS\x10\x1e*7\n" +
+	"\x10DEFERRED_RECORDS\x10\x1e\x12\v\n" +
+	"\aRECHECK\x10\x1f*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -9125,7 +9221,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -9149,221 +9245,223 @@ var file_state_proto_goTypes = []any{
 	(*IslandPart)(nil),        // 19: holdline.fsm.v1.IslandPart
 	(*Client)(nil),            // 20: holdline.fsm.v1.Client
 	(*Device)(nil),            // 21: holdline.fsm.v1.Device
-	(*SignOn)(nil),            // 22: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 23: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 24: holdline.fsm.v1.Call
-	(*RelayedCall)(nil),       // 25: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 26: holdline.fsm.v1.RelayedPart
-	(*CallName)(nil),          // 27: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 28: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 29: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 30: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 31: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 32: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 33: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 34: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 35: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 36: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 37: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 38: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 39: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 40: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 41: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 42: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 43: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 44: holdline.fsm.v1.Header
-	(*Item)(nil),              // 45: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 46: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 47: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 48: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 49: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 50: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 51: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 52: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 53: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 54: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 55: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 56: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 57: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 58: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 59: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 60: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 61: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 62: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 63: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 64: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 65: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 66: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 67: holdline.fsm.v1.CallsRenamed
-	(*Agent)(nil),             // 68: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 69: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 70: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 71: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 72: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 73: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 74: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 75: holdline.fsm.v1.Verbatim
-	(*PrivateEvent)(nil),      // 76: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 77: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 78: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 79: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 80: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 81: holdline.fsm.v1.OutcomeResult
+	(*Doubt)(nil),             // 22: holdline.fsm.v1.Doubt
+	(*SignOn)(nil),            // 23: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 24: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 25: holdline.fsm.v1.Call
+	(*RelayedCall)(nil),       // 26: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 27: holdline.fsm.v1.RelayedPart
+	(*CallName)(nil),          // 28: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 29: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 30: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 31: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 32: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 33: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 34: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 35: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 36: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 37: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 38: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 39: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 40: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 41: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 42: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 43: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 44: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 45: holdline.fsm.v1.Header
+	(*Item)(nil),              // 46: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 47: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 48: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 49: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 50: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 51: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 52: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 53: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 54: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 55: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 56: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 57: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 58: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 59: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 60: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 61: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 62: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 63: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 64: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 65: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 66: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 67: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 68: holdline.fsm.v1.CallsRenamed
+	(*Agent)(nil),             // 69: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 70: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 71: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 72: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 73: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 74: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 75: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 76: holdline.fsm.v1.Verbatim
+	(*PrivateEvent)(nil),      // 77: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 78: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 79: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 80: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 81: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 82: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	15,  // 1: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
 	15,  // 2: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	24,  // 3: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	22,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	22,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	33,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	25,  // 3: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	23,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	34,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	0,   // 7: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 8: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 9: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	68,  // 10: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	69,  // 11: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	23,  // 12: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	23,  // 13: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	23,  // 14: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	23,  // 15: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	70,  // 16: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	53,  // 17: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	27,  // 18: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	28,  // 19: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	71,  // 20: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	71,  // 21: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	71,  // 22: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	72,  // 23: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	29,  // 24: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	28,  // 25: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	50,  // 26: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	27,  // 27: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	26,  // 28: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	50,  // 29: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	73,  // 30: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	51,  // 31: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	74,  // 32: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	73,  // 33: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 34: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	27,  // 35: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	28,  // 36: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	8,   // 37: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 38: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 39: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 40: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 41: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 42: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 43: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 44: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	34,  // 45: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	34,  // 46: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	72,  // 47: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	36,  // 48: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	35,  // 49: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	71,  // 50: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	71,  // 51: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	72,  // 52: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	75,  // 53: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	35,  // 54: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 55: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 56: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	43,  // 57: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 58: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 59: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 60: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 61: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 62: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 63: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	24,  // 64: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	30,  // 65: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	31,  // 66: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	32,  // 67: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 68: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	38,  // 69: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	39,  // 70: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	41,  // 71: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	47,  // 72: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	46,  // 73: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	40,  // 74: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 75: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 76: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 77: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 78: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 79: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	42,  // 80: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	22,  // 81: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 82: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	25,  // 83: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	33,  // 84: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	8,   // 85: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	50,  // 86: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	53,  // 87: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	54,  // 88: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	76,  // 89: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	55,  // 90: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	57,  // 91: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	62,  // 92: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	63,  // 93: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	64,  // 94: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	65,  // 95: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	66,  // 96: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	67,  // 97: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	56,  // 98: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	48,  // 99: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	49,  // 100: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	74,  // 101: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	75,  // 102: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	50,  // 103: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	53,  // 104: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	77,  // 105: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	75,  // 106: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	74,  // 107: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	73,  // 108: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	51,  // 109: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	71,  // 110: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	71,  // 111: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	71,  // 112: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	71,  // 113: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	71,  // 114: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	71,  // 115: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	52,  // 116: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	72,  // 117: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	71,  // 118: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	71,  // 119: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	71,  // 120: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	78,  // 121: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	27,  // 122: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	79,  // 123: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	73,  // 124: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	71,  // 125: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	73,  // 126: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 127: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 128: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	74,  // 129: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	69,  // 130: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	58,  // 131: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	60,  // 132: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	61,  // 133: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	59,  // 134: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 135: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	32,  // 136: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	35,  // 137: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	81,  // 138: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	34,  // 139: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	52,  // 140: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	75,  // 141: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 142: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	39,  // 143: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	71,  // 144: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	75,  // 145: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	73,  // 146: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 147: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	148, // [148:148] is the sub-list for method output_type
-	148, // [148:148] is the sub-list for method input_type
-	148, // [148:148] is the sub-list for extension type_name
-	148, // [148:148] is the sub-list for extension extendee
-	0,   // [0:148] is the sub-list for field type_name
+	69,  // 10: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	70,  // 11: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	24,  // 12: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	24,  // 13: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	24,  // 14: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	24,  // 15: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	71,  // 16: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	54,  // 17: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	22,  // 18: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	28,  // 19: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	29,  // 20: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	72,  // 21: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 22: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	72,  // 23: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	73,  // 24: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	30,  // 25: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	29,  // 26: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	51,  // 27: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	28,  // 28: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	27,  // 29: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	51,  // 30: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	74,  // 31: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 32: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	75,  // 33: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 34: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 35: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	28,  // 36: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	29,  // 37: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	8,   // 38: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 39: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 40: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 41: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 42: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 43: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 44: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 45: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	35,  // 46: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	35,  // 47: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	73,  // 48: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 49: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	36,  // 50: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	72,  // 51: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 52: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	73,  // 53: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	76,  // 54: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	36,  // 55: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 56: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 57: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	44,  // 58: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 59: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 60: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 61: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 62: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 63: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 64: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 65: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	31,  // 66: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	32,  // 67: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	33,  // 68: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	38,  // 69: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	39,  // 70: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	40,  // 71: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	42,  // 72: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	48,  // 73: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	47,  // 74: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	41,  // 75: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 76: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 77: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 78: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 79: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 80: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	43,  // 81: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 82: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 83: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 84: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	34,  // 85: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	8,   // 86: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	51,  // 87: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	54,  // 88: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	55,  // 89: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	77,  // 90: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	56,  // 91: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	58,  // 92: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	63,  // 93: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	64,  // 94: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	65,  // 95: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	66,  // 96: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	67,  // 97: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	68,  // 98: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	57,  // 99: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	49,  // 100: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	50,  // 101: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	75,  // 102: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 103: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	51,  // 104: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	54,  // 105: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	78,  // 106: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	76,  // 107: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	75,  // 108: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 109: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 110: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	72,  // 111: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	72,  // 112: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 113: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	72,  // 114: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	72,  // 115: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	72,  // 116: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	53,  // 117: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	73,  // 118: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	72,  // 119: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	72,  // 120: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	72,  // 121: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	79,  // 122: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	28,  // 123: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	80,  // 124: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	74,  // 125: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 126: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	74,  // 127: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 128: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 129: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	75,  // 130: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	70,  // 131: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	59,  // 132: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	61,  // 133: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	62,  // 134: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	60,  // 135: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 136: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	33,  // 137: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 138: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	82,  // 139: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	35,  // 140: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	53,  // 141: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	76,  // 142: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 143: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	40,  // 144: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	72,  // 145: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	76,  // 146: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	74,  // 147: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 148: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	149, // [149:149] is the sub-list for method output_type
+	149, // [149:149] is the sub-list for method input_type
+	149, // [149:149] is the sub-list for extension type_name
+	149, // [149:149] is the sub-list for extension extendee
+	0,   // [0:149] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9372,7 +9470,7 @@ func file_state_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_state_proto_msgTypes[37].OneofWrappers = []any{
+	file_state_proto_msgTypes[38].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -9399,7 +9497,7 @@ func file_state_proto_init() {
 		(*Item_RelayedCall)(nil),
 		(*Item_ExpiredMonitor)(nil),
 	}
-	file_state_proto_msgTypes[39].OneofWrappers = []any{
+	file_state_proto_msgTypes[40].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -9416,8 +9514,8 @@ func file_state_proto_init() {
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
 	}
-	file_state_proto_msgTypes[42].OneofWrappers = []any{}
-	file_state_proto_msgTypes[49].OneofWrappers = []any{
+	file_state_proto_msgTypes[43].OneofWrappers = []any{}
+	file_state_proto_msgTypes[50].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -9429,7 +9527,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   60,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -491,6 +491,25 @@ func (m *Switch) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf0
 	}
+	if m.KeptIds != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.KeptIds))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc8
+	}
+	if m.Interrupted {
+		i--
+		if m.Interrupted {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xc0
+	}
 	if m.NameEpoch != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.NameEpoch))
 		i--
@@ -1247,6 +1266,32 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.WasOut {
+		i--
+		if m.WasOut {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xc0
+	}
+	if len(m.Doubts) > 0 {
+		for iNdEx := len(m.Doubts) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Doubts[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x4
+			i--
+			dAtA[i] = 0xba
+		}
+	}
 	if m.EventsLost {
 		i--
 		if m.EventsLost {
@@ -1667,6 +1712,51 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.Switch)
 		copy(dAtA[i:], m.Switch)
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Switch)))
+		i--
+		dAtA[i] = 0xa
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *Doubt) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *Doubt) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *Doubt) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SinceMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SinceMs))
+		i--
+		dAtA[i] = 0x10
+	}
+	if len(m.Object) > 0 {
+		i -= len(m.Object)
+		copy(dAtA[i:], m.Object)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Object)))
 		i--
 		dAtA[i] = 0xa
 	}
@@ -7673,6 +7763,12 @@ func (m *Switch) SizeVT() (n int) {
 	if m.NameEpoch != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.NameEpoch))
 	}
+	if m.Interrupted {
+		n += 3
+	}
+	if m.KeptIds != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.KeptIds))
+	}
 	if m.IslandNumber != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandNumber))
 	}
@@ -8122,6 +8218,32 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.EventsLost {
 		n += 3
+	}
+	if len(m.Doubts) > 0 {
+		for _, e := range m.Doubts {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.WasOut {
+		n += 3
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *Doubt) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	l = len(m.Object)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.SinceMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.SinceMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -422,7 +422,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Switch.passes())
 	sooner(c.Session.unserved.due)
 	sooner(c.probeDue)
-	if c.lostOwed != "" && c.gap == nil {
+	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))
 	}
 	if c.Session.queued() || c.Session.owes && c.Unasking {

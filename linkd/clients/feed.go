@@ -187,7 +187,7 @@ func (c *Conn) hear(r *fsm.Record, ok func(*Monitor) bool) int {
 // holdsPosition reports whether the records that were read do not count as delivered yet: something
 // that belongs to them is still to be sent, or the client may not read on.
 func (c *Conn) holdsPosition() bool {
-	return c.gap != nil || c.lostOwed != "" || c.linkGap.owed || c.repairs > 0 || c.Leaving
+	return c.gap != nil || c.lostOwed != "" || c.linkGap.owed && !c.linkGap.recurs || c.repairs > 0 || c.Leaving
 }
 
 // mark notes that everything of the feed up to at is in front of what is sent

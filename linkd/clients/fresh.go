@@ -79,7 +79,7 @@ func (c *Conn) stale(v *fsm.State, device string) bool {
 		return true
 	}
 	d, ok := v.Device(c.l.place.Switch, device)
-	return !ok || !v.Reported(d) || d.VerifiedEpoch != sw.Epoch
+	return !ok || !v.Reported(d) || d.VerifiedEpoch != sw.Epoch && !v.StillVerified(d)
 }
 
 // verify has devices snapshotted and waits until that is done, or long enough.

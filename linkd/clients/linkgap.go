@@ -14,6 +14,7 @@ type linkGap struct {
 	reported fsm.Position // messagesLost has covered the gaps up to here
 	owed     bool
 	pending  string       // the device that last held the report back
+	recurs   bool         // that device's own record is still to come, so another connection would owe the report too
 	due      fsm.Position // the end of the repair; zero: it goes on
 }
 
@@ -37,7 +38,7 @@ func (c *Conn) linkGapRead(r *fsm.Record) {
 
 func (c *Conn) noteLinkGap(at fsm.Position) {
 	if c.linkGap.reported.Before(at) {
-		c.linkGap.owed = true
+		c.linkGap.owed, c.linkGap.recurs = true, false
 	}
 }
 
@@ -76,26 +77,29 @@ func (c *Conn) reportLinkGap(served, statusChanges bool) {
 func (c *Conn) awaitsRepair(v *fsm.State) bool {
 	sw, g, t := c.l.place.Switch, &c.linkGap, &c.Session.monitors
 	pending := func(d *fsm.Device) bool {
-		g.pending = d.GetId()
 		if v.Reported(d) {
 			return d.EventsLost
 		}
 		return d != nil && v.Wanted(d) && !d.Refused && d.Silent == 0
 	}
-	if d, _ := v.Device(sw, g.pending); pending(d) {
-		return true
-	}
-	if t.unbounded > 0 {
-		for d := range v.Devices(sw) {
-			if pending(d) {
-				return true
+	last, _ := v.Device(sw, g.pending)
+	if !pending(last) { // find the one that is probably repaired last, so that few searches are needed
+		last = nil
+		consider := func(d *fsm.Device) {
+			if pending(d) && d.Id > last.GetId() {
+				last = d
+			}
+		}
+		for id := range t.byDevice {
+			d, _ := v.Device(sw, id)
+			consider(d)
+		}
+		if t.unbounded > 0 {
+			for d := range v.Devices(sw) {
+				consider(d)
 			}
 		}
 	}
-	for id := range t.byDevice {
-		if d, _ := v.Device(sw, id); pending(d) {
-			return true
-		}
-	}
-	return false
+	g.pending, g.recurs = last.GetId(), last.GetEventsLost()
+	return last != nil
 }

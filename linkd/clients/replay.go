@@ -98,9 +98,9 @@ func (c *Conn) messagesLost(why string) {
 	c.reportLoss()
 }
 
-// reportLoss sends the messagesLost that is owed, once it is due and no replay is running.
+// reportLoss sends the messagesLost that is owed, once it is due and no replay or correction is outstanding.
 func (c *Conn) reportLoss() {
-	if c.lostOwed == "" || c.gap != nil || time.Since(c.lostTold) < lostEvery {
+	if c.lostOwed == "" || c.gap != nil || c.repairs > 0 || time.Since(c.lostTold) < lostEvery {
 		return
 	}
 	c.Count.lost.Inc()

@@ -145,7 +145,7 @@ func (h *hotStandby) countMismatches() {
 	l.info.Mismatches += more
 	l.mu.Unlock()
 	l.m.metrics.mismatches.WithLabelValues(l.name).Add(float64(more))
-	l.m.log.Warn("the hot standby did not hear what the driven link brought: these calls would be taken from snapshots", "link", l.name, "calls", more)
+	l.m.log.Warn("hot standby differs from the active link: the affected devices are not covered until the next probes", "link", l.name, "events", more)
 }
 
 // stepMonitors compares the monitors with the state if either has changed, unless that is

@@ -67,6 +67,10 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 	if !s.buffer.Monitors("") {
 		return nil
 	}
+	wanted := func(x *fsm.Connection) bool {
+		d, ok := v.Device(sw, x.Device)
+		return ok && v.Wanted(d)
+	}
 	for c := range v.Calls() {
 		if c.Switch != sw || len(c.Names) == 0 {
 			continue
@@ -77,7 +81,7 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 				own, monitored = s.buffer.Name(x.Device, c.Names[0]), true
 			}
 		}
-		if !monitored {
+		if !monitored && !slices.ContainsFunc(c.Connections, wanted) {
 			own = s.buffer.Name("", c.Names[0])
 		}
 		if own != "" {

@@ -31,7 +31,7 @@ func newMetrics(to prometheus.Registerer, log hclog.Logger) *metrics {
 		losses:     vec("losses_total", "Connections lost and attempts to connect that failed."),
 		frames:     vec("bad_frames_total", "Frames of the switch that could not be read.", "reason"),
 		audits:     vec("audits_total", "Devices asked about because a call there was quiet for too long."),
-		mismatches: vec("standby_mismatches_total", "Calls of which this node's hot standby did not hear what the driven link brought."),
+		mismatches: vec("standby_mismatches_total", "Events in which this node's hot standby and the active link differed."),
 	}
 }
 

@@ -95,7 +95,7 @@ func (s *snapshots) take(d *fsm.Device) {
 	j.open = true
 	s.underWay++
 	person := d.Kind == fsmpb.DeviceKind_STATION || d.Kind == fsmpb.DeviceKind_OTHER
-	again := d.Tries > 0 || d.Resync != j.resync
+	again := d.Tries > 0 || d.Resync != j.resync || d.EventsLost
 	j.resync = d.Resync
 	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again}, func(ok bool) {
 		if !ok && d.EventsLost && s.a.conn.Err() == nil { // its clients must not wait for a repair that may never come

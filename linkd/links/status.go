@@ -26,7 +26,7 @@ type LinkInfo struct {
 	Via                   string        // the node that relays it; empty: none
 	Silent                time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
 	Outdated              bool          // it is active, and keeps the settings that it was opened with
-	Mismatches            uint64        // calls of which a hot standby did not hear what the driven link brought
+	Mismatches            uint64        // events in which a hot standby and the active link differed
 	// Standby is the mode in effect on a connection that stands by; a hot one without monitors is warm.
 	Standby Standby
 	// Covered counts the devices that this connection would continue without a gap if it became active.

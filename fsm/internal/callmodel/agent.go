@@ -108,17 +108,20 @@ func touchFeatures(src *Source, d *fsmpb.Device) *fsmpb.Device {
 	return d
 }
 
-// agents replaces a device's agents by those of a snapshot.
-func (r *resync) agents(reported []*fsmpb.Agent) {
-	var want []*fsmpb.Agent
+// loggedOn returns a snapshot's agents as a device stores them.
+func loggedOn(reported []*fsmpb.Agent) (want []*fsmpb.Agent) {
 	for _, a := range reported {
 		if a.GetLoggedOn() && len(a.AgentId) <= state.MaxName && len(a.Group) <= state.MaxName && len(want) < maxAgents {
 			want = append(want, a)
 		}
 	}
 	slices.SortStableFunc(want, byGroup)
-	want = slices.CompactFunc(want, func(a, b *fsmpb.Agent) bool { return byGroup(a, b) == 0 })
-	d := r.current()
+	return slices.CompactFunc(want, func(a, b *fsmpb.Agent) bool { return byGroup(a, b) == 0 })
+}
+
+// agents replaces a device's agents by those of a snapshot.
+func (r *resync) agents(reported []*fsmpb.Agent) {
+	d, want := r.current(), loggedOn(reported)
 	if SelfReporting(d) {
 		return
 	}
@@ -229,12 +232,17 @@ func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
 // editFeatures applies a snapshot's agents or features, unless an event about them arrived after the
 // snapshot was requested.
 func (r *resync) editFeatures(d *fsmpb.Device, change func(*fsmpb.Device)) bool {
-	if d.FeatureEpoch == r.Epoch && d.FeatureOrdinal > r.began {
+	if r.featuresTouched(d) {
 		r.conflict = true
 		return false
 	}
 	r.devices.Edit(d, change)
 	return true
+}
+
+// featuresTouched reports whether an agent or feature event arrived inside the snapshot's span.
+func (r *resync) featuresTouched(d *fsmpb.Device) bool {
+	return d.FeatureEpoch == r.Epoch && d.FeatureOrdinal > r.began
 }
 
 // RequestedState is the logged-on state that a request asks for, if any.
@@ -244,4 +252,28 @@ func RequestedState(r *fsmpb.Request) (s fsmpb.AgentState, known bool) {
 		"workingAfterCall": fsmpb.AgentState_AGENT_WORKING_AFTER_CALL,
 	}[r.Option]
 	return s, known
+}
+
+// reconstructLogOn emits the log-on or log-off that an agent event in a gap presupposes.
+func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb.Device {
+	if !d.EventsLost || src.DeviceID(src.Switch, e.Via) != d.Id || len(d.Owed) > 0 {
+		return d
+	}
+	same := func(a *fsmpb.Agent) bool { return e.AgentId == "" || a.AgentId == "" || a.AgentId == e.AgentId }
+	sameGroup := func(a *fsmpb.Agent) bool { return same(a) && a.Group == e.Group }
+	ch := &fsmpb.AgentChange{Device: d.Id, AgentId: e.AgentId, Group: e.Group, Reconstructed: true}
+	agents := slices.Clone(d.Agents)
+	switch logsOn := e.Type == fsmpb.EventType_AGENT_LOGGED_ON; {
+	case logsOn && slices.ContainsFunc(agents, sameGroup):
+		ch.Type, agents = fsmpb.EventType_AGENT_LOGGED_OFF, slices.DeleteFunc(agents, sameGroup)
+	case !logsOn && !slices.ContainsFunc(agents, same) && len(agents) < maxAgents:
+		ch.Type, agents = fsmpb.EventType_AGENT_LOGGED_ON, append(agents, &fsmpb.Agent{AgentId: e.AgentId, Group: e.Group, LoggedOn: true})
+		slices.SortFunc(agents, byGroup)
+	default:
+		return d
+	}
+	d = src.devices.Edit(d, func(d *fsmpb.Device) { d.Agents = agents })
+	src.devices.emitAgent(src.Switch, ch)
+	d, _ = src.DeviceByID(src.Switch, d.Id) // the relay has noted the event
+	return d
 }

@@ -8,7 +8,13 @@ import (
 // CallEvent applies one copy of a call event according to its Class.
 func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
 	src.via = src.DeviceID(src.Switch, e.GetVia())
+	if t := e.GetType(); (Originates(t) || reachesCallee(t)) && src.DeviceID(src.Switch, e.Subject.GetDevice()) == src.via {
+		src.inferService(src.via)
+	}
 	v := src.callEvent(e)
+	if v.Class == Unmatched || v.Class == Ambiguous {
+		src.beginGapIfUnidentified(src.via)
+	}
 	if src.Level >= state.LevelRelay && e.GetCalling().GetKind() == fsmpb.Party_RESTRICTED {
 		src.markWithheld(e)
 	}

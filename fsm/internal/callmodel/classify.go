@@ -164,6 +164,9 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 // still continue a call that has no ID in this epoch yet (identity.go).
 func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
 	m := callMatch{event: e, device: src.subjectDevice(nil, e)}
+	if c := src.knownByContinuity(e); c != nil {
+		return callMatch{event: e, call: c, device: src.resolveExternal(c, e, src.subjectDevice(c, e))}
+	}
 	switch m.call = src.soleCandidate(m.device, e); {
 	case m.call != nil:
 	case src.startsInProgress(e, m.device):
@@ -260,6 +263,8 @@ func (src *Source) reusesCallID(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) b
 		return true // no monitor could report the old call's end
 	case src.Level >= state.LevelLinkageKeepsCall && linked > 0:
 		return false
+	case src.TracksGaps() && !src.observed(c) && src.startsAnotherCall(c, e, dev):
+		return true
 	case src.startedRecently(c):
 		return false // a copy with a differently spelt device is more likely
 	case Originates(e.Type) && x == nil:
@@ -268,6 +273,14 @@ func (src *Source) reusesCallID(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) b
 		return x.State != fsmpb.ConnectionState_INITIATED && (e.Type == fsmpb.EventType_SERVICE_INITIATED || len(c.Connections) > 1)
 	}
 	return otherCaller && !wasInCall(c, e.Calling.Id) && (x != nil || e.Cause == CauseNewCall)
+}
+
+// startsAnotherCall reports whether a start cannot be the return of a call that no monitor observes.
+func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
+	if gone := state.ConnIn(c.Gone, dev); Originates(e.Type) && state.ConnOf(c, dev) == nil {
+		return gone.GetEndHeard() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
+	}
+	return !c.Merged && differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id)
 }
 
 // matchesEndedCall reports whether an event has an ended call's linkage ID or, lacking one, its caller.

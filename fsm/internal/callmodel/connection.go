@@ -80,3 +80,60 @@ func (t *Devices) indexCall(sw, device string, call uint64, has bool, left *fsmp
 	t.Put(d)
 	t.Reap(d)
 }
+
+// canPrecede reports whether a connection in a state can be the subject of an event.
+func canPrecede(s fsmpb.ConnectionState, typ fsmpb.EventType) bool {
+	switch typ {
+	case fsmpb.EventType_HELD:
+		return s == fsmpb.ConnectionState_CONNECTED
+	case fsmpb.EventType_RETRIEVED:
+		return s == fsmpb.ConnectionState_HOLD
+	case fsmpb.EventType_ESTABLISHED, fsmpb.EventType_DIVERTED:
+		return s == fsmpb.ConnectionState_ALERTING || s == fsmpb.ConnectionState_QUEUED_STATE
+	}
+	return true
+}
+
+// Step is an event, and the state in which it leaves its subject.
+type Step struct {
+	Type fsmpb.EventType
+	To   fsmpb.ConnectionState
+}
+
+// LeftAndReturned reports whether a monitored device can change between two states only by leaving
+// the call, as before a recall.
+func LeftAndReturned(from, to fsmpb.ConnectionState) bool {
+	answered := from == fsmpb.ConnectionState_CONNECTED || from == fsmpb.ConnectionState_HOLD
+	return answered && (to == fsmpb.ConnectionState_ALERTING || to == fsmpb.ConnectionState_INITIATED)
+}
+
+// StepsBetween is the shortest legal sequence of events from one state to another.
+func StepsBetween(from, to fsmpb.ConnectionState, caller bool) []Step {
+	switch to {
+	case fsmpb.ConnectionState_INITIATED:
+		return []Step{{fsmpb.EventType_SERVICE_INITIATED, to}}
+	case fsmpb.ConnectionState_ALERTING:
+		return []Step{{fsmpb.EventType_DELIVERED, to}}
+	case fsmpb.ConnectionState_QUEUED_STATE:
+		return []Step{{fsmpb.EventType_QUEUED, to}}
+	case fsmpb.ConnectionState_FAIL:
+		return []Step{{fsmpb.EventType_FAILED, to}}
+	case fsmpb.ConnectionState_HOLD:
+		var list []Step
+		if from != fsmpb.ConnectionState_CONNECTED {
+			list = StepsBetween(from, fsmpb.ConnectionState_CONNECTED, caller)
+		}
+		return append(list, Step{fsmpb.EventType_HELD, to})
+	case fsmpb.ConnectionState_CONNECTED:
+		switch {
+		case from == fsmpb.ConnectionState_HOLD:
+			return []Step{{fsmpb.EventType_RETRIEVED, to}}
+		case from == fsmpb.ConnectionState_INITIATED, from == fsmpb.ConnectionState_NULL && caller:
+			return []Step{{fsmpb.EventType_ORIGINATED, to}}
+		case from == fsmpb.ConnectionState_NULL:
+			return append(StepsBetween(from, fsmpb.ConnectionState_ALERTING, caller), Step{fsmpb.EventType_ESTABLISHED, to})
+		}
+		return []Step{{fsmpb.EventType_ESTABLISHED, to}}
+	}
+	return nil
+}

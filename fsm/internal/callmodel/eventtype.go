@@ -5,7 +5,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// What each type of call event does (ECMA-269 17.2). A new type needs its entries here.
+// What each type of call event does (ECMA-269 17.2). A new type needs its entries here, and a number
+// right after the last one, because isCallEvent tests a range.
 
 func (src *Source) isCallEvent(typ fsmpb.EventType) bool {
 	last := fsmpb.EventType_PLAY

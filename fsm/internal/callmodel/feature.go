@@ -43,6 +43,7 @@ func (src *Source) FeatureEvent(e *fsmpb.FeatureEvent) {
 		src.Counters.Illegal++
 		return
 	}
+	d.WasOut = d.WasOut && d.Service == fsmpb.ServiceState_SERVICE_UNKNOWN
 	src.devices.Put(d)
 	src.calls.notify.Intents.FeaturesReported(d, report)
 	if !changed {
@@ -97,15 +98,13 @@ func (r *resync) dnd(on bool) {
 	}
 }
 
-// forwarding applies a snapshot's forwarding.
-func (r *resync) forwarding(reported []*fsmpb.Forward) {
-	var want, changes []*fsmpb.Forward
+// forwardingChanges returns a snapshot's forwarding as a device stores it, and the changes that lead there.
+func forwardingChanges(d *fsmpb.Device, reported []*fsmpb.Forward) (want, changes []*fsmpb.Forward) {
 	for _, f := range reported {
 		if f.GetOn() && len(f.Type) <= state.MaxName && len(f.Destination) <= state.MaxName {
 			want, _ = setForward(want, f)
 		}
 	}
-	d := r.current()
 	for _, f := range d.Forwarding {
 		if _, ok := slices.BinarySearchFunc(want, f, byForwardType); !ok {
 			changes = append(changes, &fsmpb.Forward{Type: f.Type, Destination: f.Destination})
@@ -116,10 +115,29 @@ func (r *resync) forwarding(reported []*fsmpb.Forward) {
 			changes = append(changes, f)
 		}
 	}
+	return want, changes
+}
+
+// forwarding applies a snapshot's forwarding.
+func (r *resync) forwarding(reported []*fsmpb.Forward) {
+	d := r.current()
+	want, changes := forwardingChanges(d, reported)
 	if len(changes) == 0 || !r.editFeatures(d, func(d *fsmpb.Device) { d.Forwarding = want }) {
 		return
 	}
 	for _, f := range changes {
 		r.devices.EmitFeature(r.Switch, &fsmpb.FeatureChange{Type: fsmpb.EventType_FORWARDING, Device: d.Id, On: f.On, Forward: f, Reconstructed: true})
 	}
+}
+
+// inferService reconstructs the BackInService that a gap may hide, once a device takes part in a
+// call. No request returns a device's service state.
+func (src *Source) inferService(device string) {
+	d, _ := src.DeviceByID(src.Switch, device)
+	if !d.GetWasOut() {
+		return
+	}
+	src.devices.Edit(d, func(d *fsmpb.Device) { d.Service, d.WasOut = fsmpb.ServiceState_IN_SERVICE, false })
+	ch := &fsmpb.FeatureChange{Type: fsmpb.EventType_BACK_IN_SERVICE, Device: d.Id, Site: src.SiteAt(src.Switch, d.Id), Reconstructed: true}
+	src.Emit(&fsmpb.Record{Switch: src.Switch, Kind: &fsmpb.Record_Feature{Feature: ch}})
 }

@@ -10,7 +10,8 @@ import (
 // On a CSTA switch, a device's events have a gap whenever its monitor starts again without proof of
 // continuity, or the link reports a loss. Every gap takes the same course:
 //
-//  1. BeginGap sets Device.EventsLost, and makes the device and its call IDs unverified.
+//  1. BeginGap sets Device.EventsLost, and makes the device and its call IDs unverified. While the
+//     device has no monitor at all, MonitorEnded does.
 //  2. An event that does not follow from the device's earlier ones is preceded by those it needs.
 //  3. The device's snapshot supplies the rest.
 //  4. ReportGap emits messagesLost for the device.
@@ -25,8 +26,15 @@ func (src *Source) TracksGaps() bool {
 // HasClients reports whether a client has been receiving a device's events.
 func (src *Source) HasClients(d *fsmpb.Device) bool {
 	confirmed := func(m *fsmpb.Monitor) bool { return !m.Pending }
-	monitored := d.Compared || d.MonitoredEpoch != 0
+	monitored := d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.Refused
 	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && state.Any(src.MonitorsOn(d.Switch, ""), confirmed)
+}
+
+// MonitorEnded notes in d, which the caller owns, that its monitor at the switch is gone. The gap is
+// repaired when there is one again.
+func (src *Source) MonitorEnded(d *fsmpb.Device) {
+	d.EventsLost = src.TracksGaps() && src.HasClients(d)
+	d.MonitoredEpoch = 0
 }
 
 // BeginGap notes that events of a device may be missing before the present fact.
@@ -35,22 +43,37 @@ func (src *Source) BeginGap(device string) {
 	if !ok || !src.TracksGaps() || !src.HasClients(d) {
 		return
 	}
-	d = src.devices.Edit(d, func(d *fsmpb.Device) {
+	src.VoidUnobservedIDs(src.devices.Edit(d, func(d *fsmpb.Device) {
 		d.EventsLost, d.Gap, d.VerifiedEpoch, d.Tries = true, src.Relayed(d.Switch), 0, 0
-	})
+		if d.Service == fsmpb.ServiceState_SERVICE_OUT && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
+			d.Service, d.WasOut = fsmpb.ServiceState_SERVICE_UNKNOWN, true
+		}
+	}))
+}
+
+// VoidUnobservedIDs voids the switch's IDs of a device's calls, if no monitor would show their end.
+func (src *Source) VoidUnobservedIDs(d *fsmpb.Device) {
+	if !src.TracksGaps() {
+		return
+	}
 	for _, id := range d.Calls {
 		c, ok := src.Calls.Get(id)
-		if ok && !slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.Continuous(x.Device) }) {
+		if ok && !src.observed(c) {
 			src.calls.Edit(c, voidCallIDs)
 		}
 	}
 	src.calls.notify.Streams.GapBegan(d)
 }
 
-// Continuous reports whether a device's monitor would have shown the end of any of its calls.
-func (src *Source) Continuous(device string) bool {
+// HasNoGap reports whether a device's monitor would have shown the end of any of its calls.
+func (src *Source) HasNoGap(device string) bool {
 	d, ok := src.DeviceByID(src.Switch, device)
 	return ok && src.Reported(d) && !d.EventsLost
+}
+
+// observed reports whether some monitor would have shown the end of a call.
+func (src *Source) observed(c *fsmpb.Call) bool {
+	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.HasNoGap(x.Device) })
 }
 
 // voidCallIDs turns the switch's IDs of a call into hints: it may have ended, and another call may
@@ -76,45 +99,12 @@ func (src *Source) inGap(device string) bool {
 	return d.GetEventsLost()
 }
 
-// awaitsIdentity reports whether an event's call ID must be confirmed by a snapshot, although the
-// device has only one call that it can mean. The relay holds the event meanwhile, so that costs
-// clients nothing. No snapshot can confirm a call that the device has left.
-func (src *Source) awaitsIdentity(e *fsmpb.CallEvent) bool {
-	return src.Relayed(src.Switch) && src.inGap(e.Via) && !Clears(e.Type)
-}
-
-// reconstructLogOn emits the log-on or log-off that an agent event in a gap presupposes.
-func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb.Device {
-	if !d.EventsLost || src.DeviceID(src.Switch, e.Via) != d.Id || len(d.Owed) > 0 {
-		return d
+// beginGapIfUnidentified begins a gap for a device whose event the model cannot apply because its calls have no
+// IDs yet. The relay would hold that event instead.
+func (src *Source) beginGapIfUnidentified(device string) {
+	if src.TracksGaps() && !src.Relayed(src.Switch) && len(src.unidentifiedCalls(device)) > 0 && !src.inGap(device) {
+		src.BeginGap(device)
 	}
-	same := func(a *fsmpb.Agent) bool { return e.AgentId == "" || a.AgentId == "" || a.AgentId == e.AgentId }
-	sameGroup := func(a *fsmpb.Agent) bool { return same(a) && a.Group == e.Group }
-	ch := &fsmpb.AgentChange{Device: d.Id, AgentId: e.AgentId, Group: e.Group, Reconstructed: true}
-	agents := slices.Clone(d.Agents)
-	switch logsOn := e.Type == fsmpb.EventType_AGENT_LOGGED_ON; {
-	case logsOn && slices.ContainsFunc(agents, sameGroup):
-		ch.Type, agents = fsmpb.EventType_AGENT_LOGGED_OFF, slices.DeleteFunc(agents, sameGroup)
-	case !logsOn && !slices.ContainsFunc(agents, same) && len(agents) < maxAgents:
-		ch.Type, agents = fsmpb.EventType_AGENT_LOGGED_ON, append(agents, &fsmpb.Agent{AgentId: e.AgentId, Group: e.Group, LoggedOn: true})
-		slices.SortFunc(agents, byGroup)
-	default:
-		return d
-	}
-	d = src.devices.Edit(d, func(d *fsmpb.Device) { d.Agents = agents })
-	src.devices.emitAgent(src.Switch, ch)
-	d, _ = src.DeviceByID(src.Switch, d.Id) // the relay has noted the event
-	return d
-}
-
-// isLaterCall reports whether a snapshot's entry describes an earlier bearer of c's call ID: the
-// switch has reused the ID between two requests of the snapshot.
-func (r *resync) isLaterCall(c *fsmpb.Call, s *snapshotCall) bool {
-	older := func(x *fsmpb.Connection) bool { return !touchedSince(r.Source, x, r.began) }
-	if !r.TracksGaps() || len(c.Connections) == 0 || slices.ContainsFunc(c.Connections, older) || slices.ContainsFunc(c.Gone, older) {
-		return false
-	}
-	return state.ConnOf(c, r.device) == nil || state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id
 }
 
 // report emits messagesLost when the resync has ended a gap, or has given up on a device whose

@@ -121,10 +121,10 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 	case linked != 0:
 		return linked > 0
 	case state.BothKnown(c.Calling, e.Calling) && c.Calling.Id == e.Calling.Id:
-		return true
+		return !src.inGap(e.Via) || c.Merged || !differentDevices(c.Called, e.Called)
 	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
-	case src.awaitsIdentity(e):
+	case src.awaitsIdentity(c, e):
 		return false
 	}
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
@@ -158,15 +158,15 @@ func (src *Source) soleCandidate(dev string, e *fsmpb.CallEvent) *fsmpb.Call {
 	if src.Level < state.LevelHoldIdentifiesCall || e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED {
 		return nil
 	}
-	if e.Linkage == "" && src.awaitsIdentity(e) {
-		return nil
-	}
 	from := fsmpb.ConnectionState_HOLD
 	if e.Type == fsmpb.EventType_HELD {
 		from = fsmpb.ConnectionState_CONNECTED
 	}
 	list := src.unidentifiedCalls(dev)
 	if len(list) != 1 || state.ConnOf(list[0], dev).GetState() != from || matchLinkage(list[0], e.Linkage) < 0 {
+		return nil
+	}
+	if e.Linkage == "" && src.awaitsIdentity(list[0], e) {
 		return nil
 	}
 	return list[0]

@@ -132,8 +132,9 @@ func (r *resync) match(reported []*snapshotCall) []*fsmpb.Call {
 			}
 		}
 	}
+	r.countKeptIDs(reported, open)
 	for _, like := range r.criteria() {
-		for r.pair(reported, &open, like) {
+		for !r.awaitsKeptIDs(reported, open) && r.pair(reported, &open, like) {
 		}
 	}
 	compatible := r.criteria()[weakestCriterion]
@@ -252,7 +253,7 @@ const weakestCriterion = 6
 // last.
 func (r *resync) criteria() [weakestCriterion + 1]func(*snapshotCall, *fsmpb.Call) bool {
 	compatible := func(s *snapshotCall, c *fsmpb.Call) bool {
-		return matchLinkage(c, s.Linkage) >= 0 && r.matchFarParty(s, c) >= 0 && r.sameDirection(s, c)
+		return matchLinkage(c, s.Linkage) >= 0 && r.matchFarParty(s, c) >= 0 && r.sameDirection(s, c) && r.mayContinue(s, c)
 	}
 	named := func(s *snapshotCall, c *fsmpb.Call) bool { return s.hint != nil && s.hint.Id == c.Id }
 	return [...]func(*snapshotCall, *fsmpb.Call) bool{

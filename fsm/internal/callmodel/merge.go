@@ -123,7 +123,8 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 	}
 	if c, ok := j.Calls.Get(id); ok {
 		n, linked := findCallID(c.Names, j.Link.Name, name), j.Level >= state.LevelMergerByLinkage && matchLinkage(c, name) > 0
-		if n != nil && n.Epoch != j.NameEpoch() && state.ConnOf(c, j.controller) == nil && !linked {
+		doubtful := state.ConnOf(c, j.controller) == nil || j.inGap(j.e.Via) // and identifyOldCall has not confirmed it
+		if n != nil && n.Epoch != j.NameEpoch() && doubtful && !linked {
 			return nil
 		}
 		return c

@@ -54,7 +54,8 @@ func (j *merger) parties() {
 	}
 	// A list with fewer than two items implies nothing about the other parties.
 	for _, x := range j.before {
-		if items < 2 && x.Device != j.controller && renamed[x.Device] == "" {
+		target := j.Level >= state.LevelDroppedParties && state.IsParty(j.e.Other, x.Device) // the event itself says that it stays
+		if (items < 2 || target) && x.Device != j.controller && renamed[x.Device] == "" {
 			stay(x.Device, "", x.State)
 		}
 	}
@@ -184,28 +185,31 @@ func (j *merger) stateOf(i *fsmpb.ListItem, device, oldDevice string) (fsmpb.Con
 
 // clearUnlisted clears the watched parties that the event does not list. The event lists every
 // connection of the result (ECMA-269, Transferred and Conferenced), so they left during a gap, and
-// their clients need ConnectionCleared first. A list with fewer than two items implies nothing.
+// their clients need ConnectionCleared first. A list with fewer than two items drops only the
+// parties that it lists without a new connection.
 func (j *merger) clearUnlisted() {
 	named := map[string]bool{j.controller: true} // looked up, never ranged over
 	if state.IsDevice(j.e.Other) {
 		named[j.e.Other.Id] = true
 	}
-	items := 0
+	items, dropped := 0, make(map[string]bool)
 	for _, i := range j.e.Connections {
 		_, oldDevice, device := j.ends(i)
-		named[oldDevice] = true
 		if !becameNothing(i) {
 			items++
+		}
+		if j.Level >= state.LevelDroppedParties && (becameNothing(i) || i.GetHasState() && i.State == fsmpb.ConnectionState_NULL) {
+			dropped[cmp.Or(oldDevice, device)] = true
+			continue
+		}
+		if named[oldDevice] = true; !becameNothing(i) {
 			named[device] = true
 		}
-	}
-	if items < 2 {
-		return
 	}
 	for _, c := range j.old() {
 		var gone []string
 		for _, x := range c.Connections {
-			if !named[x.Device] && j.Watched(j.Switch, x.Device) {
+			if !named[x.Device] && (items >= 2 || dropped[x.Device]) && j.Watched(j.Switch, x.Device) {
 				gone = append(gone, x.Device)
 			}
 		}
@@ -215,6 +219,9 @@ func (j *merger) clearUnlisted() {
 		d := j.edit(c)
 		for _, device := range gone {
 			d.clearStuck(device)
+			if j.Level >= state.LevelDroppedParties && j.Relayed(j.Switch) { // its stream may get no event
+				j.devices.Recheck(state.DeviceKey(j.Switch, device))
+			}
 		}
 		d.put()
 	}

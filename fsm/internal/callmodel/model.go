@@ -5,7 +5,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Tables are the tables that the model changes. Of a switch it changes only Watched and Lingered.
+// Tables are the tables that the model changes. Of a switch it changes only Watched, Lingered and KeptIds.
 type Tables struct {
 	Calls      state.Writer[uint64, *fsmpb.Call]
 	Tombstones state.Writer[uint64, *fsmpb.Tombstone]
@@ -68,6 +68,9 @@ type Comparison struct {
 	Conflict  bool            // the snapshot could not settle everything
 	Ambiguous map[uint64]bool // the model's calls that match several of the snapshot's; never ranged over
 	Outdated  map[string]bool // the snapshot's call IDs that the switch has reused since; never ranged over
+	// Persists is set if the stream has no gap. It notes a difference in an object, which a fact
+	// changed last, and reports whether it has lasted long enough to be repaired.
+	Persists func(object string, epoch, ordinal uint64) bool
 }
 
 // FeatureReport names the features of a device whose state the switch has reported.

@@ -19,6 +19,7 @@ type resync struct {
 	device    string
 	began     uint64
 	outdated  map[string]bool // see Comparison
+	doubts    []*fsmpb.Doubt
 	conflict  bool            // this snapshot cannot settle everything
 	detailed  map[uint64]bool // calls whose parties the snapshot lists; never ranged over
 	ambiguous map[uint64]bool // calls that match several of the snapshot's; never ranged over
@@ -32,6 +33,12 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	src.audit = d.Audit
 	defer func() { src.audit = false }()
 	r := &resync{Source: src, device: d.Id, began: s.Began, detailed: make(map[uint64]bool), ambiguous: make(map[uint64]bool), outdated: make(map[string]bool)}
+	if s.CallsKnown {
+		defer r.storeDoubts()
+	}
+	if r.postpone(s) {
+		return
+	}
 	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
 	switch {
 	case featuresOnly:
@@ -43,11 +50,32 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 		// An event inside the span was deferred, and the snapshot may predate it.
 		r.conflict = true
 	default:
+		if len(s.Calls) > 0 {
+			src.inferService(d.Id)
+		}
 		r.compare(s.Calls)
 	}
+	believed := r.believesFeatures(s) // before the repair ends a gap
 	if !featuresOnly && src.Relayed(src.Switch) {
-		r.calls.notify.Streams.Repair(Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous, Outdated: r.outdated})
+		c := Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous, Outdated: r.outdated}
+		if r.streamIsComplete() {
+			c.Persists = r.persists
+		}
+		r.calls.notify.Streams.Repair(c)
 	}
+	if believed {
+		r.features(s)
+	}
+	switch {
+	case !featuresOnly:
+		r.conclude()
+	case r.conflict:
+		src.RequestSnapshots(d.Id)
+	}
+}
+
+// features applies a snapshot's agents and features.
+func (r *resync) features(s *fsmpb.DeviceSnapshot) {
 	if s.AgentsKnown {
 		r.agents(s.Agents)
 	}
@@ -59,12 +87,6 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	}
 	if !r.conflict {
 		r.calls.notify.Intents.FeaturesReported(r.current(), FeatureReport{Agents: s.AgentsKnown, DND: s.DndKnown, AllForwarding: s.ForwardingKnown})
-	}
-	switch {
-	case !featuresOnly:
-		r.conclude()
-	case r.conflict:
-		src.RequestSnapshots(d.Id)
 	}
 }
 
@@ -299,49 +321,6 @@ func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller boo
 // monitor and were not missed.
 func (r *resync) isFirstSnapshot() bool {
 	return r.Level >= state.LevelFirstSnapshot && !r.current().Compared
-}
-
-type Step struct {
-	Type fsmpb.EventType
-	To   fsmpb.ConnectionState
-}
-
-// LeftAndReturned reports whether a monitored device can change between two states only by leaving
-// the call, as before a recall.
-func LeftAndReturned(from, to fsmpb.ConnectionState) bool {
-	answered := from == fsmpb.ConnectionState_CONNECTED || from == fsmpb.ConnectionState_HOLD
-	return answered && (to == fsmpb.ConnectionState_ALERTING || to == fsmpb.ConnectionState_INITIATED)
-}
-
-// StepsBetween is the shortest legal sequence of events from one state to another.
-func StepsBetween(from, to fsmpb.ConnectionState, caller bool) []Step {
-	switch to {
-	case fsmpb.ConnectionState_INITIATED:
-		return []Step{{fsmpb.EventType_SERVICE_INITIATED, to}}
-	case fsmpb.ConnectionState_ALERTING:
-		return []Step{{fsmpb.EventType_DELIVERED, to}}
-	case fsmpb.ConnectionState_QUEUED_STATE:
-		return []Step{{fsmpb.EventType_QUEUED, to}}
-	case fsmpb.ConnectionState_FAIL:
-		return []Step{{fsmpb.EventType_FAILED, to}}
-	case fsmpb.ConnectionState_HOLD:
-		var list []Step
-		if from != fsmpb.ConnectionState_CONNECTED {
-			list = StepsBetween(from, fsmpb.ConnectionState_CONNECTED, caller)
-		}
-		return append(list, Step{fsmpb.EventType_HELD, to})
-	case fsmpb.ConnectionState_CONNECTED:
-		switch {
-		case from == fsmpb.ConnectionState_HOLD:
-			return []Step{{fsmpb.EventType_RETRIEVED, to}}
-		case from == fsmpb.ConnectionState_INITIATED, from == fsmpb.ConnectionState_NULL && caller:
-			return []Step{{fsmpb.EventType_ORIGINATED, to}}
-		case from == fsmpb.ConnectionState_NULL:
-			return append(StepsBetween(from, fsmpb.ConnectionState_ALERTING, caller), Step{fsmpb.EventType_ESTABLISHED, to})
-		}
-		return []Step{{fsmpb.EventType_ESTABLISHED, to}}
-	}
-	return nil
 }
 
 // conclude marks the device as verified, or leaves it for another try.

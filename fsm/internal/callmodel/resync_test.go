@@ -101,7 +101,7 @@ func TestSpan(t *testing.T) {
 	})
 	t.Run("after some tries", func(t *testing.T) {
 		r := fsmtest.NewRig(t, "A")
-		r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch = 0 })
+		r.Change("A", afterGap)
 		began := r.Ordinal
 		r.Say(`A: Delivered x/A calling=555`)
 		r.Seen()
@@ -115,10 +115,13 @@ func TestSpan(t *testing.T) {
 	})
 }
 
+// afterGap makes a device wait for a snapshot because events may have been lost.
+func afterGap(d *fsmpb.Device) { d.VerifiedEpoch, d.EventsLost = 0, fsmtest.AtHighest() }
+
 // A snapshot may be nothing but a refusal.
 func TestSnapshotError(t *testing.T) {
 	r := fsmtest.Connected(t)
-	r.Change("A", func(d *fsmpb.Device) { d.VerifiedEpoch = 0 })
+	r.Change("A", afterGap)
 	bad := func() {
 		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
 			Device: "A", Began: r.Ordinal, Error: "systemResourceAvailibility/resourceBusy"}}})
@@ -286,6 +289,7 @@ func TestTwoSimilarCalls(t *testing.T) {
 	})
 	t.Run("ambiguous", func(t *testing.T) {
 		r := twoCalls(t, "?", "?")
+		r.Change("Q", afterGap)
 		r.Snapshot("Q", 0, "p:queued", "q:queued")
 		r.Want("").WantVerified("Q", false).WantCalls("1 Q=queued; 2 Q=queued")
 		if fsmtest.Data(r.M).Counters.Ambiguous == 0 {

@@ -62,8 +62,8 @@ func (src *Source) PrivateEvent(e *fsmpb.PrivateEvent) {
 	src.devices.EmitDeviceRecord(&fsmpb.Record{Switch: src.Switch, Kind: &fsmpb.Record_Private{Private: event}})
 }
 
-// RequestSnapshots defers an event that cannot be applied to snapshots of the devices. Snapshots
-// that were requested before it settle nothing.
+// RequestSnapshots leaves the effect of an event that cannot be applied to snapshots of the devices.
+// Snapshots that were requested before it settle nothing.
 func (src *Source) RequestSnapshots(devices ...string) {
 	for _, id := range devices {
 		if d, ok := src.DeviceByID(src.Switch, id); ok {

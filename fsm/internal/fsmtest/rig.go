@@ -86,7 +86,7 @@ func (r *Rig) Claim(link string) {
 	}
 	r.Link, r.Epoch, r.Ordinal = link, res[0].ID, 0
 	for _, d := range slices.Collect(Live(r.M).Devices("pbx")) {
-		r.Change(d.Id, func(d *fsmpb.Device) { d.MonitoredEpoch = r.Epoch })
+		r.Change(d.Id, func(d *fsmpb.Device) { d.MonitoredEpoch, d.VerifiedEpoch = r.Epoch, 0 })
 	}
 }
 

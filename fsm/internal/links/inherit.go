@@ -26,11 +26,16 @@ func (t *Links) Inherit(src *callmodel.Source, h *fsmpb.Inheritance) {
 	if Inherits(h, src.Ordinal) && h.GetMonitorEpoch() < src.Epoch && h.GetNameEpoch() < src.Epoch {
 		for _, id := range h.GetExcept() {
 			if d, ok := t.DeviceByID(src.Switch, id); ok && d.MonitoredEpoch == h.MonitorEpoch {
-				t.devices.Edit(d, func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+				t.devices.Edit(d, src.MonitorEnded)
 			}
 		}
 		t.switchTable.Edit(t.Switches.At(src.Switch), func(s *fsmpb.Switch) { s.MonitorEpoch, s.NameEpoch = h.GetMonitorEpoch(), h.GetNameEpoch() })
 		src.Inherited = h.GetNameEpoch()
+		for _, id := range h.GetExcept() {
+			if d, ok := t.DeviceByID(src.Switch, id); ok {
+				src.VoidUnobservedIDs(d)
+			}
+		}
 		for _, m := range t.PendingMonitors(src.Switch) {
 			if d, ok := t.DeviceByID(src.Switch, m.Device); ok {
 				t.monitors.AnswerPending(d, false)

@@ -54,6 +54,9 @@ func New(txn *state.Txn, w Tables, d Deps) *Links {
 	}
 }
 
+// reconnectMS is how long a switch may be without a link in a mere failover.
+const reconnectMS = state.Second
+
 // Claim starts a new epoch of a link for the leader of a term. Facts of earlier epochs are refused
 // from now on, and all of the switch's devices are unverified. Result.ID is the epoch.
 func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
@@ -83,6 +86,7 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	}
 	l = t.table.Edit(t.SetUp(l, true, ""), func(l *fsmpb.Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
 	s = proto.CloneOf(s)
+	s.Interrupted, s.KeptIds = t.Level >= state.LevelContinuity && s.Epoch != 0 && !s.LinkUp && t.TimeMS-s.SinceMs > reconnectMS, 0
 	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
 	s.MonitorEpoch, s.NameEpoch = 0, 0
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
@@ -206,7 +210,8 @@ func (t *Links) SystemStatus(src *callmodel.Source, status string) {
 	s = proto.CloneOf(s)
 	s.LinkStatus = status
 	if status == state.StatusEnabled || status == state.StatusDisabled {
-		t.monitorsLost(src.Switch)
+		s.Interrupted = src.TracksGaps()
+		t.monitorsLost(src)
 	}
 	// The end of an overload is forwarded in the switch's own words, even if it is reported twice.
 	lifted := was == state.StatusOverloadRelieved && status == state.StatusNormal || status == state.StatusOverloadRelieved
@@ -223,10 +228,15 @@ func (t *Links) SystemStatus(src *callmodel.Source, status string) {
 }
 
 // monitorsLost marks the link's monitors as gone, as "enabled" after a restart and "disabled" imply.
-func (t *Links) monitorsLost(sw string) {
+func (t *Links) monitorsLost(src *callmodel.Source) {
+	sw := src.Switch
 	t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return d.MonitoredEpoch != 0 }, func(d *fsmpb.Device) {
-		d.MonitoredEpoch, d.VerifiedEpoch, d.Tries = 0, 0, 0
+		src.MonitorEnded(d)
+		d.VerifiedEpoch, d.Tries = 0, 0
 	})
+	for _, d := range slices.Collect(t.DevicesOf(sw)) {
+		src.VoidUnobservedIDs(d)
+	}
 	t.unverifyCalls(sw)
 }
 
@@ -235,7 +245,7 @@ func (t *Links) monitorsLost(sw string) {
 func (t *Links) eventsLost(src *callmodel.Source) {
 	sw := src.Switch
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {
-		if src.TracksGaps() && t.Reported(d) {
+		if t.Reported(d) {
 			src.BeginGap(d.Id)
 		}
 	}

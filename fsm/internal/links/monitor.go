@@ -20,11 +20,21 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		d = &fsmpb.Device{Switch: l.Switch, Id: id, Calls: t.CallsWith(l.Switch, id)}
 	}
 	if m.Unanswered && t.Level >= state.LevelUnansweredMonitor {
+		if src.TracksGaps() && d.Silent == 0 && src.HasClients(d) { // no repair is in sight
+			t.EmitStatus(t.Switches.At(d.Switch), state.StatusMessagesLost, "the switch did not answer for the monitor of device "+d.Id, d.Id)
+		}
 		t.monitorUnanswered(d)
 		return
 	}
 	if m.Up {
-		resumes := !t.Reported(d) && (!m.Stood || m.Incomplete) && src.HasClients(d)
+		unproven := !t.Reported(d) && (!m.Stood || m.Incomplete) && src.TracksGaps()
+		resumes := unproven && src.HasClients(d)
+		if unproven {
+			d.VerifiedEpoch = 0
+		}
+		if !t.Reported(d) {
+			d.EventsLost = false // BeginGap sets it again
+		}
 		if !t.relay.MonitorStarted(d, m) {
 			return
 		}
@@ -44,19 +54,21 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		t.monitors.AnswerPending(d, false)
 		return
 	}
-	hadClients, wasRefused := src.TracksGaps() && src.HasClients(d), d.Refused
-	d.MonitoredEpoch, d.VerifiedEpoch, d.Compared, d.ReleaseMs, d.EventsLost = 0, 0, false, 0, hadClients
+	wasRefused := d.Refused
+	src.MonitorEnded(d)
+	d.VerifiedEpoch, d.Compared, d.ReleaseMs = 0, false, 0
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id))
 	refused := m.Category != "" && !m.Ended
 	if refused {
 		d.Refused, d.RefusedEpoch = true, epoch
 	}
 	t.devices.Put(d)
+	src.VoidUnobservedIDs(d)
+	if refused && d.EventsLost && !wasRefused { // no repair is in sight
+		src.ReportGap(d, "the switch refused the monitor of device "+d.Id)
+	}
 	if refused {
 		t.monitors.RejectPending(d, m.Category, m.Value)
-	}
-	if refused && hadClients && !wasRefused { // no repair is in sight
-		src.ReportGap(d, "the switch refused the monitor of device "+d.Id)
 	}
 	t.devices.CleanUp(d.Switch, d.Id)
 }

@@ -41,6 +41,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Sites.UpdateService(c.Key)
 	case fsmpb.DeadlineKind_ISLAND:
 		t.Islands.Import(c.Key)
+	case fsmpb.DeadlineKind_RECHECK:
+		t.Devices.Recheck(c.Key)
 	case fsmpb.DeadlineKind_STREAM:
 		t.Relay.ResyncDue(c.Key)
 	case fsmpb.DeadlineKind_COMPARISON:

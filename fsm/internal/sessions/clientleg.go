@@ -21,11 +21,11 @@ const (
 )
 
 // clientLeg decides from where a monitor is replayed to its session's next attachment, and whether
-// that replay is complete. floor is the feed's.
-func clientLeg(s *fsmpb.Session, m *fsmpb.Monitor, floor state.Position) (from state.Position, verdict continuity) {
+// that replay is complete. behind, if not nil, is the latest start; floor is the feed's.
+func clientLeg(s *fsmpb.Session, m *fsmpb.Monitor, behind *fsmpb.Position, floor state.Position) (from state.Position, verdict continuity) {
 	from, proven := monitorReadUpTo(s, m)
-	if behind := state.PositionOf(s.Behind); s.Behind != nil && behind.Before(from) {
-		from = behind
+	if behind != nil && state.PositionOf(behind).Before(from) {
+		from = state.PositionOf(behind)
 	}
 	switch {
 	case s.SnapshotResume || from.Before(floor):

@@ -31,7 +31,7 @@ func TestClientLeg(t *testing.T) {
 	} {
 		s, m := &fsmpb.Session{Confirmed: at(40), Delivered: at(50)}, &fsmpb.Monitor{Claimed: true, ResumeFrom: at(20), Started: at(30)}
 		test.change(s, m)
-		if from, verdict := clientLeg(s, m, state.Position{Index: 10}); from.Index != test.from || verdict != test.verdict {
+		if from, verdict := clientLeg(s, m, s.Behind, state.Position{Index: 10}); from.Index != test.from || verdict != test.verdict {
 			t.Errorf("%s: from %d with verdict %d, want %d with %d", name, from.Index, verdict, test.from, test.verdict)
 		}
 	}

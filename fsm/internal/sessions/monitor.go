@@ -156,7 +156,7 @@ func (t *Monitors) unclaimed(m *fsmpb.Monitor) (*fsmpb.Monitor, bool) {
 // claim gives an unclaimed monitor to the session's present attachment. After the response, the
 // connection replays the feed from resume_from to the response's position.
 func (t *Monitors) claim(a state.Requester, m *fsmpb.Monitor, filter uint64) state.Result {
-	from, verdict := clientLeg(a.Session, m, t.Feed.Floor())
+	from, verdict := clientLeg(a.Session, m, nil, t.Feed.Floor())
 	started := &fsmpb.MonitorStarted{Xref: m.Xref, Resumed: true, Existing: true, Unproven: verdict == unproven}
 	if verdict == broken && a.Session.SnapshotResume {
 		from, started.GapLost = t.Feed.Last(), t.Level >= state.LevelConfirmed

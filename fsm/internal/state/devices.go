@@ -101,3 +101,9 @@ func (s *Data) Watched(sw, device string) bool {
 func (s *Data) External(sw, device string) bool {
 	return s.Devices.At(DeviceKey(sw, device)) == nil
 }
+
+// StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it, in
+// this epoch or an earlier one.
+func (s *Data) StillVerified(d *fsmpb.Device) bool {
+	return s.Level >= LevelContinuity && d.GetVerifiedEpoch() != 0 && s.Reported(d) && SpeaksCSTA(s.Switches.At(d.Switch))
+}

@@ -92,6 +92,9 @@ const (
 	// a new connection proves that they continued.
 	LevelContinuity = 12
 
+	// LevelDroppedParties: a monitored party that a merger's list drops receives ConnectionCleared.
+	LevelDroppedParties = 12
+
 	// LevelTokenSecrets: a token is bound to the cluster secret under which it was created.
 	LevelTokenSecrets = 12
 )

@@ -109,18 +109,25 @@ func (t *Relay) idOf(name string, unwatched bool) uint64 {
 // has it as its subject.
 func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	src := t.src
-	bearer := t.CallFor(src.Link.Name, name)
+	bearer, c := t.CallFor(src.Link.Name, name), t.byCallID(name)
+	if src.TracksGaps() && !t.current(c) { // an ID from before a gap may mean any call
+		if !src.CallIDCurrent(bearer, name) {
+			bearer = 0
+		}
+		if (bearer == 0 || bearer != c.GetModel()) && !t.followed(c) && !t.foundAgain(c, t.Calls.At(bearer)) {
+			c = nil
+		}
+	}
 	model := bearer
 	if model == 0 {
 		model = t.calls.ByLinkage(src.Switch, e.GetLinkage()).GetId()
 	}
-	c := t.byCallID(name)
 	switch same := t.RelayedCalls.At(model); {
-	case c != nil && (model == 0 || model == c.Model), c != nil && t.current(c) && !t.reused(c, model, e):
+	case c != nil && (model == 0 || model == c.Model || t.foundAgain(c, t.Calls.At(model))), c != nil && t.current(c) && !t.reused(c, model, e):
 		return t.bind(c, name, model)
 	case model != 0 && same == nil:
 		return t.bind(&fsmpb.RelayedCall{Id: model, Switch: src.Switch}, name, model)
-	case same.GetName() != nil && !t.current(same):
+	case (same.GetName() != nil || src.TracksGaps() && state.Ongoing(same)) && !t.current(same): // another call may have taken its old ID
 		return t.bind(same, name, model)
 	case bearer != 0 && t.Calls.At(bearer) == nil && !callmodel.Clears(e.GetType()):
 		id := src.StartEmptyCall(name)
@@ -130,6 +137,24 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	return t.bind(&fsmpb.RelayedCall{Id: t.Counters.Call, Switch: src.Switch}, name, model)
 }
 
+// followed reports whether a call has no monitored party, and is kept for a monitor or a response
+// that named it. No snapshot will confirm its ID.
+func (t *Relay) followed(c *fsmpb.RelayedCall) bool {
+	return c != nil && !state.Ongoing(c) && c.KeepMs > t.TimeMS+lagMS && !t.Switches.At(c.Switch).GetInterrupted()
+}
+
+// foundAgain reports whether a snapshot has given the model a call that only the streams had before a gap.
+func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
+	if !t.src.TracksGaps() || !state.Ongoing(c) || c.Model != 0 || model == nil {
+		return false
+	}
+	if linked := callmodel.CompareLinkage(c.Linkage, model.Linkage); linked != 0 {
+		return linked > 0
+	}
+	stays := func(p *fsmpb.RelayedPart) bool { return state.Present(p) && state.ConnOf(model, p.Device) != nil }
+	return slices.ContainsFunc(c.Parts, stays) && !t.Switches.At(c.Switch).GetInterrupted()
+}
+
 // ReservedID gives the model the ID under which clients already know a call that is new to it,
 // so that operators and all clients see one ID. It returns 0 if there is none.
 func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
@@ -137,17 +162,29 @@ func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
 		return 0
 	}
 	c := t.BindingFor(src.Link.Name, name)
-	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() {
+	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() || src.TracksGaps() && endedUnmodelled(c) {
 		return 0
 	}
 	t.edit(c, func(c *fsmpb.RelayedCall) { c.Model = c.Id })
 	return c.Id
 }
 
+// endedUnmodelled reports whether streams have carried a call to its end that the model never had.
+func endedUnmodelled(c *fsmpb.RelayedCall) bool {
+	return c.Model == 0 && len(c.Parts) > 0 && !state.Ongoing(c)
+}
+
 // reused reports whether the model takes an event for a new call under an ended call's ID. A call
 // that returns, or a monitor that lags, keeps the binding.
 func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) bool {
-	if e == nil || c.Model == 0 || state.Ongoing(c) || t.Calls.At(model) == nil {
+	unobserved := t.src.TracksGaps() && c.Model != 0 && !t.observed(c)
+	if state.Ongoing(c) && !unobserved || t.Calls.At(model) == nil {
+		return false
+	}
+	if t.src.TracksGaps() && (endedUnmodelled(c) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
+		return true
+	}
+	if e == nil || c.Model == 0 {
 		return false
 	}
 	if linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); linked != 0 {
@@ -206,10 +243,10 @@ func SwitchCallID(s *state.Data, sw string, id uint64) (name string, known bool)
 	now := s.Switches.At(sw)
 	c, bound := s.RelayedCalls.Get(id)
 	if bound {
-		if c.Switch != sw || c.Name == nil {
+		if c.Switch != sw || c.Name == nil && (s.Level < state.LevelContinuity || !state.Ongoing(c)) {
 			return "", false
 		}
-		if c.Name.Epoch == state.NameEpoch(now) {
+		if c.Name != nil && c.Name.Epoch == state.NameEpoch(now) {
 			return c.Name.Call, true
 		}
 		id = c.Model
@@ -221,7 +258,7 @@ func SwitchCallID(s *state.Data, sw string, id uint64) (name string, known bool)
 		}
 	}
 	unmonitored := bound && !state.Ongoing(c) && len(model.GetConnections()) == 0
-	if unmonitored && c.KeepMs > s.TimeMS+lagMS && c.Name.Link == now.GetLink() {
+	if unmonitored && c.KeepMs > s.TimeMS+lagMS && c.Name.Link == now.GetLink() && !now.GetInterrupted() {
 		return c.Name.Call, true // no monitored party, so no snapshot will confirm it
 	}
 	return "", state.Ongoing(c) || live && model.Switch == sw

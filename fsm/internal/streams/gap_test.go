@@ -133,7 +133,7 @@ func TestEventAfterAGapIsPrecededByWhatItNeeds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newGapRig(t, c.before).reclaim(nil)
-			r.Copies(c.after)
+			r.Copies(c.after).Pass(state.Second) // no snapshot comes
 			r.want(c.want...)
 		})
 	}

@@ -15,26 +15,19 @@ import (
 // GapBegan marks the calls of a device whose events have a gap, and voids the switch's IDs of those
 // that no other stream has followed.
 func (t *Relay) GapBegan(d *fsmpb.Device) {
-	followed := func(p *fsmpb.RelayedPart) bool { return state.Present(p) && t.src.Continuous(p.Device) }
 	for _, c := range t.callsOf(d) {
 		t.edit(c, func(c *fsmpb.RelayedCall) {
 			editPart(c, d.Id).AfterGap = true
-			if c.Name != nil && !slices.ContainsFunc(c.Parts, followed) {
+			if c.Name != nil && !t.observed(c) {
 				c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call}
 			}
 		})
 	}
 }
 
-// isForeign reports whether an event's call ID is only known from before a gap, for a call of
-// other devices. The call may have moved here, or the switch may have reused the ID.
-func (t *Relay) isForeign(f *fsmpb.Fact) bool {
-	id := f.GetCall().GetSubject().GetCall()
-	if id == "" || !t.src.TracksGaps() {
-		return false
-	}
-	c := t.byCallID(id)
-	return state.Ongoing(c) && !t.knows(id) && !state.Present(state.PartIn(c, t.via))
+// observed reports whether a stream would have carried the end of a call.
+func (t *Relay) observed(c *fsmpb.RelayedCall) bool {
+	return slices.ContainsFunc(c.Parts, func(p *fsmpb.RelayedPart) bool { return state.Present(p) && t.src.HasNoGap(p.Device) })
 }
 
 // precede reconstructs what the stream of d lacks before an event that moves subject to a state. It
@@ -56,7 +49,9 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 		x.moveOwn(c, details, precondition(e.Type, p.State))
 		return true
 	}
-	if own := ownState(p, e, to); own != fsmpb.ConnectionState_NULL && !callmodel.LeftAndReturned(p.State, own) {
+	// Another party's exit shows only that the device is in a call that the stream has never had.
+	informs := !callmodel.Clears(e.Type) || d.EventsLost && state.PartIn(c, d.Id) == nil
+	if own := ownState(p, e, to); informs && own != fsmpb.ConnectionState_NULL && !callmodel.LeftAndReturned(p.State, own) {
 		x.moveOwn(c, details, own)
 	}
 	if p = state.PartIn(t.RelayedCalls.At(c.Id), d.Id); !state.Present(p) || !state.ValidName(subject) {

@@ -2,6 +2,7 @@ package streams
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -79,6 +80,7 @@ func (t *Relay) Receive(f *fsmpb.Fact) (subject string) {
 	on := t.Relayed(t.src.Switch)
 	t.relaying = on && f.Verbatim != nil
 	if e := f.GetCall(); on && e != nil {
+		t.releaseBeforeReuse(e)
 		return t.src.SubjectOf(e)
 	}
 	return ""
@@ -139,7 +141,7 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 		d, _ = t.DeviceByID(src.Switch, t.via)
 	}
 	unidentified := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
-	if len(d.HeldEvents) > 0 || unidentified || d.EventsLost && t.isForeign(f) {
+	if len(d.HeldEvents) > 0 || unidentified || t.awaitsSnapshot(d, f) {
 		t.hold(d, f)
 	} else if t.carry(d, f, subject) {
 		t.deliver(f)
@@ -276,4 +278,32 @@ func (t *Relay) AgentChanged(sw string, ch *fsmpb.AgentChange) {
 	t.devices.Edit(d, func(d *fsmpb.Device) {
 		d.Owed = append(slices.Clone(d.Owed[max(len(d.Owed)-maxOwed+1, 0):]), owed)
 	})
+}
+
+// returnToModel prepares the clients for the model's events: it ends the calls that the model
+// does not have under the same ID, and announces those that it has under another one.
+func (t *Relay) returnToModel(sw string) {
+	for _, d := range slices.Collect(Holding(t.Data, sw)) {
+		t.release(d, true)
+	}
+	for _, c := range state.OfSwitch(t.RelayedCalls.Values(), sw) {
+		for _, p := range c.Parts {
+			if !state.Present(p) || c.Model == c.Id && (state.ConnOf(t.Calls.At(c.Id), p.Device) != nil || t.calls.LeftRecently(t.goneFrom(c.Id, p.Device))) {
+				continue
+			}
+			t.clear(c, p)
+			m := t.Calls.At(c.Model)
+			for _, e := range callmodel.StepsBetween(fsmpb.ConnectionState_NULL, state.ConnOf(m, p.Device).GetState(), state.IsParty(m.GetCalling(), p.Device)) {
+				t.synthesise(c, p.Device, &fsmpb.CallChange{
+					Type: e.Type, Call: m.Id, Device: p.Device, State: e.To, Cause: callmodel.CauseOf(e.Type), Calling: callmodel.CallingOf(m), Called: m.Called, Reconstructed: true,
+				})
+			}
+		}
+	}
+	t.Discard(sw)
+}
+
+// goneFrom is a device's former connection in the model's call, live or retired.
+func (t *Relay) goneFrom(call uint64, device string) *fsmpb.Connection {
+	return cmp.Or(state.ConnIn(t.Calls.At(call).GetGone(), device), state.ConnIn(t.Tombstones.At(call).GetGone(), device))
 }

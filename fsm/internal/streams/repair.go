@@ -2,7 +2,6 @@ package streams
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -10,84 +9,6 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
 )
-
-// After a failover the switch may use call IDs that only a snapshot can match with the calls
-// that clients know. A device's events wait for it, in order and within these limits.
-const (
-	holdMS  = 3 * state.Second
-	maxHeld = 64
-)
-
-// hold keeps the present fact's event back.
-func (t *Relay) hold(d *fsmpb.Device, f *fsmpb.Fact) {
-	d = t.devices.Edit(d, func(d *fsmpb.Device) { d.HeldEvents = append(slices.Clone(d.HeldEvents), proto.CloneOf(f)) })
-	t.resyncWithin(d, holdMS)
-	if t.release(d, len(d.HeldEvents) >= maxHeld) {
-		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, state.DeviceKey(d.Switch, d.Id))
-	}
-}
-
-// release delivers a device's held events as far as their calls are identified, or all of them.
-// It reports whether none is left.
-func (t *Relay) release(d *fsmpb.Device, all bool) bool {
-	held, outer := d.HeldEvents, t.message
-	for ; len(held) > 0; held = held[1:] {
-		f := held[0]
-		link := cmp.Or(t.Links.At(f.Link), &fsmpb.Link{Name: f.Link})
-		src := t.calls.Source(d.Switch, link, f.Epoch, f.Ordinal)
-		t.message = message{src: &src, verbatim: f.Verbatim, via: d.Id}
-		if !t.identified(f) {
-			if !all {
-				break
-			}
-			t.bindEndedCall(d, f.GetCall())
-		}
-		if omitted := d.EventsLost && t.isForeign(f); !omitted && t.carry(d, f, t.src.SubjectOf(f.GetCall())) {
-			t.deliver(f)
-		}
-	}
-	t.message = outer
-	if len(held) < len(d.HeldEvents) {
-		t.devices.Edit(t.Devices.At(state.DeviceKey(d.Switch, d.Id)), func(d *fsmpb.Device) { d.HeldEvents = held })
-	}
-	return len(held) == 0
-}
-
-// bindEndedCall identifies the call of an event that no snapshot explained, because the call had ended
-// by then: it is the device's only call that the model has lost too.
-func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
-	lost := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool {
-		return t.current(c) || state.ConnOf(t.Calls.At(c.Model), d.Id) != nil || callmodel.CompareLinkage(c.Linkage, e.Linkage) < 0
-	})
-	if name := e.GetSubject().GetCall(); len(lost) == 1 && !callmodel.CanStartCall(e.Type) && state.ValidName(name) && !t.knows(name) {
-		t.bind(lost[0], name, 0)
-	}
-}
-
-// resyncWithin schedules a device's resync, unless one is due earlier.
-func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
-	key := state.DeviceKey(d.Switch, d.Id)
-	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
-		t.SetDeadline(fsmpb.DeadlineKind_STREAM, key, t.TimeMS+ms)
-	}
-}
-
-func (t *Relay) ResyncDue(key string) {
-	if d, ok := t.Devices.Get(key); ok && t.Relayed(d.Switch) {
-		t.release(t.devices.Edit(d, callmodel.MarkForResync), true)
-	}
-}
-
-// Holding yields the devices of a switch whose events wait for a snapshot.
-func Holding(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
-	return func(yield func(*fsmpb.Device) bool) {
-		for _, due := range state.RowsUnder(&s.Deadlines, state.DeadlineKey(fsmpb.DeadlineKind_STREAM, sw+state.Sep)) {
-			if d := s.Devices.At(due.Key); len(d.GetHeldEvents()) > 0 && !yield(d) {
-				return
-			}
-		}
-	}
-}
 
 // retiredFirst puts the calls that a transfer or conference retired before the others: its event
 // may also explain why the device has left the call that survived.
@@ -99,13 +20,15 @@ func retiredFirst(calls []*fsmpb.RelayedCall) []*fsmpb.RelayedCall {
 // repair is the repair of one device's stream.
 type repair struct {
 	*Relay
-	d     *fsmpb.Device
-	began uint64 // of the snapshot
+	d        *fsmpb.Device
+	began    uint64                                          // of the snapshot
+	persists func(object string, epoch, ordinal uint64) bool // see Comparison
 }
 
 // comparable reports whether the snapshot can be compared with the stream's view of a call. It
 // cannot if the stream carried an event of the call after the snapshot was requested, or if that
-// event may be on its way: the stream has no known gap, and another one is ahead.
+// event may be on its way: the stream has no known gap, and the difference is recent. Below
+// LevelContinuity, it is recent while another stream is ahead.
 func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 	p := state.PartIn(c, x.d.Id)
 	if p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began {
@@ -113,6 +36,9 @@ func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 			x.resyncWithin(x.d, confirmMS)
 		}
 		return false
+	}
+	if x.persists != nil {
+		return x.persists(state.Decimal(c.Id), p.GetEpoch(), p.GetOrdinal())
 	}
 	ahead := func(o *fsmpb.RelayedPart) bool {
 		otherEvent := p == nil || o.Type != fsmpb.EventType_DIVERTED && (o.Type != p.Type || o.Subject != p.Subject)
@@ -131,7 +57,7 @@ func (x repair) clearAbsent(c *fsmpb.RelayedCall, told map[uint64]*fsmpb.Snapsho
 	p, m := state.PartIn(c, x.d.Id), c.Merger
 	now, leaves := told[m.GetResultCall()], m.GetDevice() == p.GetDevice() && m.GetType() == fsmpb.EventType_TRANSFERRED
 	switch {
-	case !state.Present(p): // the merger of its other call took it along
+	case !state.Present(p): // already ended by the merger of its other call
 	case m == nil || now == nil && !leaves || x.carried(m):
 		x.clear(c, p)
 	default:
@@ -188,7 +114,8 @@ func (x repair) set(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedPart)) *fsmp
 // compared only after a gap, since switches differ in which of their events they send.
 func (x repair) reconcile(c *fsmpb.RelayedCall, s *fsmpb.SnapshotCall, sure bool) {
 	own, p, model := x.d.Id, state.PartIn(c, x.d.Id), x.Calls.At(c.Model)
-	others := sure && model != nil && (x.d.Gap || p.GetAfterGap() || !state.Present(p))
+	sure = sure && (s.Detailed || !x.d.EventsLost) // otherwise the model may know less than the stream
+	others := sure && model != nil && (x.d.Gap || p.GetAfterGap() && x.d.EventsLost || !state.Present(p))
 	if s.State == fsmpb.ConnectionState_STATE_UNKNOWN || s.State == p.GetState() && !others || !x.comparable(c) {
 		return
 	}
@@ -339,34 +266,6 @@ func (t *Relay) Abandon(c *fsmpb.RelayedCall) {
 	t.edit(t.RelayedCalls.At(c.Id), func(c *fsmpb.RelayedCall) { c.Name = nil })
 }
 
-// returnToModel prepares the clients for the model's events: it ends the calls that the model
-// does not have under the same ID, and announces those that it has under another one.
-func (t *Relay) returnToModel(sw string) {
-	for _, d := range slices.Collect(Holding(t.Data, sw)) {
-		t.release(d, true)
-	}
-	for _, c := range state.OfSwitch(t.RelayedCalls.Values(), sw) {
-		for _, p := range c.Parts {
-			if !state.Present(p) || c.Model == c.Id && (state.ConnOf(t.Calls.At(c.Id), p.Device) != nil || t.calls.LeftRecently(t.goneFrom(c.Id, p.Device))) {
-				continue
-			}
-			t.clear(c, p)
-			m := t.Calls.At(c.Model)
-			for _, e := range callmodel.StepsBetween(fsmpb.ConnectionState_NULL, state.ConnOf(m, p.Device).GetState(), state.IsParty(m.GetCalling(), p.Device)) {
-				t.synthesise(c, p.Device, &fsmpb.CallChange{
-					Type: e.Type, Call: m.Id, Device: p.Device, State: e.To, Cause: callmodel.CauseOf(e.Type), Calling: callmodel.CallingOf(m), Called: m.Called, Reconstructed: true,
-				})
-			}
-		}
-	}
-	t.Discard(sw)
-}
-
-// goneFrom is a device's former connection in the model's call, live or retired.
-func (t *Relay) goneFrom(call uint64, device string) *fsmpb.Connection {
-	return cmp.Or(state.ConnIn(t.Calls.At(call).GetGone(), device), state.ConnIn(t.Tombstones.At(call).GetGone(), device))
-}
-
 // Repair compares a device's stream with a snapshot that the model has just applied, and synthesises
 // the events that the stream lacks.
 func (t *Relay) Repair(r callmodel.Comparison) {
@@ -377,12 +276,12 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 		if !t.release(d, final) {
 			return
 		}
-		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, state.DeviceKey(d.Switch, d.Id))
+		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, key)
 	}
 	if !s.UnknownDevice && (!s.CallsKnown || s.Error != "") {
 		return
 	}
-	x := repair{Relay: t, d: t.Devices.At(key), began: s.Began}
+	x := repair{Relay: t, d: t.Devices.At(key), began: s.Began, persists: r.Persists}
 	var there []uint64
 	told := make(map[uint64]*fsmpb.SnapshotCall) // only looked up
 	ambiguous := false
@@ -400,7 +299,7 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 	for _, c := range retiredFirst(t.callsOf(d)) {
 		c = t.RelayedCalls.At(c.Id)
 		identifiable := t.current(c) || !r.Ambiguous[c.Model] && (!ambiguous || final)
-		if told[c.Id] == nil && identifiable && x.comparable(c) {
+		if told[c.Id] == nil && identifiable && !r.Outdated[c.Name.GetCall()] && x.comparable(c) {
 			x.clearAbsent(c, told)
 		}
 	}

@@ -102,7 +102,7 @@ func (t *Relay) carry(d *fsmpb.Device, f *fsmpb.Fact, subject string) bool {
 	if !state.ValidName(e.GetSubject().GetCall()) {
 		return true
 	}
-	if e.Type == fsmpb.EventType_TRANSFERRED || e.Type == fsmpb.EventType_CONFERENCED {
+	if callmodel.IsMerger(e.Type) {
 		t.carryMerger(d, e, subject)
 		return true
 	}

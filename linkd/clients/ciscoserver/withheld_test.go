@@ -53,6 +53,7 @@ func TestDesktopSeesAMonitoredCallerUnlessItIsWithheld(t *testing.T) {
 				check("ringing", desk, "BEGIN_CALL 1 1001", "DELIVERED 1 1001")
 				time.Sleep(time.Second)
 				desk.close()
+				synctest.Wait() // an open that overtakes the close would be sent messagesLost
 				late := n.dial(20)
 				late.open(control)
 				check("opened while it rings", late, "BEGIN_CALL 1 1001", "DELIVERED 1 1001 snapshot")

@@ -56,7 +56,7 @@ func TestOneMessagesLostFollowsTheRepairOfAClientsDevices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000", "1001", "1002")
 		n := start(t, cl, Options{})
-		affected, other := n.client(4), n.client(4)
+		affected, other := n.client(4), n.clientAt(tserver2, 4)
 		n.monitored(affected, "1000")
 		n.monitored(affected, "1001")
 		n.monitored(other, "1002")

@@ -60,12 +60,12 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 	if len(b.streams) == 0 {
 		return h, nil, events
 	}
-	if b.callIDs().equal {
-		h.NameEpoch = b.stamps.names
-	}
 	b.compareMonitors(v, differ)
 	if b.stamps.monitors == 0 || len(differ) > MaxExcept {
 		return h, b.monitorFacts(slices.Sorted(maps.Keys(b.streams))), events
+	}
+	if b.callIDs().equal { // the state voids those of the exceptions' calls
+		h.NameEpoch = b.stamps.names
 	}
 	h.MonitorEpoch, h.Except = b.stamps.monitors, slices.Sorted(maps.Keys(differ))
 	return h, b.monitorFacts(h.Except), events

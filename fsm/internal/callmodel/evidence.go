@@ -1,0 +1,124 @@
+package callmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// An equal call ID proves nothing after a gap, because switches restart and reuse IDs. This file
+// decides what other evidence identifies a call.
+//
+// Some switches' snapshots have only call IDs and states. After a gap, a call under another ID is
+// then either a new one, or an old one on a switch that numbers calls per association. A wrong
+// match gives one caller another's data, so it is guessed only after a mere failover, and only if
+// the other calls have not kept their IDs.
+
+// keptIDsProof is how many calls must have kept their IDs to rule out a coincidence.
+const keptIDsProof = 3
+
+// mayContinue reports whether a snapshot's call, which does not contradict c, may be taken for it.
+func (r *resync) mayContinue(s *snapshotCall, c *fsmpb.Call) bool {
+	switch sw := r.Switches.At(r.Switch); {
+	case !r.inGap(r.device) || r.partiesAgree(s, c):
+		return true
+	case LeftAndReturned(state.ConnOf(c, r.device).GetState(), s.State):
+		return false
+	default:
+		return hadID(c, s.Call) || len(s.others) == 0 && !sw.Interrupted && sw.KeptIds < keptIDsProof
+	}
+}
+
+// hadID reports whether a call has had a switch's call ID on any link.
+func hadID(c *fsmpb.Call, id string) bool {
+	return slices.ContainsFunc(c.Names, func(n *fsmpb.CallName) bool { return n.Call == id })
+}
+
+// partiesAgree reports whether a snapshot's call has evidence of being c, other than its ID.
+func (r *resync) partiesAgree(s *snapshotCall, c *fsmpb.Call) bool {
+	sameEnds := state.IsDevice(s.Calling) && state.IsParty(c.Calling, s.Calling.Id) && !differentDevices(s.Called, c.Called)
+	return matchLinkage(c, s.Linkage) > 0 || r.matchFarParty(s, c) > 0 || sameEnds
+}
+
+// countKeptIDs notes the calls that the device had under the same ID before its gap.
+func (r *resync) countKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) {
+	for _, s := range reported {
+		kept := slices.ContainsFunc(open, func(c *fsmpb.Call) bool { return hadID(c, s.Call) })
+		if sw := r.Switches.At(r.Switch); kept && r.inGap(r.device) && r.current().Tries == 0 && sw.KeptIds < keptIDsProof {
+			r.calls.switchTable.Edit(sw, func(sw *fsmpb.Switch) { sw.KeptIds++ })
+		}
+	}
+}
+
+// awaitsKeptIDs reports whether a match would be a guess that the other devices' snapshots may still
+// refute. The snapshot is then repeated.
+func (r *resync) awaitsKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) bool {
+	if !r.inGap(r.device) || r.current().Tries > 0 {
+		return false
+	}
+	guesses := func(s *snapshotCall) bool {
+		return s.call == nil && !s.skip && slices.ContainsFunc(open, func(c *fsmpb.Call) bool { return r.mayContinue(s, c) }) &&
+			!slices.ContainsFunc(open, func(c *fsmpb.Call) bool { return r.partiesAgree(s, c) || hadID(c, s.Call) })
+	}
+	return slices.ContainsFunc(reported, guesses) && r.resyncPending(r.device)
+}
+
+// awaitsIdentity reports whether only a snapshot can confirm that an event means call c, because a
+// gap may hide the end of c. No snapshot can confirm a call that the device has left.
+func (src *Source) awaitsIdentity(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
+	if !src.TracksGaps() || Clears(e.Type) {
+		return false
+	}
+	return src.inGap(e.Via) || !src.observed(c)
+}
+
+// knownByContinuity returns the call that an event with an unknown call ID must mean, or nil. A
+// monitor without a gap has carried the start of all its device's calls, so it is one of those.
+func (src *Source) knownByContinuity(e *fsmpb.CallEvent) *fsmpb.Call {
+	d, _ := src.DeviceByID(src.Switch, e.Via)
+	if !src.StillVerified(d) || CanStartCall(e.Type) {
+		return nil
+	}
+	found := slices.DeleteFunc(src.unidentifiedCalls(e.Via), func(c *fsmpb.Call) bool {
+		x := state.ConnOf(c, src.resolveExternal(c, e, src.subjectDevice(c, e)))
+		return x == nil || matchLinkage(c, e.Linkage) < 0 || !canPrecede(x.State, e.Type)
+	})
+	if len(found) > 1 {
+		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return !hadID(c, e.Subject.Call) })
+	}
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
+}
+
+// isLaterCall reports whether c has reused a call ID after the snapshot's entry for it was read.
+func (r *resync) isLaterCall(c *fsmpb.Call, s *snapshotCall) bool {
+	older := func(x *fsmpb.Connection) bool { return !touchedSince(r.Source, x, r.began) }
+	if !r.TracksGaps() || len(c.Connections) == 0 || slices.ContainsFunc(c.Connections, older) || slices.ContainsFunc(c.Gone, older) {
+		return false
+	}
+	return state.ConnOf(c, r.device) == nil || state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id
+}
+
+// IsAnotherCall reports whether a live call, which has the switch's ID of an ended one, differs from
+// it in its linkage ID or its caller. If neither is known, a gap at one of its parties decides.
+func (src *Source) IsAnotherCall(c *fsmpb.Call, ended uint64) bool {
+	b, ok := src.Tombstones.Get(ended)
+	switch linked := matchLinkage(c, b.GetLinkage()); {
+	case !ok:
+	case linked != 0:
+		return linked < 0
+	case b.Calling != "" && state.IsDevice(c.Calling):
+		return c.Calling.Id != b.Calling && state.ConnIn(b.Gone, c.Calling.Id) == nil
+	}
+	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.inGap(x.Device) })
+}
+
+// HasOtherCaller reports whether an event names another calling party than a live or ended call had.
+func (src *Source) HasOtherCaller(call uint64, e *fsmpb.CallEvent) bool {
+	caller := cmp.Or(src.Calls.At(call).GetCalling().GetId(), src.Tombstones.At(call).GetCalling())
+	return caller != "" && state.IsDevice(e.Calling) && src.DeviceID(src.Switch, e.Calling.Id) != caller
+}

@@ -1,0 +1,150 @@
+package callmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// If a device's events have no gap, a snapshot that differs from them has more likely overtaken
+// events than found lost ones, and applying it would duplicate them. So a difference is only a doubt
+// at first, and the snapshot is repeated. It is repaired once it has lasted without an event.
+
+const (
+	// recheckMS is how long a response is assumed to overtake an event at most.
+	recheckMS = 5 * state.Second
+	// recheckEpoch is the VerifiedEpoch of a device that is due for a snapshot although its events have
+	// no gap. Like an earlier epoch, it is neither the present one nor zero.
+	recheckEpoch = 1<<64 - 1
+)
+
+// Recheck requests a snapshot of a device without giving up trust in its events.
+func (t *Devices) Recheck(key string) {
+	if d, ok := t.Devices.Get(key); ok && d.VerifiedEpoch != 0 {
+		t.Edit(d, func(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries, d.Resync = recheckEpoch, 0, d.Resync+1 })
+	}
+}
+
+// persists notes a difference in an object that the fact with an epoch and ordinal changed last. It
+// reports whether that difference has outlasted any event that the snapshot may have overtaken.
+func (r *resync) persists(object string, epoch, ordinal uint64) bool {
+	doubt := &fsmpb.Doubt{Object: object + state.Sep + state.Decimal(epoch) + state.Sep + state.Decimal(ordinal), SinceMs: r.TimeMS}
+	for _, earlier := range r.current().Doubts {
+		if earlier.Object == doubt.Object {
+			doubt = earlier
+		}
+	}
+	if r.TimeMS-doubt.SinceMs >= recheckMS {
+		return true
+	}
+	r.doubts = append(r.doubts, doubt)
+	return false
+}
+
+// storeDoubts keeps the snapshot's doubts for the next one, and schedules that.
+func (r *resync) storeDoubts() {
+	d := r.current()
+	if len(r.doubts)+len(d.Doubts) == 0 || len(r.doubts) == 0 && r.conflict {
+		return
+	}
+	r.devices.Edit(d, func(d *fsmpb.Device) { d.Doubts = r.doubts })
+	if len(r.doubts) > 0 {
+		oldest := slices.MinFunc(r.doubts, func(a, b *fsmpb.Doubt) int { return cmp.Compare(a.SinceMs, b.SinceMs) })
+		r.SetDeadline(fsmpb.DeadlineKind_RECHECK, state.DeviceKey(d.Switch, d.Id), oldest.SinceMs+recheckMS)
+	}
+}
+
+// isRoutine reports whether nothing has cast doubt on the model's view of the device since it was verified.
+func (r *resync) isRoutine() bool {
+	d := r.current()
+	return r.StillVerified(d) && d.VerifiedEpoch != r.Epoch && !d.EventsLost && !d.Gap && len(r.unidentifiedCalls(d.Id)) == 0
+}
+
+// streamIsComplete reports whether the device's relayed stream has no gap. The model may need a
+// snapshot nevertheless, for example because one monitor lags behind another.
+func (r *resync) streamIsComplete() bool {
+	d := r.current()
+	return r.TracksGaps() && r.Relayed(r.Switch) && d.Compared && !d.EventsLost && !d.Gap
+}
+
+// postpone handles a routine snapshot whose calls differ from the model, and reports whether it did.
+// A lasting difference causes a resync, and a gap if it is in the device's own connection.
+func (r *resync) postpone(s *fsmpb.DeviceSnapshot) bool {
+	if !s.CallsKnown || s.Error != "" || !r.isRoutine() {
+		return false
+	}
+	switch own, others := r.lastingDifferences(s.Calls); {
+	case own:
+		r.BeginGap(r.device)
+		fallthrough
+	case others:
+		r.devices.Edit(r.current(), MarkForResync)
+	case len(r.doubts) == 0:
+		return false
+	default:
+		r.conclude()
+	}
+	return true
+}
+
+// lastingDifferences compares a snapshot with the model, and reports whether a difference persists in
+// the device's own connections or in other parties'. Events inside the span explain a difference.
+func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others bool) {
+	compare := func(c *fsmpb.Call, device string, reported fsmpb.ConnectionState) {
+		x := cmp.Or(state.ConnOf(c, device), state.ConnIn(c.Gone, device))
+		if reported == x.GetState() || reported == fsmpb.ConnectionState_STATE_UNKNOWN || touchedSince(r.Source, x, r.began) {
+			return
+		}
+		if r.persists(state.Decimal(c.Id)+state.Sep+device, x.GetEpoch(), x.GetOrdinal()) {
+			own, others = own || device == r.device, true
+		}
+	}
+	absent := slices.Clone(r.current().Calls)
+	for _, s := range list {
+		id := r.CallFor(r.Link.Name, s.Call)
+		c, live := r.Calls.Get(r.calls.Successor(id))
+		switch {
+		case s.State == fsmpb.ConnectionState_NULL || !state.ValidName(s.Call):
+			continue
+		case !live:
+			if !touchedSince(r.Source, state.ConnIn(r.Tombstones.At(id).GetGone(), r.device), r.began) {
+				own = r.persists(s.Call, 0, 0) || own
+			}
+			continue
+		}
+		absent = slices.DeleteFunc(absent, func(id uint64) bool { return id == c.Id })
+		compare(c, r.device, s.State)
+		listed := make(map[string]bool) // only looked up
+		for _, p := range s.Parties[:min(len(s.Parties), state.MaxParties)] {
+			if party := r.partyOf(c, p); party != "" {
+				listed[party] = true
+				compare(c, party, p.State)
+			}
+		}
+		for _, x := range c.Connections {
+			if s.Detailed && !listed[x.Device] && x.Device != r.device {
+				compare(c, x.Device, fsmpb.ConnectionState_NULL)
+			}
+		}
+	}
+	for _, id := range absent {
+		compare(r.Calls.At(id), r.device, fsmpb.ConnectionState_NULL)
+	}
+	return own, others
+}
+
+// believesFeatures reports whether a snapshot's agents and features are to be applied. They are while
+// a request waits for them, because some switches send no event for its effect.
+func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
+	d := r.current()
+	if !s.CallsKnown || !r.isRoutine() && !r.streamIsComplete() || r.featuresTouched(d) {
+		return true
+	}
+	agents, _ := agentChanges(d, loggedOn(s.Agents))
+	_, forwards := forwardingChanges(d, s.Forwarding)
+	agree := (!s.AgentsKnown || len(agents) == 0 || SelfReporting(d)) && (!s.DndKnown || s.Dnd == d.Dnd) && (!s.ForwardingKnown || len(forwards) == 0)
+	awaited := func(i *fsmpb.Intent) bool { return i.Switch == d.Switch && i.Request.GetDevice() == d.Id }
+	return agree || state.Any(r.Intents.Values(), awaited) || r.persists("", d.FeatureEpoch, d.FeatureOrdinal)
+}

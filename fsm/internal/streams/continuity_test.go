@@ -1,0 +1,196 @@
+package streams_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+const inbound = "100: Delivered x/100 calling=+1 called=100 local=alerting\n100: Established x/100 calling=+1 called=100 local=connected"
+
+// hotFailover continues all monitors and call IDs in a new epoch.
+func (r gapRig) hotFailover() gapRig {
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch, NameEpoch: r.Epoch}, nil)
+	r.Seen()
+	return r
+}
+
+func TestSnapshotThatOvertookEventsChangesNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		snapshot   []string
+		late, want string
+	}{
+		"a new state": {[]string{"x:hold"}, "100: Held x/100 local=hold", "100: held 1/100"},
+		"an end":      {nil, "100: ConnectionCleared x/100 local=null", "100: connectioncleared 1/100"},
+		"a new call":  {[]string{"x:connected", "y:alerting"}, "100: Delivered y/100 calling=+2 local=alerting", "100: delivered 2/100"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, inbound).hotFailover()
+			r.Snapshot("100", r.Ordinal, c.snapshot...).WantVerified("100", true)
+			r.Pass(3*state.Second).Copies(c.late).Pass(2*state.Second).WantVerified("100", false)
+			r.Snapshot("100", r.Ordinal, c.snapshot...).WantVerified("100", true)
+			r.want(c.want)
+		})
+	}
+}
+
+func TestDifferenceThatOutlastsAnyLagIsAGap(t *testing.T) {
+	r := newGapRig(t, inbound).hotFailover()
+	r.Snapshot("100", r.Ordinal).Pass(5 * state.Second)
+	r.Snapshot("100", r.Ordinal).WantVerified("100", false)
+	r.want()
+	r.Snapshot("100", r.Ordinal).WantVerified("100", true)
+	r.want("100: connectioncleared* 1/100", "100: messagesLost")
+}
+
+func TestReusedCallIDIsANewCall(t *testing.T) {
+	const next = "200: Delivered x/200 calling=+2 called=200 cause=distributed local=alerting"
+	for name, c := range map[string]struct{ end, start, want string }{
+		"after the end":              {"100: ConnectionCleared x/100 local=null", next, "200: delivered 2/200"},
+		"after a diversion":          {"100: Diverted x/100 local=null", next, "200: delivered 2/200"},
+		"by the device that it left": {"100: Diverted x/100 local=null", "100: ServiceInitiated x/100 local=initiated", "100: serviceinitiated 2/100"},
+		"but not by the same caller": {"100: Diverted x/100 local=null", "200: Delivered x/200 calling=+1 called=100 local=alerting", "200: delivered 1/200"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting\n"+c.end)
+			r.Copies(c.start)
+			r.want(c.want)
+		})
+	}
+}
+
+func TestCallThatBeganAndEndedAroundAGapIsNotTheOldOne(t *testing.T) {
+	r := newGapRig(t, inbound).reclaim(nil)
+	r.Copies("100: Retrieved y/100 local=connected\n100: ConnectionCleared y/100 local=null")
+	r.Snapshot("100", r.Ordinal)
+	r.want("100: delivered* 2/100", "100: established* 2/100", "100: held* 2/100", "100: retrieved 2/100", "100: connectioncleared 2/100",
+		"100: connectioncleared* 1/100", "100: messagesLost")
+}
+
+func TestHeldEventsPrecedeTheReuseOfTheirCallID(t *testing.T) {
+	r := newGapRig(t, "").reclaim(nil)
+	r.Copies("100: Established y/100 calling=+1 local=connected\n100: ConnectionCleared y/100 local=null")
+	r.Copies("200: Delivered y/200 calling=+2 called=200 local=alerting")
+	r.want("100: delivered* 1/100", "100: established 1/100", "100: connectioncleared 1/100", "200: delivered 2/200")
+}
+
+func TestIDOfACallThatEndedBeforeAGapIsVoid(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: ConnectionCleared x/100 local=null").reclaim(nil)
+	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
+	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
+}
+
+func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
+	r := newGapRig(t, inbound).reclaim(nil)
+	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()
+	r.Snapshot("100", r.Ordinal, "z:connected far=+1")
+	r.Copies("100: Held z/100 local=hold")
+	r.want("100: messagesLost", "100: held 1/100")
+}
+
+// The switch's snapshots have only call IDs and states.
+func TestCallUnderAnotherIDWithoutParties(t *testing.T) {
+	replaced := []string{"100: connectioncleared* 1/100", "100: delivered* 5/100", "100: established* 5/100", "100: messagesLost"}
+	for name, c := range map[string]struct {
+		outageMS int64
+		queue    []string
+		want     []string
+	}{
+		"continues after a failover":           {0, nil, []string{"100: messagesLost"}},
+		"is new after an outage":               {2 * state.Second, nil, replaced},
+		"is new if other calls keep their IDs": {0, []string{"a:queued", "b:queued", "c:queued"}, replaced},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, inbound+`
+				300: Queued a/300 calling=+3 local=queued
+				300: Queued b/300 calling=+4 local=queued
+				300: Queued c/300 calling=+5 local=queued`)
+			r.Down().Pass(c.outageMS)
+			r.reclaim(nil).Snapshot("300", r.Ordinal, c.queue...).Snapshot("200", r.Ordinal).Seen()
+			r.Snapshot("100", r.Ordinal, "y:connected")
+			r.want(c.want...)
+		})
+	}
+}
+
+func TestPartyThatAMergerListsWithoutANewConnectionIsCleared(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "B", "C")
+	r.Raise(state.LevelDroppedParties)
+	r.Say(`A: Originated x/A calling=A called=B
+		B: Delivered x/B calling=A called=B
+		B: Established x/B
+		A: Held x/A
+		A: Originated y/A calling=A called=C
+		C: Delivered y/C calling=A called=C`).Seen()
+	e := r.Parse("A: Conferenced x/A second=y/A other=C list=x/A<x/A,x/C<y/C")
+	e.Connections = append(e.Connections, &fsmpb.ListItem{OldConnection: fsmtest.Conn("x/B")})
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+	r.Want(`1 unsynced B connected>null
+		1 connectioncleared* B | A=hold B=null
+		1 conferenced A +2=1 | A=connected C=alerting`)
+}
+
+func TestCompleteStreamIsRepairedOnlyByALastingDifference(t *testing.T) {
+	r := newGapRig(t, inbound)
+	r.Change("100", func(d *fsmpb.Device) { d.Compared, d.VerifiedEpoch = true, 0 }) // the model needs a snapshot
+	r.Snapshot("100", r.Ordinal, "x:hold").Pass(4 * state.Second)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "100", Began: r.Ordinal, DndKnown: true}}})
+	r.want()
+	r.Pass(state.Second).WantVerified("100", false).Snapshot("100", r.Ordinal, "x:hold")
+	r.want("100: held* 1/100")
+}
+
+func TestGapOfABusyQueueEndsAlthoughSnapshotsAreSlow(t *testing.T) {
+	r := newGapRig(t, "").reclaim(nil)
+	var queued []string
+	for _, id := range []string{"a", "b", "c"} {
+		began := r.Ordinal
+		r.Copies("300: Queued " + id + "/300 calling=+1 local=queued").Pass(2 * state.Second).Seen()
+		r.Snapshot("300", began, queued...)
+		queued = append(queued, id+":queued")
+	}
+	r.want("300: messagesLost")
+}
+
+func TestExitOfAnotherPartyRevivesNoCall(t *testing.T) {
+	r := newGapRig(t, inbound).reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "x:connected far=+1").Seen()
+	r.Copies("100: ConnectionCleared x/100 local=null\n100: ConnectionCleared x/+1 local=connected")
+	r.want("100: connectioncleared 1/100", "100: connectioncleared 1/+1")
+}
+
+func TestCallShowsThatADeviceIsBackInServiceAfterAGap(t *testing.T) {
+	r := newGapRig(t, "")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Feature{Feature: &fsmpb.FeatureEvent{Type: fsmpb.EventType_OUT_OF_SERVICE, Via: "100"}}})
+	r.reclaim(nil).Snapshot("100", r.Ordinal).Seen()
+	if d, _ := r.M.View().Device("pbx", "100"); d.Service != fsmpb.ServiceState_SERVICE_UNKNOWN {
+		t.Errorf("after the gap the service state is %v", d.Service)
+	}
+	first := r.Copies("100: ServiceInitiated x/100 local=initiated").Seen()[0]
+	if first.GetFeature().GetType() != fsmpb.EventType_BACK_IN_SERVICE || first.ModelOnly {
+		t.Errorf("the call's event is preceded by %v", first)
+	}
+}
+
+func TestClientOfAWholeSwitchLearnsOfAMonitorThatEndedAndWasRefused(t *testing.T) {
+	r := gapRig{fsmtest.NewRelayRig(t, "100")}
+	r.Raise(state.LevelContinuity)
+	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Claimed: true})
+	for _, m := range []*fsmpb.UpstreamMonitor{{Ended: true}, {Category: "operation", Value: "generic"}, {Up: true}} {
+		m.Device = "100"
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}})
+	}
+	r.Snapshot("100", r.Ordinal)
+	r.want("100: messagesLost", "100: messagesLost") // at the refusal, and after the repair
+}
+
+func TestModelIdentifiesACallByContinuity(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100")}
+	r.Raise(state.LevelContinuity)
+	r.Say(inbound)
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
+	r.Seen()
+	r.Say("100: ConnectionCleared y/+1").Want("1 renamed x>y\n1 connectioncleared +1 | +1=null 100=connected")
+}

@@ -1,0 +1,172 @@
+package streams
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// After a failover the switch may use call IDs that only a snapshot can match with the calls
+// that clients know. A device's events wait for it, in order and within these limits.
+const (
+	holdMS    = 3 * state.Second
+	gapHoldMS = state.Second // in a gap
+	maxHeld   = 64
+)
+
+// hold keeps the present fact's event back.
+func (t *Relay) hold(d *fsmpb.Device, f *fsmpb.Fact) {
+	d = t.devices.Edit(d, func(d *fsmpb.Device) { d.HeldEvents = append(slices.Clone(d.HeldEvents), proto.CloneOf(f)) })
+	if t.resyncWithin(d, holdMS); d.EventsLost {
+		t.resyncWithin(d, gapHoldMS)
+	}
+	if t.release(d, len(d.HeldEvents) >= maxHeld) {
+		t.ClearDeadline(fsmpb.DeadlineKind_STREAM, state.DeviceKey(d.Switch, d.Id))
+	}
+}
+
+// release delivers a device's held events as far as their calls are identified, or all of them.
+// It reports whether none is left.
+func (t *Relay) release(d *fsmpb.Device, all bool) bool {
+	held, outer := d.HeldEvents, t.message
+	for ; len(held) > 0; held = held[1:] {
+		f := held[0]
+		link := cmp.Or(t.Links.At(f.Link), &fsmpb.Link{Name: f.Link})
+		src := t.calls.Source(d.Switch, link, f.Epoch, f.Ordinal)
+		t.message = message{src: &src, verbatim: f.Verbatim, via: d.Id}
+		if !t.identified(f) || t.awaitsSnapshot(d, f) {
+			if !all {
+				break
+			}
+			t.bindEndedCall(d, f.GetCall())
+			if d.EventsLost {
+				for _, c := range t.endedCallsOf(f.GetCall()) {
+					t.edit(c, func(c *fsmpb.RelayedCall) { c.Name = nil })
+				}
+			}
+		}
+		if omitted := d.EventsLost && t.isForeign(f); !omitted && t.carry(d, f, t.src.SubjectOf(f.GetCall())) {
+			t.deliver(f)
+		}
+	}
+	t.message = outer
+	if len(held) < len(d.HeldEvents) {
+		t.devices.Edit(t.Devices.At(state.DeviceKey(d.Switch, d.Id)), func(d *fsmpb.Device) { d.HeldEvents = held })
+	}
+	return len(held) == 0
+}
+
+// releaseBeforeReuse delivers the held events of a call that their device has left, if e may start
+// another call under its ID. Later they would be taken for that one's.
+func (t *Relay) releaseBeforeReuse(e *fsmpb.CallEvent) {
+	name := e.GetSubject().GetCall()
+	if !callmodel.CanStartCall(e.Type) || !t.src.TracksGaps() {
+		return
+	}
+	for _, d := range slices.Collect(Holding(t.Data, t.src.Switch)) {
+		ends := func(f *fsmpb.Fact) bool {
+			h := f.GetCall()
+			if callmodel.IsMerger(h.GetType()) {
+				leaves := h.Type == fsmpb.EventType_TRANSFERRED && t.src.SubjectOf(h) == d.Id
+				return (leaves || name != callmodel.ResultCallID(h)) && (name == h.Subject.GetCall() || name == h.SecondaryOld.GetCall())
+			}
+			return callmodel.Clears(h.GetType()) && name == h.Subject.GetCall() && t.src.SubjectOf(h) == d.Id
+		}
+		if slices.ContainsFunc(d.HeldEvents, ends) {
+			t.release(d, true)
+		}
+	}
+}
+
+// bindEndedCall identifies the call of an event that no snapshot explained, because the call had ended
+// by then: it is the device's only call that the model has lost too. After a gap it may as well be
+// a call that began unseen, so the ID or the event's subject must agree.
+func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
+	name := e.GetSubject().GetCall()
+	if !state.ValidName(name) || t.knows(name) {
+		return
+	}
+	subject := t.src.SubjectOf(e)
+	fits := func(c *fsmpb.RelayedCall) bool {
+		linked, ended := callmodel.CompareLinkage(c.Linkage, e.Linkage), state.ConnOf(t.Calls.At(c.Model), d.Id) == nil
+		if !d.EventsLost || linked != 0 {
+			return ended && linked >= 0
+		}
+		knownParty := otherState(state.PartIn(c, d.Id), subject) != fsmpb.ConnectionState_NULL
+		sameID := c.Name.GetCall() == name && (subject == d.Id || knownParty) && !t.src.HasOtherCaller(c.Model, e)
+		return sameID || ended && knownParty
+	}
+	found := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool { return t.current(c) || !fits(c) })
+	if len(found) == 1 && !callmodel.CanStartCall(e.Type) {
+		t.bind(found[0], name, 0)
+	}
+}
+
+// resyncWithin schedules a device's resync, unless one is due earlier.
+func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
+	key := state.DeviceKey(d.Switch, d.Id)
+	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
+		t.SetDeadline(fsmpb.DeadlineKind_STREAM, key, t.TimeMS+ms)
+	}
+}
+
+// ResyncDue requests the snapshot that resyncWithin scheduled, and stops holding events for it.
+func (t *Relay) ResyncDue(key string) {
+	switch d, ok := t.Devices.Get(key); {
+	case !ok || !t.Relayed(d.Switch):
+	case t.StillVerified(d) && len(d.HeldEvents) == 0:
+		t.devices.Recheck(key)
+	case d.EventsLost && d.VerifiedEpoch == 0: // its snapshots are under way, and must run out of tries
+		t.release(d, true)
+	default:
+		t.release(t.devices.Edit(d, callmodel.MarkForResync), true)
+	}
+}
+
+// Holding yields the devices of a switch whose events wait for a snapshot.
+func Holding(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
+	return func(yield func(*fsmpb.Device) bool) {
+		for _, due := range state.RowsUnder(&s.Deadlines, state.DeadlineKey(fsmpb.DeadlineKind_STREAM, sw+state.Sep)) {
+			if d := s.Devices.At(due.Key); len(d.GetHeldEvents()) > 0 && !yield(d) {
+				return
+			}
+		}
+	}
+}
+
+// awaitsSnapshot reports whether an event follows a gap, and is not about a call that is known to be
+// live under its ID.
+func (t *Relay) awaitsSnapshot(d *fsmpb.Device, f *fsmpb.Fact) bool {
+	return d.EventsLost && f.GetCall() != nil && (!t.identified(f) || len(t.endedCallsOf(f.GetCall())) > 0)
+}
+
+// endedCallsOf lists the ended calls under whose IDs an event continues a call. After a gap, those
+// are later calls.
+func (t *Relay) endedCallsOf(e *fsmpb.CallEvent) (ended []*fsmpb.RelayedCall) {
+	for _, id := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
+		c := t.byCallID(id)
+		copied := c.GetMerger() != nil && c.Merger.Type == e.Type && c.KeepMs > t.TimeMS
+		live := state.Ongoing(c) || t.followed(c) || t.Calls.At(t.CallFor(t.src.Link.Name, id)) != nil
+		endsUnseen := callmodel.Clears(e.Type) && state.PartIn(c, t.via) == nil
+		if t.current(c) && len(c.Parts) > 0 && !live && !copied && !endsUnseen {
+			ended = append(ended, c)
+		}
+	}
+	return ended
+}
+
+// isForeign reports whether an event's call ID is only known from before a gap, for a call of
+// other devices. The call may have moved here, or the switch may have reused the ID.
+func (t *Relay) isForeign(f *fsmpb.Fact) bool {
+	id := f.GetCall().GetSubject().GetCall()
+	if id == "" || !t.src.TracksGaps() {
+		return false
+	}
+	c := t.byCallID(id)
+	return state.Ongoing(c) && !t.knows(id) && !state.Present(state.PartIn(c, t.via))
+}
