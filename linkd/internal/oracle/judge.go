@@ -28,11 +28,16 @@ const (
 type Promise struct {
 	// Replay is how long before the last event of a lost connection a replayed one may have been received.
 	Replay time.Duration
+	// Lag is how long a response may overtake events. They may repeat a repair for so long after it.
+	Lag time.Duration
 	// NoLoss forbids lost and reconstructed events, and NoNotice forbids messagesLost.
 	NoLoss, NoNotice bool
+	// NoLinkage says that events have no linkage IDs, and ReusedIDs that the switch reuses call IDs at once.
+	NoLinkage, ReusedIDs bool
 	// KeepsCalls forbids clearing a connection that continues at the switch.
 	KeepsCalls bool
-	// Restates allows a new connection to state the present in any order, up to its first messagesLost.
+	// Restates allows a new connection to state the present in any order: up to its first messagesLost,
+	// or at once after a monitor's start.
 	Restates bool
 }
 
@@ -67,6 +72,9 @@ type monitor struct {
 	truth, belief *view                // belief: at the last check
 	lives         map[string]*lifetime // of the device's connections at the switch, by call
 	known         []receipt            // up to the last check, without replays
+	connection    int                  // of the last event
+	resumed       time.Time            // when that connection brought its first
+	repeatsLogons bool                 // the switch itself sends AgentLoggedOn or AgentLoggedOff twice
 	// Since the last check:
 	sent     []*message
 	received []receipt
@@ -78,7 +86,7 @@ type lifetime struct{ from, to time.Time }
 func NewJudge(devices []string, f Fidelity) *Judge {
 	j := &Judge{
 		fidelity: f, began: time.Now(), devices: devices, monitors: map[string]*monitor{},
-		identities: identities{map[string]string{}, map[string]string{}}, pairing: pairing{},
+		identities: identities{mergedInto: map[string]string{}, byNumber: map[string]string{}, monitors: map[string]map[string]bool{}}, pairing: pairing{},
 	}
 	for _, d := range devices {
 		j.monitors[d] = &monitor{truth: newView(d), belief: newView(d), lives: map[string]*lifetime{}}
@@ -109,7 +117,7 @@ func (j *Judge) Sent(device string, body []byte) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.sent++
-	j.identities.learn(e)
+	j.identities.learn(device, e)
 	m.send(e)
 }
 
@@ -126,7 +134,9 @@ func (j *Judge) Restarted() {
 
 func (m *monitor) send(e *message) {
 	before := slices.Collect(maps.Keys(m.truth.began))
-	m.truth.apply(e)
+	if m.truth.apply(e) != "" && e.setting == agent {
+		m.repeatsLogons = true
+	}
 	m.sent = append(m.sent, e)
 	for _, call := range before {
 		m.lives[call].to = e.at
@@ -150,7 +160,10 @@ func (j *Judge) Received(device string, connection int, body []byte) {
 	}
 	j.spans[len(j.spans)-1].last = e.at
 	m := j.monitors[device]
-	m.received = append(m.received, receipt{e, len(j.notices), connection, e.at, j.noticeOn != connection})
+	if m.connection != connection {
+		m.connection, m.resumed = connection, e.at
+	}
+	m.received = append(m.received, receipt{e, len(j.notices), connection, e.at, j.noticeOn != connection || e.at.Equal(m.resumed)})
 }
 
 // MessagesLost notes that the client has received that status.
@@ -158,7 +171,7 @@ func (j *Judge) MessagesLost(connection int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.received++
-	j.notices, j.noticeOn = append(j.notices, time.Now()), connection
+	j.notices, j.noticeOn, j.identities.gaps = append(j.notices, time.Now()), connection, true
 }
 
 // Counts returns how many events the switch has sent, and how many events and messagesLost the client has received.
@@ -172,6 +185,7 @@ func (j *Judge) Counts() (sent, received int) {
 func (j *Judge) Check(p Promise) Verdict {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.identities.promise = p
 	v, paired := Verdict{Notices: len(j.notices) - j.checkedNotices}, j.pairing
 	if p.NoNotice && v.Notices > 0 {
 		v.Problems = append(v.Problems, "needless messagesLost at "+j.clock(j.notices[j.checkedNotices]))
@@ -186,7 +200,7 @@ func (j *Judge) Check(p Promise) Verdict {
 			v.Problems = append(v.Problems, device+": "+r.problem+j.excerpt(r.monitor, r.problemAt))
 		}
 	}
-	if j.fidelity == Relayed && !v.Lost {
+	if j.fidelity == Relayed && !v.Lost && p.Lag == 0 {
 		v.Problems = append(v.Problems, changedIDs(reviews)...)
 	}
 	if missing, stuck := difference(describe(truth), describe(belief)); len(missing)+len(stuck) > 0 {
@@ -240,7 +254,7 @@ func (j *Judge) clock(t time.Time) string { return fmt.Sprintf("%.3f", t.Sub(j.b
 
 // excerpt lists a monitor's events on both sides around a time.
 func (j *Judge) excerpt(m *monitor, at time.Time) string {
-	const before, after = 24, 10
+	const before, after = 26, 14
 	type line struct {
 		at   time.Time
 		text string

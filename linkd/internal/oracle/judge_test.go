@@ -68,7 +68,7 @@ func TestJudge(t *testing.T) {
 		"repaired restart":        {talking + "restart, < AgentLoggedOff, < ConnectionCleared 1, lost", Promise{KeepsCalls: true}, ""},
 		"event before its repair": {"> Delivered 1, = Established 1, lost", Promise{}, "illegal"},
 		"restated":                {"> Delivered 1, > Established 1, < Established 1, lost", Promise{Restates: true}, ""},
-		"illegal after restating": {"> Delivered 1, lost, = Established 1, lost", Promise{Restates: true}, "illegal"},
+		"illegal after restating": {"> Delivered 1, lost, = AgentBusy, = Established 1, lost", Promise{Restates: true}, "illegal"},
 		"end of an unknown call":  {"> Delivered 1, = ConnectionCleared 1, lost", Promise{}, ""},
 		"second end":              {talking + "= ConnectionCleared 1, < ConnectionCleared 1, lost", Promise{}, "had ended"},
 		"stuck call":              {talking + "> ConnectionCleared 1, lost", Promise{}, "stuck"},

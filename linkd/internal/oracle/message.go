@@ -24,6 +24,7 @@ type message struct {
 type merger struct {
 	old     []string          // call IDs
 	members map[string]string // each party's call ID afterwards
+	result  string            // the call ID in the list
 	joins   string            // the party of a single-step service that had no connection
 }
 
@@ -89,7 +90,8 @@ func parseMerger(n *xmltree.Node, list, added string) *merger {
 	}
 	if items := n.Get(list); items != nil {
 		for _, item := range items.Children {
-			m.members[item.Value("newConnection", "deviceID")] = item.Value("newConnection", "callID")
+			m.result = item.Value("newConnection", "callID")
+			m.members[item.Value("newConnection", "deviceID")] = m.result
 		}
 	}
 	return m

@@ -12,7 +12,7 @@ type receipt struct {
 	notices    int       // messagesLost before it, on all connections
 	connection int       // on which it was last received
 	last       time.Time // and when
-	leading    bool      // no messagesLost preceded it on its connection
+	leading    bool      // it may restate the present: see Promise.Restates
 }
 
 // span is the time from a connection's first event to its last.

@@ -87,17 +87,25 @@ func (j *Judge) compare(r *review, got []receipt, p Promise) (at time.Time, prob
 		}
 		return sent[head].at, fmt.Sprintf("events were lost%s, from %s at %s", how, sent[head], j.clock(sent[head].at))
 	}
-	if i := len(got) - 1 - tail; i >= 0 && got[i].notices == len(j.notices) {
+	if i := len(got) - 1 - tail; i >= 0 && got[i].notices == len(j.notices) && !j.overtaken(got[i].at, p) {
 		return got[i].at, fmt.Sprintf("the repair went on after the last messagesLost: %s at %s", got[i].message, j.clock(got[i].at))
 	}
-	if i := len(sent) - 1 - tail; i >= 0 && sent[i].at.After(j.notices[len(j.notices)-1]) {
+	if i := len(sent) - 1 - tail; i >= 0 && sent[i].at.After(j.notices[len(j.notices)-1]) && !j.overtaken(sent[i].at, p) {
 		return sent[i].at, fmt.Sprintf("an event was lost after the last messagesLost: %s at %s", sent[i], j.clock(sent[i].at))
 	}
-	for i := 1; i <= tail && got[len(got)-i].notices == len(j.notices); i++ {
+	for i := 1; i <= tail && got[len(got)-i].notices == len(j.notices) && !j.overtaken(got[len(got)-i].at, p); i++ {
 		r.matches[got[len(got)-i].message] = sent[len(sent)-i]
 		r.compared++
 	}
 	return at, ""
+}
+
+// overtaken reports whether a repair's snapshot may have been ahead of an event.
+func (j *Judge) overtaken(at time.Time, p Promise) bool {
+	const transit = 500 * time.Millisecond
+	return p.Lag > 0 && slices.ContainsFunc(j.notices[j.checkedNotices:], func(notice time.Time) bool {
+		return at.Sub(notice).Abs() < p.Lag+transit
+	})
 }
 
 // compareCounts is compare for Unordered events.
@@ -108,17 +116,25 @@ func (j *Judge) compareCounts(r *review, got []receipt, p Promise) (at time.Time
 		}
 		return append(all, e.summary())
 	}
-	var sent, received [][4]string
+	var sent, received, shared [][4]string
 	for _, e := range r.sent {
-		sent = own(sent, e)
+		if sent = own(sent, e); j.identities.isShared(e.call) && transitions[e.name].to != null { // another monitor's later event may overtake it
+			shared = own(shared, e)
+		}
 	}
 	for _, e := range got {
 		received = own(received, e.message)
 	}
 	missing, surplus := difference(sent, received)
+	missing, _ = difference(missing, shared)
 	r.lost, r.compared = len(missing)+len(surplus) > 0, len(sent)-len(missing)
 	if noticed := len(j.notices) > j.checkedNotices; r.lost && (p.NoLoss || !noticed) {
-		return time.Now(), fmt.Sprintf("events were lost or duplicated%s: missing %v, surplus %v", valueIf(!noticed, " without messagesLost"), missing, surplus)
+		for i, e := range slices.DeleteFunc(slices.Clone(r.sent), func(e *message) bool { return own(nil, e) == nil }) {
+			if at = e.at; i == len(received) || received[i] != sent[i] {
+				break
+			}
+		}
+		return at, fmt.Sprintf("events were lost or duplicated%s: missing %v, surplus %v", valueIf(!noticed, " without messagesLost"), missing, surplus)
 	}
 	return at, ""
 }
@@ -129,14 +145,14 @@ func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
 		if problem := j.identities.identify(r.paired, e.message, r.matches[e.message]); problem != "" {
 			r.fail(e.at, "%s, in %s at %s", problem, e.message, j.clock(e.at))
 		}
-		if p.Restates && e.leading && e.connection > j.checkedConnection {
+		if p.Restates && e.leading && e.connection > j.checkedConnection || j.overtaken(e.at, p) {
 			r.view.restate(e.message)
 			continue
 		}
 		if p.KeepsCalls && r.clearsLiveCall(e.message) {
 			r.fail(e.at, "a call that continues was cleared: %s at %s", e.message, j.clock(e.at))
 		}
-		if illegal := r.view.apply(e.message); illegal != "" {
+		if illegal := r.view.apply(e.message); illegal != "" && !(r.repeatsLogons && e.setting == agent) {
 			r.fail(e.at, "illegal event: %s at %s, but %s", e.message, j.clock(e.at), illegal)
 		}
 	}

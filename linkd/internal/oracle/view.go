@@ -122,6 +122,9 @@ func (v *view) merge(m *message) (illegal string) {
 		v.leave(call)
 	}
 	into, stays := m.merger.members[v.device]
+	if !stays && m.local != "" && m.subject != v.device { // the event shows that it stays, although the list omits it
+		into, stays = m.merger.result, true
+	}
 	if !stays || m.local == "null" {
 		return ""
 	}

@@ -41,14 +41,16 @@ func TestEveryCut(t *testing.T) {
 			var total Result
 			var gap time.Duration
 			first, cuts := setting(t, "SIM_SEED", 0), setting(t, "SIM_CUTS", perRun)
-			for seed := first; seed < first+(cuts+perRun-1)/perRun; seed++ {
+			more := func(seed uint64) bool { return int(seed) < first+(cuts+perRun-1)/perRun }
+			runSeeds(t, uint64(first), more, func(seed uint64) Options {
 				round, part := seed/(Cuts/perRun), seed%(Cuts/perRun)
-				variants := rand.New(rand.NewPCG(uint64(round), 3)).Perm(Cuts)[part*perRun:][:perRun]
-				o.Seed, o.Strict, o.Relay, o.Delay = uint64(seed), true, round%2 == 1, time.Duration((seed+round/2)%2)*15*time.Millisecond
+				variants := rand.New(rand.NewPCG(round, 3)).Perm(Cuts)[part*perRun:][:perRun]
+				o.Seed, o.Strict, o.Relay, o.Delay = seed, true, round%2 == 1, time.Duration((seed+round/2)%2)*15*time.Millisecond
 				o.Episodes = cutEpisodes(rand.New(rand.NewPCG(o.Seed, 4)), variants)
-				r := mustHold(t, o)
+				return o
+			}, func(_ Options, r Result) {
 				total.Events, total.Failovers, gap = total.Events+r.Events, total.Failovers+r.Failovers, max(gap, r.LongestGap[Cut])
-			}
+			})
 			if t.Logf("%d cuts, %d new terms, %d events compared, longest gap %s", cuts, total.Failovers, total.Events, gap); total.Events == 0 {
 				t.Error("nothing was compared")
 			}

@@ -101,6 +101,9 @@ func (w *world) settle(want *expectation) {
 		if differs != "" && !late {
 			continue
 		}
+		if lacks = "the nodes never have the same entries"; differs == "" && !w.sameStates() {
+			continue
+		}
 		var v streams.Verdict
 		if want == nil {
 			w.judge.Begin(w.devices)
@@ -137,6 +140,8 @@ func (w *world) incomplete() string {
 			return m.id + " does not follow the leader"
 		case !slices.ContainsFunc(n.Configuration().Servers, func(s raft.Server) bool { return string(s.ID) == m.id && s.Suffrage == raft.Voter }):
 			return m.id + " has no vote"
+		case m.rejoins.Load():
+			return m.id + " is still to rejoin"
 		case n.Drained(m.id) && (m != w.witness() || m == leader):
 			return m.id + " is drained"
 		}
@@ -158,7 +163,12 @@ func (w *world) unserved(leader *machine) string {
 		return "there is no leader"
 	}
 	sw, _ := n.Replica().View().Switch("pbx")
+	active, _ := n.Replica().View().Link(sw.GetLink())
 	island, _ := n.Replica().View().Node("n1")
+	unreported := func(device string) bool {
+		d, _ := n.Replica().View().Device("pbx", device)
+		return d == nil || !n.Replica().View().Reported(d)
+	}
 	monitoring := 1
 	if w.o.hot() && !w.o.Island {
 		if monitoring = len(w.machines) + w.o.links() - 1; w.o.Witness {
@@ -170,12 +180,14 @@ func (w *world) unserved(leader *machine) string {
 	switch {
 	case w.o.Island && island.GetCutOff():
 		return "the island has not healed"
-	case !sw.GetLinkUp() || sw.Status != "normal":
+	case !sw.GetLinkUp() || sw.Status != "normal" || active.GetTerm() != n.Raft().CurrentTerm():
 		return "the switch has no active link with the status normal"
+	case slices.ContainsFunc(w.monitored, unreported):
+		return "the active link lacks monitors"
 	case w.client.WaitReady(now) != nil:
 		return "the client lacks monitors"
 	case len(w.monitoring()) < monitoring:
-		return "the active link or a standby lacks monitors"
+		return "a standby lacks monitors"
 	}
 	return ""
 }

@@ -257,7 +257,9 @@ func join(_ context.Context, m *machine, _ int) {
 	if err := linkd.Rejoin(m.config); err != nil {
 		m.w.note("rejoin %s: %v", m.id, err) // it was wiped
 		m.w.missed(Join)
+		return
 	}
+	m.rejoins.Store(true)
 }
 
 func clockStep(ctx context.Context, m *machine, variant int) {

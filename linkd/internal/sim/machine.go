@@ -32,6 +32,7 @@ type machine struct {
 	pause  atomic.Pointer[pause]
 
 	diskName string      // of the last process that ran Raft
+	rejoins  atomic.Bool // linkd rejoin has not taken effect yet
 	rotting  atomic.Bool // a bit was flipped under the running process
 
 	mu      sync.Mutex
@@ -93,6 +94,9 @@ func (m *machine) started(p *process, n *node.Node) {
 	name := n.Self().Disk
 	if err := m.disk.audit(n.Raft().LastIndex(), name != m.diskName); err != nil && !m.rotting.Load() {
 		m.w.fail("%s keeps its vote, but %v", m.id, err)
+	}
+	if name != m.diskName {
+		m.rejoins.Store(false)
 	}
 	m.diskName = name
 	c := n.Raft().ReloadableConfig()

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
 	streams "github.com/holdline/holdline/linkd/internal/oracle"
 )
@@ -123,7 +124,7 @@ func (w *world) connections() (all []string) {
 	return all
 }
 
-// disagreement says how the client differs from the switch, or the nodes from each other.
+// disagreement says how the client differs from the switch.
 func (w *world) disagreement() string {
 	var believed []string
 	for _, p := range w.client.Told() {
@@ -135,16 +136,30 @@ func (w *world) disagreement() string {
 	if truth := w.connections(); !slices.Equal(truth, believed) {
 		return fmt.Sprintf("stuck or missing calls: the switch has %q, the client with its snapshots %q", truth, believed)
 	}
-	var first []byte
+	return ""
+}
+
+// sameStates reports whether all nodes have applied the same entries, and checks their states then.
+func (w *world) sameStates() bool {
+	var views []*fsm.State
 	for _, m := range w.machines {
 		n := m.running()
+		if n == nil {
+			return false
+		}
+		if views = append(views, n.Replica().View()); views[len(views)-1].Index() != views[0].Index() {
+			return false
+		}
+	}
+	var first []byte
+	for i, v := range views {
 		var state bytes.Buffer
-		if n == nil || n.Replica().View().WriteSnapshot(&state) != nil || first != nil && !bytes.Equal(first, state.Bytes()) {
-			return fmt.Sprintf("the states of n1 and %s differ", m.id)
+		if err := v.WriteSnapshot(&state); err != nil || i > 0 && !bytes.Equal(first, state.Bytes()) {
+			w.fail("the states of n1 and n%d differ at index %d: %v", i+1, v.Index(), err)
 		}
 		first = state.Bytes()
 	}
-	return ""
+	return true
 }
 
 // check verifies a settled episode, and starts the next.

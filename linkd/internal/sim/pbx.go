@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	streams "github.com/holdline/holdline/linkd/internal/oracle"
@@ -86,11 +87,13 @@ func (w *world) applyTraits(o *cstaface.Options) {
 		case NoLinkage:
 			o.NoLinkage = true
 		case LateMonitors:
-			o.Variety.LateMonitors = []time.Duration{100, 500, 1500, 3000}[w.o.Seed%4] * time.Millisecond
+			if o.Variety.LateMonitors = 100 * time.Millisecond; w.o.has(Relayed) {
+				o.Variety.LateMonitors *= []time.Duration{1, 5, 15, 30}[w.o.Seed%4]
+			}
 		}
 	}
 	o.BeforeRequest = func(r *host.Request) {
-		if w.o.has(BusyQueue) {
+		if w.o.has(BusyQueue) && (strings.HasSuffix(r.Service, "SystemStatus") || slices.Contains(r.Devices, queue)) {
 			w.abandonInQueue()
 		}
 		if w.o.has(Races) && !w.pbx.Model.Paused() && rnd.IntN(3) == 0 {

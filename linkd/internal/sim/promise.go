@@ -79,10 +79,12 @@ func (w *world) standbySurvived(want *expectation) bool {
 // promise returns what the client's events must satisfy once an episode is over.
 func (w *world) promise(want *expectation) streams.Promise {
 	e, island := want.episode, w.oracle.islands.Load()
-	p := streams.Promise{Replay: e.replay(), Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
+	p := streams.Promise{Replay: e.replay(), Lag: w.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
+	p.NoLinkage, p.ReusedIDs = w.o.has(NoLinkage) || !w.o.has(Relayed) || w.o.Switch != nil, w.o.has(LowestIDs)
 	planned := len(e.harmed(len(w.machines))) == 0
 	switch {
-	case !want.quorum || island || e.switchFails() || w.lag > 0 || w.o.Gaps:
+	case !want.quorum || island || e.switchFails() || w.o.Gaps:
+	case w.lag > 0 && (w.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
 	case w.o.hot():
 		p.NoNotice = e.oneFailure() && !w.o.Island
 		p.NoLoss = len(e) == 1 || planned || w.o.Strict || w.standbySurvived(want)

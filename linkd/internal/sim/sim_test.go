@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,6 +43,28 @@ func mustHold(t *testing.T, o Options) Result {
 			o.Seed, cmp.Or(o.Nodes, 3), o.Traits, strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
 	}
 	return r
+}
+
+// runSeeds runs consecutive seeds as subtests, one per CPU at a time, while more is true. Its
+// functions are never called concurrently.
+func runSeeds(t *testing.T, seed uint64, more func(seed uint64) bool, draw func(seed uint64) Options, count func(Options, Result)) {
+	var mu sync.Mutex
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			mu.Lock()
+			defer mu.Unlock()
+			for more(seed) {
+				o, r := draw(seed), Result{}
+				seed++
+				mu.Unlock()
+				t.Run(fmt.Sprint("seed ", o.Seed), func(t *testing.T) { r = mustHold(t, o) })
+				mu.Lock()
+				count(o, r)
+			}
+		})
+	}
+	workers.Wait()
 }
 
 func setting(t *testing.T, name string, otherwise int) int {
@@ -84,8 +108,9 @@ func TestRandomFaults(t *testing.T) {
 		}
 	}
 	total := Result{Injected: map[Kind]int{}, InTraffic: map[Kind]int{}, LongestGap: map[Kind]time.Duration{}}
-	faults, episodes := 0, 0
-	for seed := uint64(setting(t, "SIM_SEED", 1)); faults < setting(t, "SIM_FAULTS", 250); seed++ {
+	faults, episodes, wanted := 0, 0, setting(t, "SIM_FAULTS", 250)
+	more := func(uint64) bool { return faults < wanted }
+	runSeeds(t, uint64(setting(t, "SIM_SEED", 1)), more, func(seed uint64) Options {
 		o := Options{Seed: seed, Nodes: 3, Settings: os.Getenv("SIM_SETTINGS"), Strict: os.Getenv("SIM_STRICT") != ""}
 		if seed%5 == 0 {
 			o.Nodes = 5
@@ -100,7 +125,15 @@ func TestRandomFaults(t *testing.T) {
 			drawn = append(Kinds(), o.switchKinds()...)
 		}
 		o.Episodes = Generate(seed, o.Nodes, 8, drawn)
-		r := mustHold(t, o)
+		episodes += len(o.Episodes)
+		for _, e := range o.Episodes {
+			faults += len(e)
+		}
+		return o
+	}, func(o Options, r Result) {
+		for _, e := range o.Episodes { // those that struck count instead
+			faults -= len(e)
+		}
 		for kind, n := range r.Injected {
 			faults += n
 			total.Injected[kind] += n
@@ -108,12 +141,11 @@ func TestRandomFaults(t *testing.T) {
 			total.LongestGap[kind] = max(total.LongestGap[kind], r.LongestGap[kind])
 		}
 		total.Failovers, total.Events, total.Requests = total.Failovers+r.Failovers, total.Events+r.Events, total.Requests+r.Requests
-		total.Needless += r.Needless
-		total.Resynced, episodes = total.Resynced+r.Resynced, episodes+len(o.Episodes)
+		total.Needless, total.Resynced = total.Needless+r.Needless, total.Resynced+r.Resynced
 		if len(r.Injected) == 0 {
-			t.Fatal("no fault was injected")
+			faults++ // the start failed, which must not repeat for ever
 		}
-	}
+	})
 	var table strings.Builder
 	for _, kind := range slices.Sorted(maps.Keys(total.Injected)) {
 		fmt.Fprintf(&table, "%-14s %8d %14d %12s\n", kind, total.Injected[kind], total.InTraffic[kind], total.LongestGap[kind])

@@ -24,7 +24,7 @@ const (
 	NoLinkage      Trait = "no-linkage"   // without the relay there are never linkage IDs
 	Restarts       Trait = "restarts"     // the switch restarts
 	LateMonitors   Trait = "late-monitors"
-	BusyQueue      Trait = "busy-queue" // a monitored queue has events between any two requests
+	BusyQueue      Trait = "busy-queue" // a monitored queue has an event before each probe and each of its snapshots
 	Races          Trait = "races"      // calls change just before snapshot requests
 )
 
@@ -50,6 +50,9 @@ func DrawTraits(seed uint64) (all []Trait) {
 		if t := choice[rnd.IntN(len(choice))]; t != "" {
 			all = append(all, t)
 		}
+	}
+	if slices.Contains(all, LateMonitors) { // a switch must not reuse an ID while a monitor has events under it
+		all = slices.DeleteFunc(all, func(t Trait) bool { return t == LowestIDs })
 	}
 	return all
 }
