@@ -1,6 +1,8 @@
 package linkd
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet/authority"
+	"github.com/holdline/holdline/transport/raftnet/secret"
 )
 
 // A tenth of a small disk is enough, and a gigabyte of a large one; below what the log needs
@@ -68,6 +71,19 @@ func TestCertificateEnds(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("one that lives for %s: %q, want %q", life, got, want)
+		}
+	}
+}
+
+func TestUnusableSecretFileIsAFinding(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	d := &Daemon{c: &config.Config{Cluster: config.Cluster{SecretFile: file}}}
+	for text, want := range map[string]int{secret.New(): 0, "short": 1} {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if found := d.certificates(); len(found) != want {
+			t.Errorf("secret %q: findings %v, want %d", text, found, want)
 		}
 	}
 }

@@ -72,6 +72,9 @@ func TestJudgement(t *testing.T) {
 			`settings_differ timing: timing differs between nodes (n1 has "wan", n3 has "lan"): a node with a shorter one can depose a healthy leader`,
 			`settings_differ placement: placement differs between nodes (n1 has "stay", n3 has "nearest"): whether leadership moves depends on the leader`,
 		}},
+		"two timings with the same lease": {func(r *apipb.StatusResponse) {
+			r.Members[0].Timing, r.Members[1].Timing = "standard", "metro"
+		}, "ok", nil},
 		"one node prefers a site": {func(r *apipb.StatusResponse) {
 			r.Members[0].Timing, r.Members[1].Timing, r.Members[1].PreferredSite = "lan", "lan", "east"
 		}, "degraded", []string{`settings_differ preferred_site: preferred_site differs between nodes (n1 has "", n2 has "east"): leadership can move back and forth`}},
