@@ -276,6 +276,8 @@ func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration
 	}
 	d := min(base<<min(failures, 20), most) // an hour is the longest base
 	switch {
+	case errors.Is(err, errYielded):
+		d = s.ReconnectMax
 	case base != retryMin:
 		d += rand.N(d/4 + 1)
 	case held:

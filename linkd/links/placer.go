@@ -211,7 +211,7 @@ func (p *placer) request(c *placement.Cluster) placement.Survey {
 		probe, p.measured = true, time.Now()
 	}
 	for _, sw := range c.Switches {
-		doubted := slices.ContainsFunc(p.m.all(), func(l *link) bool { return l.config.Load().Switch == sw.Name && l.doubted() })
+		doubted := slices.ContainsFunc(p.m.linksTo(sw.Name), (*link).doubted)
 		// The link may be closed and replaced between two surveys, so the standbys report beforehand.
 		if !sw.Served || doubted {
 			s.Needed = append(s.Needed, sw.Name)
@@ -297,6 +297,7 @@ func (p *placer) place(ctx context.Context) {
 	for refused := []string{}; ; {
 		p.survey(ctx)
 		c := p.cluster()
+		p.reclaimAssociations(ctx, c)
 		for i, m := range c.Others {
 			c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
 		}
@@ -346,8 +347,8 @@ func (p *placer) retry(c *placement.Cluster) {
 	for _, sw := range c.Switches {
 		beaten := !sw.Served && slices.ContainsFunc(c.Others, func(m placement.Member) bool { _, ok := m.Report[sw.Name]; return ok })
 		if beaten && !p.retried[sw.Name] {
-			for _, l := range p.m.all() {
-				if l.config.Load().Switch == sw.Name && l.status().State == Down && !l.denied() {
+			for _, l := range p.m.linksTo(sw.Name) {
+				if l.status().State == Down && !l.denied() {
 					l.retryNow()
 				}
 			}

@@ -48,6 +48,9 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 	}
 	for _, l := range m.all() {
 		sw := l.config.Load().Switch
+		if sw == s.Yield && !m.leads() {
+			l.yield()
+		}
 		if others, ok := s.Switches[sw]; ok {
 			l.compare(others)
 		}

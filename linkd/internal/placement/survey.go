@@ -24,6 +24,8 @@ type Survey struct {
 	Round *Round `json:",omitempty"`
 	// Release is sent by the leader when the switch refuses a monitor for a limit.
 	Release *Release `json:",omitempty"`
+	// Yield names a switch whose links the recipient should close, because the leader cannot open one.
+	Yield string `json:",omitempty"`
 }
 
 // Round asks for a probe on a switch's active link, whose response goes into the Raft log.

@@ -200,6 +200,9 @@ func (w *world) check(want *expectation, v streams.Verdict) {
 			w.fail("leadership went back and forth: %d terms", term-o.term)
 		}
 		allowed, worst := want.episode.allowedGap()
+		if w.o.limited() {
+			allowed += contested
+		}
 		if w.boundsGap(want) && gap > allowed+w.lag {
 			w.fail("no event for %s with a healthy quorum; the bound is %s", gap, allowed)
 		}

@@ -17,6 +17,8 @@ const (
 	// replayTime covers the second between two probes of a client, and the commit of its position.
 	replayTime = 1500 * time.Millisecond
 	linger     = 30 * time.Second
+	// contested is how long a switchover may wait for a monitor or association that another node has.
+	contested = 7 * time.Second
 )
 
 // expectation is what an episode allows.
@@ -101,5 +103,5 @@ func (w *world) promise(want *expectation) streams.Promise {
 // keepalive finds a silent link; and a dead node may hold the switch's last association or monitor.
 func (w *world) boundsGap(want *expectation) bool {
 	_, worst := want.episode.allowedGap()
-	return want.quorum && !want.episode.switchFails() && !w.o.limited() && (!w.o.has(Warm, Cold) || kinds[worst].gap <= detected)
+	return want.quorum && !want.episode.switchFails() && (!w.o.limited() || want.episode.only(Drain, Transfer)) && (!w.o.has(Warm, Cold) || kinds[worst].gap <= detected)
 }

@@ -81,3 +81,10 @@ func TestSwitchoverFromARestartedNodeIsReported(t *testing.T) {
 		}
 	}
 }
+
+// The switch allows one association, and the drained node would keep it as a standby.
+func TestDrainedNodeYieldsTheOnlyAssociation(t *testing.T) {
+	for seed := range uint64(setting(t, "SIM_REPEAT", 2)) {
+		mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{OneAssociation}, Episodes: []Episode{{{Drain, 0, 0, 50000, 0}}}})
+	}
+}
