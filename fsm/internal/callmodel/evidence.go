@@ -86,6 +86,9 @@ func (src *Source) knownByContinuity(e *fsmpb.CallEvent) *fsmpb.Call {
 		return x == nil || matchLinkage(c, e.Linkage) < 0 || !canPrecede(x.State, e.Type)
 	})
 	if len(found) > 1 {
+		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return src.namesStranger(c, e) })
+	}
+	if len(found) > 1 {
 		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return !hadID(c, e.Subject.Call) })
 	}
 	if len(found) != 1 {
@@ -121,4 +124,9 @@ func (src *Source) IsAnotherCall(c *fsmpb.Call, ended uint64) bool {
 func (src *Source) HasOtherCaller(call uint64, e *fsmpb.CallEvent) bool {
 	caller := cmp.Or(src.Calls.At(call).GetCalling().GetId(), src.Tombstones.At(call).GetCalling())
 	return caller != "" && state.IsDevice(e.Calling) && src.DeviceID(src.Switch, e.Calling.Id) != caller
+}
+
+// namesStranger reports whether an event's calling party has had no part in a call.
+func (src *Source) namesStranger(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
+	return differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id) && !src.calls.transferredBy(c, e.Calling)
 }

@@ -124,7 +124,7 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 		return !src.inGap(e.Via) || c.Merged || !differentDevices(c.Called, e.Called)
 	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
-	case src.awaitsIdentity(c, e):
+	case src.awaitsIdentity(c, e), src.inGap(e.Via) && state.ConnOf(c, e.Via) == nil && state.ConnIn(c.Gone, e.Via).GetEndHeard():
 		return false
 	}
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })

@@ -194,3 +194,30 @@ func TestModelIdentifiesACallByContinuity(t *testing.T) {
 	r.Seen()
 	r.Say("100: ConnectionCleared y/+1").Want("1 renamed x>y\n1 connectioncleared +1 | +1=null 100=connected")
 }
+
+func TestExitFromALaterCallConfirmsNoOldID(t *testing.T) {
+	r := newGapRig(t, `300: Queued x/300 calling=+1 called=300 local=queued
+		300: Diverted x/300 local=null
+		100: Delivered x/100 calling=+1 called=300 local=alerting`).reclaim(nil)
+	r.Copies("300: Diverted x/300 local=null")
+	r.Snapshot("100", r.Ordinal, "x:alerting far=+2 calling=+2")
+	r.want("100: connectioncleared* 1/100", "100: delivered* 2/100", "100: messagesLost")
+}
+
+func TestSnapshotDoesNotJoinACallThatReusedItsID(t *testing.T) {
+	r := newGapRig(t, "").reclaim(nil)
+	began := r.Ordinal
+	r.Copies("100: ConnectionCleared y/100 local=null")
+	r.Copies("300: Queued y/300 calling=+2 local=queued\n300: ConnectionCleared y/+2 local=queued\n300: ConnectionCleared y/300 local=null").Seen()
+	r.Snapshot("100", began, "y:connected far=+1")
+	r.want()
+}
+
+func TestCallerIdentifiesACallBeforeItsIDOnAnotherLink(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=+1 called=100\n100: Delivered y/100 calling=+2 called=100")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+	r.Seen()
+	r.Say("100: Established y/100 calling=+1 called=100").Want("1 renamed x>y\n1 established 100 | +1=connected 100=connected")
+}

@@ -31,7 +31,9 @@ type repair struct {
 // LevelContinuity, it is recent while another stream is ahead.
 func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 	p := state.PartIn(c, x.d.Id)
-	if p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began {
+	inSpan := func(p *fsmpb.RelayedPart) bool { return p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began }
+	stranger := x.d.EventsLost && !state.Present(p) && state.ConnOf(x.Calls.At(c.Model), x.d.Id) == nil
+	if inSpan(p) || stranger && slices.ContainsFunc(c.Parts, inSpan) { // for a stranger, c may have reused the snapshot's ID
 		if x.d.EventsLost { // the call's other parties are still to be compared
 			x.resyncWithin(x.d, confirmMS)
 		}
