@@ -88,3 +88,8 @@ func TestDrainedNodeYieldsTheOnlyAssociation(t *testing.T) {
 		mustHold(t, Options{Seed: 1 + seed, Traits: []Trait{OneAssociation}, Episodes: []Episode{{{Drain, 0, 0, 50000, 0}}}})
 	}
 }
+
+// The switch keeps its links, and reports "enabled" twice with no other status in between.
+func TestSwitchRestartsTwice(t *testing.T) {
+	mustHold(t, Options{Seed: 1, Episodes: []Episode{{{SwitchRestart, 0, 0, 3000, 1}, {SwitchRestart, 1, 1000, 3000, 1}}}})
+}

@@ -86,6 +86,11 @@ func (p *pulse) setStatus(s string) {
 		p.news = make(chan struct{})
 	}
 	p.mu.Unlock()
+	if was == s && is == csta.StatusEnabled {
+		// Another restart. The state machine would take the same status for a heartbeat.
+		was = string(csta.StatusNormal)
+		p.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: was}}})
+	}
 	if was != s && is != csta.StatusNormal {
 		clear(p.snapshots.detailed) // events may be missing since those snapshots
 	}
