@@ -206,7 +206,7 @@ func (j *Judge) Check(p Promise) Verdict {
 	if missing, stuck := difference(describe(truth), describe(belief)); len(missing)+len(stuck) > 0 {
 		text := fmt.Sprintf("stuck or missing calls or states: only the switch has %q, only the client %q", missing, stuck)
 		for _, r := range reviews {
-			if a, b := difference(describe([]*view{r.truth}), describe([]*view{r.view})); len(a)+len(b) > 0 {
+			if !r.inStep() {
 				text += "\n" + r.view.device + ":" + j.excerpt(r.monitor, time.Now())
 				break
 			}

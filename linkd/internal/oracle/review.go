@@ -48,11 +48,24 @@ func (j *Judge) bestReview(m *monitor, p Promise, paired pairing) (best *review)
 		if r.problem == "" && !r.lost {
 			return r
 		}
-		if best == nil || best.problem != "" && (r.problem == "" || r.problemAt.After(best.problemAt)) {
+		if best == nil || r.betterThan(best) {
 			best = r
 		}
 	}
 	return best
+}
+
+func (r *review) betterThan(o *review) bool {
+	if r.problem == "" && o.problem == "" {
+		return r.inStep() && !o.inStep()
+	}
+	return o.problem != "" && (r.problem == "" || r.problemAt.After(o.problemAt))
+}
+
+// inStep reports whether the events lead to the switch's state of the device.
+func (r *review) inStep() bool {
+	missing, stuck := difference(describe([]*view{r.truth}), describe([]*view{r.view}))
+	return len(missing)+len(stuck) == 0
 }
 
 func (j *Judge) equal(got, sent *message) bool {
@@ -149,7 +162,7 @@ func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
 			r.view.restate(e.message)
 			continue
 		}
-		if p.KeepsCalls && r.clearsLiveCall(e.message) {
+		if p.KeepsCalls && r.clearsLiveCall(e.message) && !(p.NoLinkage && r.partiesReplaced(e.call)) {
 			r.fail(e.at, "a call that continues was cleared: %s at %s", e.message, j.clock(e.at))
 		}
 		if illegal := r.view.apply(e.message); illegal != "" && !(r.repeatsLogons && e.setting == agent) {
@@ -164,4 +177,14 @@ func (r *review) clearsLiveCall(e *message) bool {
 	}
 	life, began := r.lives[r.paired[e.call]], r.view.began[e.call]
 	return life != nil && !life.from.After(began) && (life.to.IsZero() || life.to.After(e.at))
+}
+
+// partiesReplaced reports whether a call was transferred, or lost a party after a conference. If a gap
+// hides that, it may have none of the parties by which it was known.
+func (r *review) partiesReplaced(call string) bool {
+	of := func(name string) func(*message) bool {
+		return func(e *message) bool { return e.name == name && slices.Contains(e.calls, r.paired[call]) }
+	}
+	i := slices.IndexFunc(r.sent, of("Conferenced"))
+	return slices.ContainsFunc(r.sent, of("Transfered")) || i >= 0 && slices.ContainsFunc(r.sent[i:], of("ConnectionCleared"))
 }

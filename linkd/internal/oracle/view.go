@@ -28,6 +28,7 @@ const (
 	hold      = "hold"
 	queued    = "queued"
 	fail      = "fail"
+	reached = "reached" // connected at the network interface, beyond which Delivered is optional
 )
 
 // transitions are the states of its subject connection in which an event may occur, and the state
@@ -38,15 +39,15 @@ var transitions = map[string]struct {
 }{
 	"ServiceInitiated":  {[]string{null}, initiated},
 	"Originated":        {[]string{null, initiated}, connected},
-	"NetworkReached":    {[]string{null}, connected},
-	"Delivered":         {[]string{null, queued}, alerting},
+	"NetworkReached":    {[]string{null}, reached},
+	"Delivered":         {[]string{null, queued, reached}, alerting},
 	"Queued":            {[]string{null, alerting}, queued},
-	"Established":       {[]string{alerting}, connected},
+	"Established":       {[]string{alerting, reached}, connected},
 	"Held":              {[]string{connected}, hold},
 	"Retrieved":         {[]string{hold}, connected},
-	"Failed":            {[]string{null, initiated, alerting, connected, queued}, fail},
+	"Failed":            {[]string{null, initiated, alerting, connected, queued, reached}, fail},
 	"Diverted":          {[]string{alerting, queued}, null},
-	"ConnectionCleared": {[]string{initiated, alerting, connected, hold, queued, fail}, null},
+	"ConnectionCleared": {[]string{initiated, alerting, connected, hold, queued, fail, reached}, null},
 }
 
 func newView(device string) *view {
