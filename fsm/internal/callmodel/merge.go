@@ -321,8 +321,8 @@ func (j *merger) store() (deferred bool) {
 	ch.Call, ch.Reconstructed = r.Id, j.reconstructed
 	if j.primary != nil {
 		ch.Call = j.primary.Id
-	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 {
-		ch.Call = id
+	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 && (!j.TracksGaps() || state.ConnIn(j.Tombstones.At(id).GetGone(), j.controller) != nil) {
+		ch.Call = id // an ended call of the controller's, and not one that merely had the ID
 	}
 	if j.secondary != nil {
 		ch.SecondaryCall, ch.SecondaryDevice = j.secondary.Id, j.controller

@@ -16,7 +16,9 @@ func (j *merger) parties() {
 	var parties []partyState
 	j.stays = make(map[string]bool)
 	stay := func(device, written string, st fsmpb.ConnectionState) {
-		if !j.stays[device] {
+		if j.missedOldCall(device) {
+			j.RequestSnapshots(device)
+		} else if !j.stays[device] {
 			j.stays[device] = true
 			parties = append(parties, partyState{device, written, st})
 		}
@@ -95,6 +97,15 @@ func (j *merger) parties() {
 	for _, device := range added {
 		j.d.skipEarlierTransitions(device)
 	}
+}
+
+// missedOldCall reports whether a gap has hidden a party's old call from its clients. The merger would
+// be illegal for them, so the party joins the result by its snapshot.
+func (j *merger) missedOldCall(device string) bool {
+	if !j.TracksGaps() || j.Relayed(j.Switch) || j.reconstructed || !j.Watched(j.Switch, device) {
+		return false
+	}
+	return !j.HasNoGap(device) && !state.HasDevice(j.before, device) && !state.IsParty(j.e.Other, device)
 }
 
 // becameNothing reports whether an item lists an old connection only.

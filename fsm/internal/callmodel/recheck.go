@@ -145,6 +145,8 @@ func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
 	agents, _ := agentChanges(d, loggedOn(s.Agents))
 	_, forwards := forwardingChanges(d, s.Forwarding)
 	agree := (!s.AgentsKnown || len(agents) == 0 || SelfReporting(d)) && (!s.DndKnown || s.Dnd == d.Dnd) && (!s.ForwardingKnown || len(forwards) == 0)
-	awaited := func(i *fsmpb.Intent) bool { return i.Switch == d.Switch && i.Request.GetDevice() == d.Id }
+	awaited := func(i *fsmpb.Intent) bool {
+		return i.Switch == d.Switch && i.Request.GetDevice() == d.Id && !i.Request.GetRelay().GetQuery()
+	}
 	return agree || state.Any(r.Intents.Values(), awaited) || r.persists("", d.FeatureEpoch, d.FeatureOrdinal)
 }

@@ -221,3 +221,52 @@ func TestCallerIdentifiesACallBeforeItsIDOnAnotherLink(t *testing.T) {
 	r.Seen()
 	r.Say("100: Established y/100 calling=+1 called=100").Want("1 renamed x>y\n1 established 100 | +1=connected 100=connected")
 }
+
+func TestQueryLendsNoTrustToASnapshot(t *testing.T) {
+	r := newGapRig(t, "").hotFailover()
+	query := &fsmpb.Request{Device: "100", Relay: &fsmpb.Relay{Query: true}}
+	fsmtest.LayersOf(r.M).Store.Writers().Intents.Put(&fsmpb.Intent{Id: 1, Switch: "pbx", Request: query})
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "100", Began: r.Ordinal, CallsKnown: true, DndKnown: true, Dnd: true,
+	}}})
+	if d, _ := r.M.View().Device("pbx", "100"); d.Dnd {
+		t.Error("the snapshot was applied before the event that it may have overtaken")
+	}
+}
+
+func TestTransferOfACallThatHasEndedIsRepairedByClearing(t *testing.T) {
+	r := newGapRig(t, inbound+`
+		100: Held x/100 local=hold
+		100: Originated y/100 calling=100 called=200 local=connected
+		200: Delivered y/200 calling=100 called=200 local=alerting
+		200: Transferred x/100 second=y/100 other=200 list=x/+1<x/+1,x/200<y/200 local=alerting
+		200: ConnectionCleared x/200 local=null`).reclaim(nil)
+	r.Snapshot("100", r.Ordinal)
+	r.want("100: connectioncleared* 2/100", "100: connectioncleared* 1/100", "100: messagesLost")
+}
+
+func TestModelledMergerAroundAGap(t *testing.T) {
+	start := func(t *testing.T) gapRig {
+		r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+		r.Raise(state.LevelContinuity)
+		r.Say("100: Delivered x/100 calling=+1 called=100\n100: Established x/100")
+		return r
+	}
+	t.Run("names no ended call of others", func(t *testing.T) {
+		r := start(t)
+		r.Say("100: ConnectionCleared x/100\n200: Delivered y/200 calling=400 called=200").Seen()
+		for _, rec := range r.Say("200: Transferred x/400 second=y/400 other=200 list=y/+2<x/+2,y/200<y/200").Seen() {
+			if rec.GetCall().GetCall() == 1 {
+				t.Errorf("the ended call is named in %v", rec)
+			}
+		}
+	})
+	t.Run("leaves a party without a monitor to its snapshot", func(t *testing.T) {
+		r := start(t)
+		r.Change("300", func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+		r.Say("100: Conferenced x/300 other=100 list=x/+1<x/+1,x/100<x/100,x/300<x/300")
+		if c, _ := r.M.View().Call(1); state.ConnOf(c, "300") != nil {
+			t.Errorf("300 has joined without an event of its own: %v", c)
+		}
+	})
+}

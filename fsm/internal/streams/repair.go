@@ -58,9 +58,10 @@ func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 func (x repair) clearAbsent(c *fsmpb.RelayedCall, told map[uint64]*fsmpb.SnapshotCall) {
 	p, m := state.PartIn(c, x.d.Id), c.Merger
 	now, leaves := told[m.GetResultCall()], m.GetDevice() == p.GetDevice() && m.GetType() == fsmpb.EventType_TRANSFERRED
+	ended := x.src.TracksGaps() && len(x.Calls.At(x.RelayedCalls.At(m.GetResultCall()).GetModel()).GetConnections()) == 0
 	switch {
 	case !state.Present(p): // already ended by the merger of its other call
-	case m == nil || now == nil && !leaves || x.carried(m):
+	case m == nil || now == nil && (!leaves || ended) || x.carried(m): // the transfer of an ended call would list nobody
 		x.clear(c, p)
 	default:
 		x.merge(m, now.GetState())
