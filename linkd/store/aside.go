@@ -77,8 +77,8 @@ func SetAside(dir string) (_ string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	to := filepath.Join(dir, asidePrefix+time.Now().UTC().Format("20060102-150405"))
-	if err := os.MkdirAll(to, 0o700); err != nil {
+	to, err := newAsideDir(dir, time.Now())
+	if err != nil {
 		return "", err
 	}
 	for _, name := range []string{fileName, walDir, "snapshots", acknowledgedFile, condemnation} { // without its votes a disk is blank, whatever else is left
@@ -98,4 +98,14 @@ func LastAside(dir string) (last time.Time) {
 		}
 	}
 	return last
+}
+
+// newAsideDir creates a directory that is named after the first unused second from at.
+func newAsideDir(dir string, at time.Time) (string, error) {
+	for ; ; at = at.Add(time.Second) {
+		to := filepath.Join(dir, asidePrefix+at.UTC().Format("20060102-150405"))
+		if err := os.Mkdir(to, 0o700); !errors.Is(err, os.ErrExist) {
+			return to, err
+		}
+	}
 }
