@@ -28,7 +28,7 @@ const (
 	hold      = "hold"
 	queued    = "queued"
 	fail      = "fail"
-	reached = "reached" // connected at the network interface, beyond which Delivered is optional
+	reached   = "reached" // connected at the network interface, beyond which Delivered is optional
 )
 
 // transitions are the states of its subject connection in which an event may occur, and the state

@@ -187,8 +187,8 @@ func (w *world) check(want *expectation, v streams.Verdict) {
 			}
 		}
 		for _, fault := range report.Faults[o.faults:] {
-			// Without a quorum MonitorStart fails. The client must still have its monitors in the end.
-			refused := !want.quorum && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
+			// Without a quorum or a link MonitorStart fails. The client must still have its monitors in the end.
+			refused := (!want.quorum || want.episode.switchFails()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
 			if !w.crossed(fault) && !refused {
 				w.fail("protocol violation: %s", fault)
 			}
