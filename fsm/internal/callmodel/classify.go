@@ -23,7 +23,7 @@ const (
 	// Example: an event without a call ID.
 	Invalid Class = iota + 1
 	// Merger: a Transferred or Conferenced. It names several calls, so merge.go matches them, and
-	// reports Copy, Late or Unmatched instead if it merges nothing.
+	// reports Copy, Late, Overtaken or Unmatched instead if it merges nothing.
 	// Example: "B: Transferred x/B" while B holds x and consults in y.
 	Merger
 	// DataOnly: call variables from a switch that does not speak CSTA. They are attached to the call.

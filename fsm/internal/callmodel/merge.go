@@ -60,10 +60,24 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 	case j.primary != nil && j.secondary != nil && j.primary.Id == j.secondary.Id: // already merged
 		src.Counters.LateFacts++
 		v.Class = Late
+	case j.overtookController():
+		src.devices.Recheck(state.DeviceKey(src.Switch, j.controller)) // in case it sends no copy
+		v.Class = Overtaken
 	default:
 		v.Class, v.Deferred = Merger, j.apply()
 	}
 	return v
+}
+
+// overtookController reports whether a copy has overtaken the start of the consultation on the
+// controller's monitor. That monitor's own copy will merge the calls.
+func (j *merger) overtookController() bool {
+	if !j.TracksGaps() || j.Relayed(j.Switch) || j.e.Via == j.controller || !j.HasNoGap(j.controller) {
+		return false
+	}
+	id := j.e.GetSecondaryOld().GetCall()
+	unknown := id != "" && j.secondary == nil && j.CallFor(j.Link.Name, id) == 0
+	return unknown && state.ConnOf(j.primary, j.controller) != nil && len(j.unidentifiedCalls(j.controller)) == 0
 }
 
 // findCopied returns the call and the index of its transition that the event copies, or nil.
@@ -321,8 +335,8 @@ func (j *merger) store() (deferred bool) {
 	ch.Call, ch.Reconstructed = r.Id, j.reconstructed
 	if j.primary != nil {
 		ch.Call = j.primary.Id
-	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 && (!j.TracksGaps() || state.ConnIn(j.Tombstones.At(id).GetGone(), j.controller) != nil) {
-		ch.Call = id // an ended call of the controller's, and not one that merely had the ID
+	} else if id := j.CallFor(j.Link.Name, j.e.Subject.Call); id != 0 && j.mayName(id) {
+		ch.Call = id
 	}
 	if j.secondary != nil {
 		ch.SecondaryCall, ch.SecondaryDevice = j.secondary.Id, j.controller
@@ -366,6 +380,12 @@ func (j *merger) store() (deferred bool) {
 		j.edit(r).end(j.e.Cause)
 	}
 	return deferred
+}
+
+// mayName reports whether the event means a call that is not among its live old calls. That call may
+// merely have had the same ID, unless the controller has left it and no gap can hide a later one.
+func (j *merger) mayName(call uint64) bool {
+	return !j.TracksGaps() || j.HasNoGap(j.e.Via) && state.ConnIn(j.Tombstones.At(call).GetGone(), j.controller) != nil
 }
 
 // inProgress reports whether a connection may still lead to another device.

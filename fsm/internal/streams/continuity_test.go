@@ -270,3 +270,20 @@ func TestModelledMergerAroundAGap(t *testing.T) {
 		}
 	})
 }
+
+func TestDeviceThatReturnedInAGapRejoinsBeforeAnotherPartyLeaves(t *testing.T) {
+	r := newGapRig(t, fsmtest.RelayedRinging+"\n200: ConnectionCleared x/200 local=null").reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "x:connected calling=100 called=200 parties=100:connected,200:connected").Seen()
+	r.Copies("200: ConnectionCleared x/100 local=connected")
+	r.want("200: delivered* 1/200", "200: established* 1/200", "200: connectioncleared 1/100")
+}
+
+func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
+	const transfer = ": Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300"
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200" + transfer).Want("")
+	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
+	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 200=connected 100=null 300=alerting")
+}

@@ -49,8 +49,8 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 		x.moveOwn(c, details, precondition(e.Type, p.State))
 		return true
 	}
-	// Another party's exit shows only that the device is in a call that the stream has never had.
-	informs := !callmodel.Clears(e.Type) || d.EventsLost && state.PartIn(c, d.Id) == nil
+	// Another party's exit shows only that the device is in a call that the stream has not had since the gap.
+	informs := !callmodel.Clears(e.Type) || d.EventsLost && !state.PartIn(c, d.Id).GetAfterGap()
 	if own := ownState(p, e, to); informs && own != fsmpb.ConnectionState_NULL && !callmodel.LeftAndReturned(p.State, own) {
 		x.moveOwn(c, details, own)
 	}
