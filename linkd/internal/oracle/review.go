@@ -155,7 +155,11 @@ func (j *Judge) compareCounts(r *review, got []receipt, p Promise) (at time.Time
 // follow applies the received events to the view, and checks their order and their calls.
 func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
 	for _, e := range fresh {
-		if problem := j.identities.identify(r.paired, e.message, r.matches[e.message]); problem != "" {
+		sent := r.matches[e.message]
+		if j.fidelity != Relayed && e.name == "ConnectionCleared" && e.notices < len(j.notices) {
+			sent = nil // a repair clears calls in any order, and only the IDs differ
+		}
+		if problem := j.identities.identify(r.paired, e.message, sent); problem != "" {
 			r.fail(e.at, "%s, in %s at %s", problem, e.message, j.clock(e.at))
 		}
 		if p.Restates && e.leading && e.connection > j.checkedConnection || j.overtaken(e.at, p) {
