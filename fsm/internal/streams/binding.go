@@ -114,7 +114,8 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 		if !src.CallIDCurrent(bearer, name) {
 			bearer = 0
 		}
-		if (bearer == 0 || bearer != c.GetModel()) && !t.followed(c) && !t.foundAgain(c, t.Calls.At(bearer)) {
+		ownEvent := e != nil && src.SubjectOf(e) == t.via // so its call has a monitored party
+		if (bearer == 0 || bearer != c.GetModel()) && (ownEvent || !t.followed(c)) && !t.foundAgain(c, t.Calls.At(bearer)) {
 			c = nil
 		}
 	}

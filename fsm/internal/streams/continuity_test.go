@@ -287,3 +287,9 @@ func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
 	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
 	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 200=connected 100=null 300=alerting")
 }
+
+func TestOwnEventAfterAGapIsNotOfAFollowedCall(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/+2 calling=+1 called=+2").reclaim(nil)
+	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
+	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
+}
