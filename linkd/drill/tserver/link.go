@@ -74,6 +74,9 @@ func (l *link) associate() error {
 		if err != nil || e.name() == "SystemRegisterResponse" || e.name() == "CSTAErrorCode" {
 			return err
 		}
+		if s := e.at("systemStatus").text(); e.name() == "SystemStatus" && s == "disabled" { // it overtook the response
+			return fmt.Errorf("status %s", s)
+		}
 	}
 }
 

@@ -87,7 +87,8 @@ func (w *world) applyTraits(o *cstaface.Options) {
 		case NoLinkage:
 			o.NoLinkage = true
 		case LateMonitors:
-			if o.Variety.LateMonitors = 100 * time.Millisecond; w.o.has(Relayed) {
+			// A warm standby's monitors are always young, and those are assumed to lag by less than 250 ms.
+			if o.Variety.LateMonitors = 100 * time.Millisecond; w.o.has(Relayed) && !w.o.has(Warm) {
 				o.Variety.LateMonitors *= []time.Duration{1, 5, 15, 30}[w.o.Seed%4]
 			}
 		}
