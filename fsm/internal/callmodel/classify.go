@@ -280,7 +280,7 @@ func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev stri
 	if gone := state.ConnIn(c.Gone, dev); Originates(e.Type) && state.ConnOf(c, dev) == nil {
 		return gone.GetEndHeard() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
 	}
-	return src.namesStranger(c, e)
+	return src.namesNewCaller(c, e)
 }
 
 // matchesEndedCall reports whether an event has an ended call's linkage ID or, lacking one, its caller.

@@ -86,7 +86,7 @@ func (src *Source) knownByContinuity(e *fsmpb.CallEvent) *fsmpb.Call {
 		return x == nil || matchLinkage(c, e.Linkage) < 0 || !canPrecede(x.State, e.Type)
 	})
 	if len(found) > 1 {
-		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return src.namesStranger(c, e) })
+		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return src.namesNewCaller(c, e) })
 	}
 	if len(found) > 1 {
 		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return !hadID(c, e.Subject.Call) })
@@ -126,7 +126,7 @@ func (src *Source) HasOtherCaller(call uint64, e *fsmpb.CallEvent) bool {
 	return caller != "" && state.IsDevice(e.Calling) && src.DeviceID(src.Switch, e.Calling.Id) != caller
 }
 
-// namesStranger reports whether an event's calling party has had no part in a call.
-func (src *Source) namesStranger(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
+// namesNewCaller reports whether an event's calling party has never been in a call.
+func (src *Source) namesNewCaller(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
 	return differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id) && !src.calls.transferredBy(c, e.Calling)
 }

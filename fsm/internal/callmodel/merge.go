@@ -23,6 +23,7 @@ type merger struct {
 	before        []*fsmpb.Connection
 	list          []*fsmpb.NewConnection
 	stays         map[string]bool // devices in the result; looked up, never ranged over
+	omitsParty    bool            // see missedOldCall
 	reconstructed bool            // the switch sent no event for it
 }
 
@@ -61,7 +62,9 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 		src.Counters.LateFacts++
 		v.Class = Late
 	case j.overtookController():
-		src.devices.Recheck(state.DeviceKey(src.Switch, j.controller)) // in case it sends no copy
+		for _, device := range append(j.listed(), j.controller, e.Via) { // in case the controller sends no copy
+			src.devices.Recheck(state.DeviceKey(src.Switch, device))
+		}
 		v.Class = Overtaken
 	default:
 		v.Class, v.Deferred = Merger, j.apply()
@@ -367,14 +370,14 @@ func (j *merger) store() (deferred bool) {
 		j.edit(c).retire(r.Id)
 	}
 	unknown := func(x *fsmpb.Connection) bool { return x.State == fsmpb.ConnectionState_STATE_UNKNOWN }
-	deferred = j.incomplete() || j.Level >= state.LevelPartialMergers && slices.ContainsFunc(r.Connections, unknown)
+	deferred = j.incomplete() || j.omitsParty || j.Level >= state.LevelPartialMergers && slices.ContainsFunc(r.Connections, unknown)
 	if deferred {
 		j.RequestSnapshots(append(j.listed(), j.e.Via)...)
 	}
 	switch {
 	case j.calls.HasWatchedParty(r):
-	case j.mayReachDevice(r):
-		// The call waits for the next device's Delivered.
+	case j.mayReachDevice(r), j.omitsParty:
+		// The call waits for the next device's Delivered, or for the snapshot.
 		j.calls.ExpireIn(r.Id, j.Settings.TombstoneMs)
 	default:
 		j.edit(r).end(j.e.Cause)

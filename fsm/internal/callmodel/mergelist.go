@@ -17,7 +17,7 @@ func (j *merger) parties() {
 	j.stays = make(map[string]bool)
 	stay := func(device, written string, st fsmpb.ConnectionState) {
 		if j.missedOldCall(device) {
-			j.RequestSnapshots(device)
+			j.omitsParty = true
 		} else if !j.stays[device] {
 			j.stays[device] = true
 			parties = append(parties, partyState{device, written, st})
@@ -100,7 +100,7 @@ func (j *merger) parties() {
 }
 
 // missedOldCall reports whether a gap has hidden a party's old call from its clients. The merger would
-// be illegal for them, so the party joins the result by its snapshot.
+// be illegal for them, so the party joins the result by a snapshot.
 func (j *merger) missedOldCall(device string) bool {
 	if !j.TracksGaps() || j.Relayed(j.Switch) || j.reconstructed || !j.Watched(j.Switch, device) {
 		return false

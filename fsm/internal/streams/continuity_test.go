@@ -261,6 +261,15 @@ func TestModelledMergerAroundAGap(t *testing.T) {
 			}
 		}
 	})
+	t.Run("keeps the call for a party in a gap", func(t *testing.T) {
+		r := start(t)
+		r.Change("200", func(d *fsmpb.Device) { d.EventsLost = true })
+		r.Say("100: Transferred y/100 second=x/100 other=+1 list=x/200<y/200,x/+1<x/+1")
+		r.Snapshot("200", r.Ordinal, "x:connected far=+1")
+		if c, _ := r.M.View().Call(1); state.ConnOf(c, "200") == nil {
+			t.Errorf("200 is not in the transferred call: %v", c)
+		}
+	})
 	t.Run("leaves a party without a monitor to its snapshot", func(t *testing.T) {
 		r := start(t)
 		r.Change("300", func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })

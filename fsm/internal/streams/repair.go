@@ -32,8 +32,8 @@ type repair struct {
 func (x repair) comparable(c *fsmpb.RelayedCall) bool {
 	p := state.PartIn(c, x.d.Id)
 	inSpan := func(p *fsmpb.RelayedPart) bool { return p.GetEpoch() == x.src.Epoch && p.GetOrdinal() > x.began }
-	stranger := x.d.EventsLost && !state.Present(p) && state.ConnOf(x.Calls.At(c.Model), x.d.Id) == nil
-	if inSpan(p) || stranger && slices.ContainsFunc(c.Parts, inSpan) { // for a stranger, c may have reused the snapshot's ID
+	neverJoined := x.d.EventsLost && !state.Present(p) && state.ConnOf(x.Calls.At(c.Model), x.d.Id) == nil
+	if inSpan(p) || neverJoined && slices.ContainsFunc(c.Parts, inSpan) { // c may have reused the snapshot's ID
 		if x.d.EventsLost { // the call's other parties are still to be compared
 			x.resyncWithin(x.d, confirmMS)
 		}
