@@ -59,6 +59,7 @@ type link struct {
 	tried    bool // an attempt failed since it was last wanted
 	failures int
 	refused  bool     // the last attempt had a wrong password
+	reached  bool     // the last failure was on an open connection
 	rush     bool     // try again at once
 	abort    func()   // ends the attempt that is under way; nil: there is none
 	info     LinkInfo // what only this node knows of it
@@ -267,7 +268,7 @@ func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration
 	l.failures++
 	l.tried, l.info.LastError, l.info.Failed = true, err.Error(), time.Now()
 	l.info.Losses++
-	l.refused = errors.Is(err, driver.ErrDenied)
+	l.refused, l.reached = errors.Is(err, driver.ErrDenied), !errors.Is(err, errNotReached)
 	l.mu.Unlock()
 	l.set(Down, 0)
 	base, most := retryMin, s.ReconnectMax

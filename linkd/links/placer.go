@@ -347,11 +347,7 @@ func (p *placer) retry(c *placement.Cluster) {
 	for _, sw := range c.Switches {
 		beaten := !sw.Served && slices.ContainsFunc(c.Others, func(m placement.Member) bool { _, ok := m.Report[sw.Name]; return ok })
 		if beaten && !p.retried[sw.Name] {
-			for _, l := range p.m.linksTo(sw.Name) {
-				if l.status().State == Down && !l.denied() {
-					l.retryNow()
-				}
-			}
+			p.m.retryLinks(sw.Name)
 		}
 		p.retried[sw.Name] = beaten
 	}

@@ -9,54 +9,73 @@ import (
 )
 
 // Some switches limit their associations. If a standby has the last one, leadership normally moves
-// to its node. Where it cannot, the leader asks that node to yield the association.
+// to its node. Where it cannot, the leader has that node yield the association.
 
-// limitFailures is how many of the leader's attempts must fail, directly and through every tunnel,
-// before it assumes a limit.
+// limitFailures is how many of the leader's attempts on each link must fail, directly and through
+// every tunnel, before it assumes a limit.
 const limitFailures = 3
 
 var errYielded = errors.New("the leader needs this association")
 
-// reclaimAssociations asks for the associations of nodes that cannot lead, and of an old leader
-// that waits for this node's claim.
+// reclaimAssociations requests the associations of nodes that cannot lead. An old leader that still
+// delivers events yields only if the switch itself has rejected this node.
 func (p *placer) reclaimAssociations(ctx context.Context, c *placement.Cluster) {
 	v := p.m.o.Replica.View()
 	for _, sw := range c.Switches {
-		own := p.m.linksTo(sw.Name)
-		if _, has := c.Leader.Report[sw.Name]; has || sw.Island || !slices.ContainsFunc(own, (*link).overLimit) {
+		failing, rejected := failuresOf(p.m.linksTo(sw.Name))
+		if _, has := c.Leader.Report[sw.Name]; has || sw.Island || !failing {
 			continue
 		}
 		s, _ := v.Switch(sw.Name)
 		claimed, _ := v.Link(s.GetLink())
 		for _, m := range c.Others {
+			_, holds := m.Report[sw.Name]
 			reads := sw.Served && claimed.GetNode() == m.ID
-			if _, holds := m.Report[sw.Name]; !holds || m.Voter && !m.Drained && !reads {
-				continue
+			if holds && (reads && rejected || !reads && (m.Drained || !m.Voter)) {
+				p.calls.Go(func() { p.requestYield(ctx, m, sw.Name) })
 			}
-			p.calls.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, surveyLimit)
-				defer cancel()
-				if _, err := p.m.survey(ctx, m.ID, placement.Survey{Yield: sw.Name}); err == nil { // else the next survey repeats it
-					for _, l := range own {
-						if !l.denied() {
-							l.retryNow()
-						}
-					}
-				}
-			})
 		}
 	}
+}
+
+func (p *placer) requestYield(ctx context.Context, m placement.Member, sw string) {
+	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+	defer cancel()
+	to, s := m.ID, placement.Survey{Yield: sw}
+	if len(m.Through) > 0 {
+		to, s.For = m.Through[0], m.ID
+	}
+	if _, err := p.m.survey(ctx, to, s); err == nil { // otherwise the next survey repeats it
+		p.m.retryLinks(sw)
+	}
+}
+
+// failuresOf reports whether all wanted links keep failing, and whether the switch has accepted and
+// then rejected the last connection of one.
+func failuresOf(links []*link) (failing, rejected bool) {
+	for _, l := range links {
+		l.mu.Lock()
+		wanted, fails, reached := l.wanted, l.tried && !l.refused && l.failures >= limitFailures, l.reached
+		l.mu.Unlock()
+		if wanted && !fails {
+			return false, false
+		}
+		failing, rejected = failing || wanted, rejected || wanted && reached
+	}
+	return failing, rejected
 }
 
 func (m *Manager) linksTo(sw string) []*link {
 	return slices.DeleteFunc(m.all(), func(l *link) bool { return l.config.Load().Switch != sw })
 }
 
-// overLimit reports whether a limit may be why the link does not open.
-func (l *link) overLimit() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.tried && !l.refused && l.failures >= limitFailures
+// retryLinks ends the pauses of a switch's links between two attempts.
+func (m *Manager) retryLinks(sw string) {
+	for _, l := range m.linksTo(sw) {
+		if l.status().State == Down && !l.denied() {
+			l.retryNow()
+		}
+	}
 }
 
 // yield closes the link's connection unless it is the active one.

@@ -29,6 +29,7 @@ type pulse struct {
 	device     bool            // it doesn't: it is asked about a device
 	missed     bool            // it left a question unanswered, and has not spoken since
 	unanswered map[string]bool // services of which it left a client's last request unanswered
+	polled     bool            // status is from a response, which may have overtaken the switch's own report of it
 	lost       time.Time       // when events were last taken for lost
 
 	mu     sync.Mutex
@@ -86,7 +87,8 @@ func (p *pulse) setStatus(s string) {
 		p.news = make(chan struct{})
 	}
 	p.mu.Unlock()
-	if was == s && is == csta.StatusEnabled {
+	polled := p.polled
+	if p.polled = false; was == s && is == csta.StatusEnabled && !polled {
 		// Another restart. The state machine would take the same status for a heartbeat.
 		was = string(csta.StatusNormal)
 		p.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: was}}})
@@ -169,6 +171,7 @@ func (q *question) answer(m csta.Message, err error) {
 		q.tells, q.device = true, false
 		if string(m.SystemStatus) != q.Status() {
 			q.setStatus(string(m.SystemStatus))
+			q.polled = true
 		}
 	case *csta.CSTAErrorCode:
 		if !q.device && !q.tells {
