@@ -52,7 +52,9 @@ func (s *State) MonitorCount() int { return s.data().Monitors.Len() }
 func (s *State) MonitorsOf(session uint64) uint32 { return s.data().MonitorCounts.At(session) }
 
 // OldestUnread is the position up to which every client of a switch has read its events.
-func (s *State) OldestUnread(sw string) Position { return Position(sessions.OldestUnread(s.data(), sw)) }
+func (s *State) OldestUnread(sw string) Position {
+	return Position(sessions.OldestUnread(s.data(), sw))
+}
 
 // Awaited reports whether a client's MonitorStart waits for a device's snapshot.
 func Awaited(s *State, d *Device) bool { return sessions.Awaited(s.data(), d) }
