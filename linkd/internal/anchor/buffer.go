@@ -309,6 +309,9 @@ func (b *Buffer) Oldest() (oldest time.Time) {
 // Unheard counts the devices with an event from before some time, since which the Raft log has
 // received no event at all.
 func (b *Buffer) Unheard(before time.Time) (n int) {
+	if !b.lastLogged.Before(before) { // the usual case, which needs no event parsed
+		return 0
+	}
 	for _, s := range b.streams {
 		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
 			n++
