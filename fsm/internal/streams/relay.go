@@ -134,7 +134,7 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 	}
 	if len(d.Owed) > 0 && f.GetAgent() != nil {
 		missing := t.precedeAgent(d, f)
-		d = t.devices.Edit(d, func(d *fsmpb.Device) { d.Owed = nil })
+		t.devices.Edit(d, func(d *fsmpb.Device) { d.Owed = nil })
 		for _, m := range missing {
 			t.forwardEvent(m, "", callmodel.Verdict{})
 		}
