@@ -21,6 +21,7 @@ const (
 	LevelConfirmed    = state.LevelConfirmed    // a returning client resumes from the position that it confirmed
 	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
+	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -38,6 +39,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case len(f.GetNotes()) > 0:
+		return state.LevelNotes
 	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:
 		return state.LevelRelay
 	case f.GetInheritance() != nil:

@@ -55,6 +55,19 @@ func (s *State) Heard(sw, event string) (parts uint32, whole bool) {
 	return h.GetParts(), h.GetWhole()
 }
 
+// MaxNoteBytes bounds the value of a note. A longer one deletes the note.
+const MaxNoteBytes = links.MaxNoteBytes
+
+// Note returns the value that a switch's link driver has stored under a key; nil if there is none.
+func (s *State) Note(sw, key string) []byte {
+	return s.data().Notes.At(state.NoteKey(sw, key)).GetValue()
+}
+
+// Notes yields the notes of a switch's link driver by key.
+func (s *State) Notes(sw string) iter.Seq[*fsmpb.Note] {
+	return state.Values(state.RowsUnder(&s.data().Notes, state.NoteKey(sw, "")))
+}
+
 // Ahead is how far a subscription's sequence number b is ahead of a, or negative if it is behind.
 // The numbers wrap from 2147483647 to 1.
 func Ahead(a, b uint32) int { return links.Ahead(a, b) }

@@ -403,7 +403,7 @@ func (x Party_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Party_Kind.Descriptor instead.
 func (Party_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{5, 0}
+	return file_fact_proto_rawDescGZIP(), []int{6, 0}
 }
 
 // Fact is something that a link said. Ordinals count the facts of one link
@@ -447,6 +447,7 @@ type Fact struct {
 	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here
 	Last          bool      `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`           // Level 4: the event has no further part
 	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`    // Level 11: the message that the fact was made of, if the switch is relayed
+	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`          // Level 12: applied in order, even if the event is a duplicate. The body may be absent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -716,6 +717,13 @@ func (x *Fact) GetVerbatim() *Verbatim {
 	return nil
 }
 
+func (x *Fact) GetNotes() []*Note {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
 type isFact_Body interface {
 	isFact_Body()
 }
@@ -816,6 +824,68 @@ func (*Fact_Inheritance) isFact_Body() {}
 
 func (*Fact_Probe) isFact_Body() {}
 
+// Note is an entry that a link driver stores for its successors. The state machine does not read it.
+// In a fact, the switch is omitted and an empty value deletes the entry. Level 12.
+type Note struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Note) Reset() {
+	*x = Note{}
+	mi := &file_fact_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Note) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Note) ProtoMessage() {}
+
+func (x *Note) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Note.ProtoReflect.Descriptor instead.
+func (*Note) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Note) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *Note) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Note) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
 // Verbatim is a message as its sender wrote it, with placeholders for identifiers and secret
 // values. The state machine translates the call IDs and never reads the text. Level 11.
 type Verbatim struct {
@@ -830,7 +900,7 @@ type Verbatim struct {
 
 func (x *Verbatim) Reset() {
 	*x = Verbatim{}
-	mi := &file_fact_proto_msgTypes[1]
+	mi := &file_fact_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +912,7 @@ func (x *Verbatim) String() string {
 func (*Verbatim) ProtoMessage() {}
 
 func (x *Verbatim) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[1]
+	mi := &file_fact_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +925,7 @@ func (x *Verbatim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verbatim.ProtoReflect.Descriptor instead.
 func (*Verbatim) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{1}
+	return file_fact_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Verbatim) GetText() []byte {
@@ -897,7 +967,7 @@ type SecretRef struct {
 
 func (x *SecretRef) Reset() {
 	*x = SecretRef{}
-	mi := &file_fact_proto_msgTypes[2]
+	mi := &file_fact_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +979,7 @@ func (x *SecretRef) String() string {
 func (*SecretRef) ProtoMessage() {}
 
 func (x *SecretRef) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[2]
+	mi := &file_fact_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +992,7 @@ func (x *SecretRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SecretRef.ProtoReflect.Descriptor instead.
 func (*SecretRef) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{2}
+	return file_fact_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SecretRef) GetNode() string {
@@ -950,7 +1020,7 @@ type OtherEvent struct {
 
 func (x *OtherEvent) Reset() {
 	*x = OtherEvent{}
-	mi := &file_fact_proto_msgTypes[3]
+	mi := &file_fact_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1032,7 @@ func (x *OtherEvent) String() string {
 func (*OtherEvent) ProtoMessage() {}
 
 func (x *OtherEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[3]
+	mi := &file_fact_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1045,7 @@ func (x *OtherEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OtherEvent.ProtoReflect.Descriptor instead.
 func (*OtherEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{3}
+	return file_fact_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *OtherEvent) GetVia() string {
@@ -1004,7 +1074,7 @@ type SwitchMessage struct {
 
 func (x *SwitchMessage) Reset() {
 	*x = SwitchMessage{}
-	mi := &file_fact_proto_msgTypes[4]
+	mi := &file_fact_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1086,7 @@ func (x *SwitchMessage) String() string {
 func (*SwitchMessage) ProtoMessage() {}
 
 func (x *SwitchMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[4]
+	mi := &file_fact_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1099,7 @@ func (x *SwitchMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchMessage.ProtoReflect.Descriptor instead.
 func (*SwitchMessage) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{4}
+	return file_fact_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SwitchMessage) GetSessions() []uint64 {
@@ -1065,7 +1135,7 @@ type Party struct {
 
 func (x *Party) Reset() {
 	*x = Party{}
-	mi := &file_fact_proto_msgTypes[5]
+	mi := &file_fact_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +1147,7 @@ func (x *Party) String() string {
 func (*Party) ProtoMessage() {}
 
 func (x *Party) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[5]
+	mi := &file_fact_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +1160,7 @@ func (x *Party) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Party.ProtoReflect.Descriptor instead.
 func (*Party) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{5}
+	return file_fact_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Party) GetKind() Party_Kind {
@@ -1125,7 +1195,7 @@ type SwitchConn struct {
 
 func (x *SwitchConn) Reset() {
 	*x = SwitchConn{}
-	mi := &file_fact_proto_msgTypes[6]
+	mi := &file_fact_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1207,7 @@ func (x *SwitchConn) String() string {
 func (*SwitchConn) ProtoMessage() {}
 
 func (x *SwitchConn) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[6]
+	mi := &file_fact_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1220,7 @@ func (x *SwitchConn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchConn.ProtoReflect.Descriptor instead.
 func (*SwitchConn) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{6}
+	return file_fact_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SwitchConn) GetCall() string {
@@ -1183,7 +1253,7 @@ type CallData struct {
 
 func (x *CallData) Reset() {
 	*x = CallData{}
-	mi := &file_fact_proto_msgTypes[7]
+	mi := &file_fact_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1265,7 @@ func (x *CallData) String() string {
 func (*CallData) ProtoMessage() {}
 
 func (x *CallData) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[7]
+	mi := &file_fact_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1278,7 @@ func (x *CallData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallData.ProtoReflect.Descriptor instead.
 func (*CallData) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{7}
+	return file_fact_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CallData) GetCorrelator() []byte {
@@ -1271,7 +1341,7 @@ type Variable struct {
 
 func (x *Variable) Reset() {
 	*x = Variable{}
-	mi := &file_fact_proto_msgTypes[8]
+	mi := &file_fact_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1283,7 +1353,7 @@ func (x *Variable) String() string {
 func (*Variable) ProtoMessage() {}
 
 func (x *Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[8]
+	mi := &file_fact_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1296,7 +1366,7 @@ func (x *Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Variable.ProtoReflect.Descriptor instead.
 func (*Variable) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{8}
+	return file_fact_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Variable) GetName() string {
@@ -1329,7 +1399,7 @@ type VariableSet struct {
 
 func (x *VariableSet) Reset() {
 	*x = VariableSet{}
-	mi := &file_fact_proto_msgTypes[9]
+	mi := &file_fact_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1411,7 @@ func (x *VariableSet) String() string {
 func (*VariableSet) ProtoMessage() {}
 
 func (x *VariableSet) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[9]
+	mi := &file_fact_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1424,7 @@ func (x *VariableSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableSet.ProtoReflect.Descriptor instead.
 func (*VariableSet) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{9}
+	return file_fact_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *VariableSet) GetVariables() []*Variable {
@@ -1405,7 +1475,7 @@ type CallEvent struct {
 
 func (x *CallEvent) Reset() {
 	*x = CallEvent{}
-	mi := &file_fact_proto_msgTypes[10]
+	mi := &file_fact_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1487,7 @@ func (x *CallEvent) String() string {
 func (*CallEvent) ProtoMessage() {}
 
 func (x *CallEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[10]
+	mi := &file_fact_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1500,7 @@ func (x *CallEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallEvent.ProtoReflect.Descriptor instead.
 func (*CallEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{10}
+	return file_fact_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CallEvent) GetType() EventType {
@@ -1661,7 +1731,7 @@ type Characteristics struct {
 
 func (x *Characteristics) Reset() {
 	*x = Characteristics{}
-	mi := &file_fact_proto_msgTypes[11]
+	mi := &file_fact_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1743,7 @@ func (x *Characteristics) String() string {
 func (*Characteristics) ProtoMessage() {}
 
 func (x *Characteristics) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[11]
+	mi := &file_fact_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1756,7 @@ func (x *Characteristics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Characteristics.ProtoReflect.Descriptor instead.
 func (*Characteristics) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{11}
+	return file_fact_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Characteristics) GetPresent() uint32 {
@@ -1717,7 +1787,7 @@ type ListItem struct {
 
 func (x *ListItem) Reset() {
 	*x = ListItem{}
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1799,7 @@ func (x *ListItem) String() string {
 func (*ListItem) ProtoMessage() {}
 
 func (x *ListItem) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1812,7 @@ func (x *ListItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListItem.ProtoReflect.Descriptor instead.
 func (*ListItem) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{12}
+	return file_fact_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListItem) GetNewConnection() *SwitchConn {
@@ -1797,7 +1867,7 @@ type AgentEvent struct {
 
 func (x *AgentEvent) Reset() {
 	*x = AgentEvent{}
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1809,7 +1879,7 @@ func (x *AgentEvent) String() string {
 func (*AgentEvent) ProtoMessage() {}
 
 func (x *AgentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1822,7 +1892,7 @@ func (x *AgentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentEvent.ProtoReflect.Descriptor instead.
 func (*AgentEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{13}
+	return file_fact_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AgentEvent) GetType() EventType {
@@ -1903,7 +1973,7 @@ type FeatureEvent struct {
 
 func (x *FeatureEvent) Reset() {
 	*x = FeatureEvent{}
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +1985,7 @@ func (x *FeatureEvent) String() string {
 func (*FeatureEvent) ProtoMessage() {}
 
 func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +1998,7 @@ func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureEvent.ProtoReflect.Descriptor instead.
 func (*FeatureEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{14}
+	return file_fact_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FeatureEvent) GetType() EventType {
@@ -1984,7 +2054,7 @@ type Forward struct {
 
 func (x *Forward) Reset() {
 	*x = Forward{}
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1996,7 +2066,7 @@ func (x *Forward) String() string {
 func (*Forward) ProtoMessage() {}
 
 func (x *Forward) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2009,7 +2079,7 @@ func (x *Forward) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forward.ProtoReflect.Descriptor instead.
 func (*Forward) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{15}
+	return file_fact_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Forward) GetType() string {
@@ -2044,7 +2114,7 @@ type PrivateEvent struct {
 
 func (x *PrivateEvent) Reset() {
 	*x = PrivateEvent{}
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2126,7 @@ func (x *PrivateEvent) String() string {
 func (*PrivateEvent) ProtoMessage() {}
 
 func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2139,7 @@ func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivateEvent.ProtoReflect.Descriptor instead.
 func (*PrivateEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{16}
+	return file_fact_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PrivateEvent) GetVia() string {
@@ -2115,7 +2185,7 @@ type DeviceSnapshot struct {
 
 func (x *DeviceSnapshot) Reset() {
 	*x = DeviceSnapshot{}
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2197,7 @@ func (x *DeviceSnapshot) String() string {
 func (*DeviceSnapshot) ProtoMessage() {}
 
 func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2210,7 @@ func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSnapshot.ProtoReflect.Descriptor instead.
 func (*DeviceSnapshot) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{17}
+	return file_fact_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceSnapshot) GetDevice() string {
@@ -2247,7 +2317,7 @@ type SnapshotCall struct {
 
 func (x *SnapshotCall) Reset() {
 	*x = SnapshotCall{}
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2329,7 @@ func (x *SnapshotCall) String() string {
 func (*SnapshotCall) ProtoMessage() {}
 
 func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2342,7 @@ func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotCall.ProtoReflect.Descriptor instead.
 func (*SnapshotCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{18}
+	return file_fact_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SnapshotCall) GetCall() string {
@@ -2370,7 +2440,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2452,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2465,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{19}
+	return file_fact_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -2441,7 +2511,7 @@ type UpstreamMonitor struct {
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2453,7 +2523,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2466,7 +2536,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -2563,7 +2633,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2645,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2658,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -2621,7 +2691,7 @@ type Inheritance struct {
 
 func (x *Inheritance) Reset() {
 	*x = Inheritance{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2703,7 @@ func (x *Inheritance) String() string {
 func (*Inheritance) ProtoMessage() {}
 
 func (x *Inheritance) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2716,7 @@ func (x *Inheritance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
 func (*Inheritance) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Inheritance) GetMonitorEpoch() uint64 {
@@ -2693,7 +2763,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2775,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2788,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -2740,7 +2810,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2752,7 +2822,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2765,7 +2835,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -2800,7 +2870,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2882,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +2895,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Probe) GetRound() uint64 {
@@ -2854,7 +2924,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2936,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2949,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -2969,7 +3039,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3051,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3064,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -3069,7 +3139,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3151,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3164,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3152,7 +3222,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3234,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3247,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3232,7 +3302,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3314,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3327,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{30}
+	return file_fact_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3321,7 +3391,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\x95\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xc2\n" +
 	"\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
@@ -3354,8 +3424,13 @@ const file_fact_proto_rawDesc = "" +
 	"\bsequence\x18\" \x01(\rR\bsequence\x12\x1c\n" +
 	"\trestarted\x18# \x01(\bR\trestarted\x12\x12\n" +
 	"\x04last\x18$ \x01(\bR\x04last\x125\n" +
-	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatimB\x06\n" +
-	"\x04bodyJ\x04\b\x16\x10\x17\"z\n" +
+	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12+\n" +
+	"\x05notes\x182 \x03(\v2\x15.holdline.fsm.v1.NoteR\x05notesB\x06\n" +
+	"\x04bodyJ\x04\b\x16\x10\x17\"F\n" +
+	"\x04Note\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"z\n" +
 	"\bVerbatim\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\fR\x04text\x12\x14\n" +
 	"\x05calls\x18\x02 \x03(\tR\x05calls\x12\x10\n" +
@@ -3681,7 +3756,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -3689,116 +3764,118 @@ var file_fact_proto_goTypes = []any{
 	(OutcomeResult)(0),      // 3: holdline.fsm.v1.OutcomeResult
 	(Party_Kind)(0),         // 4: holdline.fsm.v1.Party.Kind
 	(*Fact)(nil),            // 5: holdline.fsm.v1.Fact
-	(*Verbatim)(nil),        // 6: holdline.fsm.v1.Verbatim
-	(*SecretRef)(nil),       // 7: holdline.fsm.v1.SecretRef
-	(*OtherEvent)(nil),      // 8: holdline.fsm.v1.OtherEvent
-	(*SwitchMessage)(nil),   // 9: holdline.fsm.v1.SwitchMessage
-	(*Party)(nil),           // 10: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 11: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 12: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 13: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 14: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 15: holdline.fsm.v1.CallEvent
-	(*Characteristics)(nil), // 16: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 17: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 18: holdline.fsm.v1.AgentEvent
-	(*FeatureEvent)(nil),    // 19: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 20: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 21: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 22: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 23: holdline.fsm.v1.SnapshotCall
-	(*SnapshotParty)(nil),   // 24: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 25: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 26: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 27: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 28: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 29: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 30: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 31: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 32: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 33: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 34: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 35: holdline.fsm.v1.Agent
+	(*Note)(nil),            // 6: holdline.fsm.v1.Note
+	(*Verbatim)(nil),        // 7: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 8: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 9: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 10: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 11: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 12: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 13: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 14: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 15: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 16: holdline.fsm.v1.CallEvent
+	(*Characteristics)(nil), // 17: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 18: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 19: holdline.fsm.v1.AgentEvent
+	(*FeatureEvent)(nil),    // 20: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 21: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 22: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 23: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 24: holdline.fsm.v1.SnapshotCall
+	(*SnapshotParty)(nil),   // 25: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 26: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 27: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 28: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 29: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 30: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 31: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 32: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 33: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 34: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 35: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 36: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
-	15, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	18, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	19, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	21, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	22, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	25, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	28, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	31, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	32, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	33, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	34, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	29, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	8,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
-	9,  // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	27, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	30, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
-	6,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,  // 17: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	4,  // 18: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	13, // 19: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	10, // 20: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	14, // 21: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	13, // 22: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 23: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	11, // 24: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 25: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 26: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 27: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	10, // 28: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	10, // 29: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	10, // 30: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	11, // 31: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 32: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	17, // 33: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	12, // 34: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	10, // 35: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	10, // 36: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	10, // 37: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	16, // 38: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	12, // 39: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	7,  // 40: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	11, // 41: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 42: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 43: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 44: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 45: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 46: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 47: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	20, // 48: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	23, // 49: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	35, // 50: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	20, // 51: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 52: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	10, // 53: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	24, // 54: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	10, // 55: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	10, // 56: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	12, // 57: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 58: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	26, // 59: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 60: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	26, // 61: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 62: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	11, // 63: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	17, // 64: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	22, // 65: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	11, // 66: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	10, // 67: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	10, // 68: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	12, // 69: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	10, // 70: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 71: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 72: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	16, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	19, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	20, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	22, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	23, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	26, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	29, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	32, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	33, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	34, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	35, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	30, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	9,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	10, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	28, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	31, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	7,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	6,  // 17: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
+	8,  // 18: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	4,  // 19: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	14, // 20: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	11, // 21: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	15, // 22: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	14, // 23: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 24: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	12, // 25: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 26: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 27: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	11, // 28: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	11, // 29: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	11, // 30: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	11, // 31: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	12, // 32: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 33: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	18, // 34: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	13, // 35: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	11, // 36: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	11, // 37: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	11, // 38: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	17, // 39: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	13, // 40: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	8,  // 41: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	12, // 42: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	12, // 43: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 44: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 45: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 46: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	2,  // 47: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	0,  // 48: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	21, // 49: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	24, // 50: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	36, // 51: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	21, // 52: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	1,  // 53: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	11, // 54: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	25, // 55: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	11, // 56: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	11, // 57: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	13, // 58: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	1,  // 59: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	27, // 60: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	27, // 61: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	27, // 62: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 63: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	12, // 64: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	18, // 65: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	23, // 66: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	12, // 67: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 68: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	11, // 69: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	13, // 70: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	11, // 71: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 72: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 73: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	74, // [74:74] is the sub-list for method output_type
+	74, // [74:74] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -3824,14 +3901,14 @@ func file_fact_proto_init() {
 		(*Fact_Inheritance)(nil),
 		(*Fact_Probe)(nil),
 	}
-	file_fact_proto_msgTypes[10].OneofWrappers = []any{}
+	file_fact_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3309,19 +3309,21 @@ func (x *Transition) GetRelayed() bool {
 
 // Tombstone remembers a call that is over, so that late facts change nothing.
 type Tombstone struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
-	Names         []*CallName            `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
-	Into          uint64                 `protobuf:"varint,4,opt,name=into,proto3" json:"into,omitempty"` // the call that it became by transfer or conference
-	DueMs         int64                  `protobuf:"varint,5,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
-	Gone          []*Connection          `protobuf:"bytes,6,rep,name=gone,proto3" json:"gone,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Linkage       string                 `protobuf:"bytes,10,opt,name=linkage,proto3" json:"linkage,omitempty"`
-	Lingered      bool                   `protobuf:"varint,11,opt,name=lingered,proto3" json:"lingered,omitempty"` // it ended because no link came back in time: the switch may still have it
-	Calling       string                 `protobuf:"bytes,12,opt,name=calling,proto3" json:"calling,omitempty"`    // who called
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Call            uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Switch          string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Names           []*CallName            `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
+	Into            uint64                 `protobuf:"varint,4,opt,name=into,proto3" json:"into,omitempty"` // the call that it became by transfer or conference
+	DueMs           int64                  `protobuf:"varint,5,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	Gone            []*Connection          `protobuf:"bytes,6,rep,name=gone,proto3" json:"gone,omitempty"`
+	Epoch           uint64                 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Linkage         string                 `protobuf:"bytes,10,opt,name=linkage,proto3" json:"linkage,omitempty"`
+	Lingered        bool                   `protobuf:"varint,11,opt,name=lingered,proto3" json:"lingered,omitempty"`                                        // it ended because no link came back in time: the switch may still have it
+	Calling         string                 `protobuf:"bytes,12,opt,name=calling,proto3" json:"calling,omitempty"`                                           // who called
+	Attached        *CallData              `protobuf:"bytes,20,opt,name=attached,proto3" json:"attached,omitempty"`                                         // level 12: the data of a call that continues without a monitored party
+	AttachedUntilMs int64                  `protobuf:"varint,21,opt,name=attached_until_ms,json=attachedUntilMs,proto3" json:"attached_until_ms,omitempty"` // level 12: the tombstone is kept until then, if that is after due_ms
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Tombstone) Reset() {
@@ -3422,6 +3424,20 @@ func (x *Tombstone) GetCalling() string {
 		return x.Calling
 	}
 	return ""
+}
+
+func (x *Tombstone) GetAttached() *CallData {
+	if x != nil {
+		return x.Attached
+	}
+	return nil
+}
+
+func (x *Tombstone) GetAttachedUntilMs() int64 {
+	if x != nil {
+		return x.AttachedUntilMs
+	}
+	return 0
 }
 
 type Session struct {
@@ -5565,6 +5581,7 @@ type Item struct {
 	//	*Item_IslandPart
 	//	*Item_RelayedCall
 	//	*Item_ExpiredMonitor
+	//	*Item_Note
 	Kind          isItem_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5832,6 +5849,15 @@ func (x *Item) GetExpiredMonitor() *ExpiredMonitor {
 	return nil
 }
 
+func (x *Item) GetNote() *Note {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_Note); ok {
+			return x.Note
+		}
+	}
+	return nil
+}
+
 type isItem_Kind interface {
 	isItem_Kind()
 }
@@ -5936,6 +5962,10 @@ type Item_ExpiredMonitor struct {
 	ExpiredMonitor *ExpiredMonitor `protobuf:"bytes,45,opt,name=expired_monitor,json=expiredMonitor,proto3,oneof"`
 }
 
+type Item_Note struct {
+	Note *Note `protobuf:"bytes,50,opt,name=note,proto3,oneof"`
+}
+
 func (*Item_Switch) isItem_Kind() {}
 
 func (*Item_Link) isItem_Kind() {}
@@ -5985,6 +6015,8 @@ func (*Item_IslandPart) isItem_Kind() {}
 func (*Item_RelayedCall) isItem_Kind() {}
 
 func (*Item_ExpiredMonitor) isItem_Kind() {}
+
+func (*Item_Note) isItem_Kind() {}
 
 // Trailer ends a snapshot: without it the snapshot is incomplete.
 type Trailer struct {
@@ -8614,7 +8646,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04seen\x18\x03 \x03(\tR\x04seen\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\arelayed\x18\x06 \x01(\bR\arelayed\"\xaa\x02\n" +
+	"\arelayed\x18\x06 \x01(\bR\arelayed\"\x8d\x03\n" +
 	"\tTombstone\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -8626,7 +8658,9 @@ const file_state_proto_rawDesc = "" +
 	"\alinkage\x18\n" +
 	" \x01(\tR\alinkage\x12\x1a\n" +
 	"\blingered\x18\v \x01(\bR\blingered\x12\x18\n" +
-	"\acalling\x18\f \x01(\tR\acalling\"\x8c\a\n" +
+	"\acalling\x18\f \x01(\tR\acalling\x125\n" +
+	"\battached\x18\x14 \x01(\v2\x19.holdline.fsm.v1.CallDataR\battached\x12*\n" +
+	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\"\x8c\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -8868,7 +8902,7 @@ const file_state_proto_rawDesc = "" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xc5\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf2\n" +
 	"\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
@@ -8897,7 +8931,8 @@ const file_state_proto_rawDesc = "" +
 	"\visland_part\x18( \x01(\v2\x1b.holdline.fsm.v1.IslandPartH\x00R\n" +
 	"islandPart\x12A\n" +
 	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCall\x12J\n" +
-	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitorB\x06\n" +
+	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitor\x12+\n" +
+	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04noteB\x06\n" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
@@ -9300,12 +9335,13 @@ var file_state_proto_goTypes = []any{
 	(ConnectionState)(0),      // 74: holdline.fsm.v1.ConnectionState
 	(EventType)(0),            // 75: holdline.fsm.v1.EventType
 	(*Verbatim)(nil),          // 76: holdline.fsm.v1.Verbatim
-	(*PrivateEvent)(nil),      // 77: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 78: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 79: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 80: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 81: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 82: holdline.fsm.v1.OutcomeResult
+	(*Note)(nil),              // 77: holdline.fsm.v1.Note
+	(*PrivateEvent)(nil),      // 78: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 79: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 80: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 81: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 82: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 83: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9346,122 +9382,124 @@ var file_state_proto_depIdxs = []int32{
 	75,  // 35: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	28,  // 36: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	29,  // 37: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	8,   // 38: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 39: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 40: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 41: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 42: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 43: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 44: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 45: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	35,  // 46: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	35,  // 47: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	73,  // 48: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 49: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	36,  // 50: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	72,  // 51: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 52: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	73,  // 53: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	76,  // 54: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	36,  // 55: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 56: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 57: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	44,  // 58: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 59: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 60: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 61: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 62: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 63: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 64: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 65: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	31,  // 66: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	32,  // 67: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	33,  // 68: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	38,  // 69: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	39,  // 70: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	40,  // 71: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	42,  // 72: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	48,  // 73: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	47,  // 74: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	41,  // 75: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 76: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 77: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 78: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 79: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 80: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	43,  // 81: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 82: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 83: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 84: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	34,  // 85: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	8,   // 86: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	51,  // 87: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	54,  // 88: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	55,  // 89: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	77,  // 90: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	56,  // 91: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	58,  // 92: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	63,  // 93: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	64,  // 94: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	65,  // 95: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	66,  // 96: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	67,  // 97: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	68,  // 98: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	57,  // 99: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	49,  // 100: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	50,  // 101: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	75,  // 102: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	76,  // 103: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	51,  // 104: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	54,  // 105: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	78,  // 106: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	76,  // 107: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	75,  // 108: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 109: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 110: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	72,  // 111: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	72,  // 112: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 113: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	72,  // 114: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	72,  // 115: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	72,  // 116: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	53,  // 117: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	73,  // 118: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	72,  // 119: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	72,  // 120: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	72,  // 121: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	79,  // 122: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	28,  // 123: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	80,  // 124: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	74,  // 125: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 126: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	74,  // 127: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 128: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 129: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	75,  // 130: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	70,  // 131: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	59,  // 132: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	61,  // 133: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	62,  // 134: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	60,  // 135: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 136: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	33,  // 137: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 138: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	82,  // 139: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	35,  // 140: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	53,  // 141: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	76,  // 142: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 143: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	40,  // 144: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	72,  // 145: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	76,  // 146: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	74,  // 147: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 148: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	149, // [149:149] is the sub-list for method output_type
-	149, // [149:149] is the sub-list for method input_type
-	149, // [149:149] is the sub-list for extension type_name
-	149, // [149:149] is the sub-list for extension extendee
-	0,   // [0:149] is the sub-list for field type_name
+	73,  // 38: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 39: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 40: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 41: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 42: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 43: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 44: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 45: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 46: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	35,  // 47: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	35,  // 48: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	73,  // 49: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 50: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	36,  // 51: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	72,  // 52: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 53: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	73,  // 54: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	76,  // 55: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	36,  // 56: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 57: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 58: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	44,  // 59: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 60: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 61: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 62: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 63: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 64: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 65: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 66: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	31,  // 67: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	32,  // 68: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	33,  // 69: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	38,  // 70: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	39,  // 71: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	40,  // 72: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	42,  // 73: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	48,  // 74: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	47,  // 75: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	41,  // 76: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 77: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 78: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 79: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 80: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 81: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	43,  // 82: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 83: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 84: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 85: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	34,  // 86: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	77,  // 87: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	8,   // 88: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	51,  // 89: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	54,  // 90: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	55,  // 91: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	78,  // 92: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	56,  // 93: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	58,  // 94: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	63,  // 95: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	64,  // 96: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	65,  // 97: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	66,  // 98: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	67,  // 99: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	68,  // 100: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	57,  // 101: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	49,  // 102: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	50,  // 103: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	75,  // 104: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 105: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	51,  // 106: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	54,  // 107: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	79,  // 108: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	76,  // 109: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	75,  // 110: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 111: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 112: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	72,  // 113: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	72,  // 114: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 115: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	72,  // 116: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	72,  // 117: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	72,  // 118: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	53,  // 119: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	73,  // 120: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	72,  // 121: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	72,  // 122: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	72,  // 123: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	80,  // 124: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	28,  // 125: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	81,  // 126: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	74,  // 127: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 128: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	74,  // 129: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 130: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 131: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	75,  // 132: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	70,  // 133: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	59,  // 134: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	61,  // 135: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	62,  // 136: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	60,  // 137: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 138: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	33,  // 139: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 140: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	83,  // 141: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	35,  // 142: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	53,  // 143: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	76,  // 144: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 145: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	40,  // 146: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	72,  // 147: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	76,  // 148: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	74,  // 149: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 150: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	151, // [151:151] is the sub-list for method output_type
+	151, // [151:151] is the sub-list for method input_type
+	151, // [151:151] is the sub-list for extension type_name
+	151, // [151:151] is the sub-list for extension extendee
+	0,   // [0:151] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9496,6 +9534,7 @@ func file_state_proto_init() {
 		(*Item_IslandPart)(nil),
 		(*Item_RelayedCall)(nil),
 		(*Item_ExpiredMonitor)(nil),
+		(*Item_Note)(nil),
 	}
 	file_state_proto_msgTypes[40].OneofWrappers = []any{
 		(*Record_Call)(nil),

@@ -19,6 +19,7 @@ type Tables struct {
 	Clients  state.Writer[string, *fsmpb.Client]
 	Plans    state.Writer[uint64, *fsmpb.Plan]
 	Steps    state.Writer[uint32, *fsmpb.Step]
+	Notes    state.Writer[string, *fsmpb.Note]
 }
 
 // Deps are what Provisioning calls when a change affects live objects.

@@ -144,6 +144,9 @@ func (t *Provisioning) deleteSwitch(name string) state.Result {
 	for _, l := range state.OfSwitch(t.Links.Values(), name) {
 		t.tables.Links.Delete(l.Name)
 	}
+	for _, n := range state.OfSwitch(t.Notes.Values(), name) {
+		t.tables.Notes.Delete(state.NoteKey(name, n.Key))
+	}
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, name)
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, name)
 	t.tables.Switches.Delete(name)

@@ -49,3 +49,37 @@ func (src *Source) repeatAttached(c *fsmpb.Call, ch *fsmpb.CallChange) {
 		}
 	}
 }
+
+// returnMS is how long the data of a call is kept that was sent on to an unmonitored device, such as
+// a parking space.
+const returnMS = state.Hour
+
+// keepAttached stores the data of a call that continues unmonitored in its tombstone.
+func (d *draft) keepAttached(b *fsmpb.Tombstone) {
+	if d.Level < state.LevelReturningData || !d.continues || !d.Emulates(d.c.Switch) {
+		return
+	}
+	if b.Attached = AttachedData(d.c); b.Attached != nil && d.sentOn {
+		b.AttachedUntilMs = d.TimeMS + returnMS
+	}
+}
+
+// wasSentOn reports whether a call's last change was a transfer or a diversion.
+func wasSentOn(c *fsmpb.Call) bool {
+	if len(c.Recent) == 0 {
+		return false
+	}
+	last := c.Recent[len(c.Recent)-1].Type
+	return last == fsmpb.EventType_TRANSFERRED || last == fsmpb.EventType_DIVERTED
+}
+
+// restoreAttached gives a new call the data that it had when it was last monitored. A switch's call
+// ID proves that only if it is also the linkage ID, which is never reused.
+func (d *draft) restoreAttached(name string) {
+	if d.Level < state.LevelReturningData || d.Link == nil || !d.Emulates(d.Switch) {
+		return
+	}
+	if b := d.Tombstones.At(d.CallFor(d.Link.Name, name)); b.GetAttached() != nil && b.Switch == d.Switch && b.Linkage == name {
+		d.c.Data = b.Attached
+	}
+}

@@ -29,7 +29,7 @@ func (t *Calls) Edit(c *fsmpb.Call, change func(*fsmpb.Call)) {
 // AddTombstone stores an ended call until its deadline.
 func (t *Calls) AddTombstone(b *fsmpb.Tombstone) {
 	t.tombstoneTable.Put(b)
-	t.SetDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(b.Call), b.DueMs)
+	t.SetDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(b.Call), max(b.DueMs, b.AttachedUntilMs))
 }
 
 // DropTombstone removes a tombstone and its deadline.

@@ -18,6 +18,8 @@ type draft struct {
 	stuck     bool                // a party is cleared without an event from the switch
 	byClient  bool                // a client changes it without the switch, so relayed streams need the model's event
 	lingered  bool                // the call ends because the linger time expired
+	continues bool                // the call ends although unmonitored parties are still in it
+	sentOn    bool                // it ends after a transfer or a diversion
 }
 
 // edit returns a draft of a live call.
@@ -33,6 +35,7 @@ func (src *Source) newCall(name string) *draft {
 		id = src.Counters.Call
 	}
 	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, Epoch: src.Epoch}}
+	d.restoreAttached(name)
 	d.setCallID(name)
 	return d
 }
@@ -253,6 +256,7 @@ func (t *Calls) onlyFailedLeft(c *fsmpb.Call) bool {
 
 // end clears the remaining parties and ends the call.
 func (d *draft) end(cause string) {
+	d.continues, d.sentOn = len(d.c.Connections) > 0, wasSentOn(d.c)
 	for len(d.c.Connections) > 0 {
 		d.clear(d.c.Connections[0].Device, cause)
 	}

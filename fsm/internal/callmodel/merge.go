@@ -128,7 +128,7 @@ func ResultCallID(e *fsmpb.CallEvent) string {
 			return n
 		}
 	}
-	return e.Subject.Call
+	return e.Subject.GetCall()
 }
 
 // oldCall finds a live call that the event merges. A retired ID leads to its successor only if the

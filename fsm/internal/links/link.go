@@ -19,6 +19,7 @@ type Links struct {
 	table       state.Writer[string, *fsmpb.Link]
 	switchTable state.Writer[string, *fsmpb.Switch]
 	eventTable  state.Writer[uint64, *fsmpb.Heard]
+	noteTable   state.Writer[string, *fsmpb.Note]
 	calls       *callmodel.Calls
 	devices     *callmodel.Devices
 	relay       *streams.Relay
@@ -34,6 +35,7 @@ type Tables struct {
 	Links      state.Writer[string, *fsmpb.Link]
 	Switches   state.Writer[string, *fsmpb.Switch]
 	SeenEvents state.Writer[uint64, *fsmpb.Heard]
+	Notes      state.Writer[string, *fsmpb.Note]
 }
 
 // Deps are the lower layers that this package calls.
@@ -49,7 +51,7 @@ type Deps struct {
 // New returns the link layer.
 func New(txn *state.Txn, w Tables, d Deps) *Links {
 	return &Links{
-		Txn: txn, table: w.Links, switchTable: w.Switches, eventTable: w.SeenEvents,
+		Txn: txn, table: w.Links, switchTable: w.Switches, eventTable: w.SeenEvents, noteTable: w.Notes,
 		calls: d.Calls, devices: d.Devices, relay: d.Relay, intents: d.Intents, routes: d.Routes, monitors: d.Monitors,
 	}
 }

@@ -13,6 +13,7 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	if l == nil {
 		return result
 	}
+	t.Links.StoreNotes(l.Switch, f.Notes)
 	t.src = t.Calls.Source(l.Switch, l, l.Epoch, f.Ordinal)
 	t.src.HasEventID, t.src.Sequenced = f.Event != "", f.Subscription != ""
 	t.Relay.SetSource(&t.src)

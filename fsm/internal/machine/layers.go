@@ -55,7 +55,7 @@ func NewLayers(store *state.Store) *Layers {
 		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors, Expired: w.ExpiredMonitors, Switches: w.Switches},
 		sessions.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes, Routers: t.Routers})
 	t.Links = links.New(txn,
-		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents},
+		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents, Notes: w.Notes},
 		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors})
 	t.Sites, t.Islands = sites.New(txn,
 		sites.Tables{
@@ -64,7 +64,7 @@ func NewLayers(store *state.Store) *Layers {
 		},
 		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Sessions: t.Sessions, Links: t.Links})
 	t.Provisioning = admin.NewProvisioning(txn,
-		admin.Tables{Switches: w.Switches, Links: w.Links, Nodes: w.Nodes, Clients: w.Clients, Plans: w.Plans, Steps: w.Steps},
+		admin.Tables{Switches: w.Switches, Links: w.Links, Nodes: w.Nodes, Clients: w.Clients, Plans: w.Plans, Steps: w.Steps, Notes: w.Notes},
 		admin.Deps{
 			Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes,
 			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,

@@ -52,6 +52,7 @@ type Data struct {
 	Feed          Feed
 
 	ExpiredMonitors Table[string, *fsmpb.ExpiredMonitor] // by ExpiredKey
+	Notes           Table[string, *fsmpb.Note]           // by NoteKey
 
 	// Derived from the tables as they change.
 	Aliases         Tree[string, string]   // DeviceKey of an alias → device ID
@@ -111,6 +112,7 @@ func (s *Data) init() {
 		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
 
 		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
+		Notes:           newTable(func(n *fsmpb.Note) string { return NoteKey(n.Switch, n.Key) }, nil),
 	}
 	for _, x := range s.indexes() {
 		x.clear()
@@ -132,7 +134,7 @@ type stored interface {
 func (s *Data) tables() [tableCount]stored {
 	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
 		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
-		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors}
+		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors, &s.Notes}
 }
 
 // index is derived from the tables.

@@ -38,6 +38,7 @@ const (
 	tableIslandPart
 	tableRelayedCall
 	tableExpiredMonitor
+	tableNote
 	tableCount
 
 	// The kinds that are hashed besides the tables.

@@ -18,6 +18,9 @@ func ValidName(s string) bool {
 
 func DeviceKey(sw, id string) string { return sw + Sep + id }
 
+// NoteKey is the key of a switch's note. With an empty key it is the prefix of all of them.
+func NoteKey(sw, key string) string { return sw + Sep + key }
+
 func Decimal(id uint64) string { return strconv.FormatUint(id, 10) }
 
 // idDigits is the length of an IDKey.

@@ -97,6 +97,12 @@ const (
 
 	// LevelTokenSecrets: a token is bound to the cluster secret under which it was created.
 	LevelTokenSecrets = 12
+
+	// LevelNotes: facts carry notes, in which a link driver replicates what the switch cannot list.
+	LevelNotes = 12
+
+	// LevelReturningData: a call that returns from unmonitored parties has its attached data again.
+	LevelReturningData = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -127,6 +127,7 @@ type Writers struct {
 	RelayedCalls  Writer[uint64, *fsmpb.RelayedCall]
 
 	ExpiredMonitors Writer[string, *fsmpb.ExpiredMonitor]
+	Notes           Writer[string, *fsmpb.Note]
 }
 
 // Writers returns the Writers of the store's tables.
@@ -156,6 +157,7 @@ func (st *Store) Writers() Writers {
 		RelayedCalls:  writerOf(&s.RelayedCalls),
 
 		ExpiredMonitors: writerOf(&s.ExpiredMonitors),
+		Notes:           writerOf(&s.Notes),
 	}
 }
 

@@ -1,0 +1,30 @@
+package links
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+const (
+	// MaxNotes bounds the notes of all switches. A call on Asterisk has about six.
+	MaxNotes = 1 << 18
+	// MaxNoteBytes bounds the value of a note.
+	MaxNoteBytes = 32 << 10
+)
+
+// StoreNotes applies the notes of an accepted fact. A note that exceeds a limit is deleted, so that
+// its driver never reads an outdated value.
+func (t *Links) StoreNotes(sw string, notes []*fsmpb.Note) {
+	if t.Level < state.LevelNotes {
+		return
+	}
+	for _, n := range notes {
+		key := state.NoteKey(sw, n.Key)
+		full := t.Notes.Len() >= MaxNotes && t.Notes.At(key) == nil
+		if len(n.Value) == 0 || len(n.Value) > MaxNoteBytes || !state.ValidName(n.Key) || full {
+			t.noteTable.Delete(key)
+		} else {
+			t.noteTable.Put(&fsmpb.Note{Switch: sw, Key: n.Key, Value: n.Value})
+		}
+	}
+}
