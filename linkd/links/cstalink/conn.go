@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,7 +28,7 @@ type Conn struct {
 	handles handles
 	session string // sessionID of an explicit association
 	again   bool   // SystemRegister is due again
-	closed  sync.Once
+	closed  driver.Once
 
 	confirmed  chan csta.Message // responses of ACSE
 	understood atomic.Bool       // the switch has sent a frame in the link's encoding

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,7 +24,7 @@ type Conn struct {
 	inbox    *inbox
 	channels *channels
 	readied  atomic.Bool // the application controller was set to ready
-	closed   sync.Once
+	closed   driver.Once
 }
 
 // Open opens a channel to stand by with.
