@@ -18,9 +18,18 @@ type Std struct {
 // Run runs one command line, args[0] being the program's name, and returns the
 // status to exit with. When ctx ends, the command ends with 130.
 func Run(ctx context.Context, std Std, args []string) int {
-	err := newApp(std).RunContext(ctx, args)
-	return exit(ctx, std.Err, err)
+	return RunOn(ctx, nil, std, args)
 }
+
+// RunOn is Run with a dialer for the nodes' API, such as that of a simulated network.
+func RunOn(ctx context.Context, dialer api.Dialer, std Std, args []string) int {
+	app := newApp(std)
+	app.Metadata = map[string]any{dialerKey: dialer}
+	return exit(ctx, std.Err, app.RunContext(ctx, args))
+}
+
+// dialerKey names the api.Dialer in the app's metadata.
+const dialerKey = "dialer"
 
 func newApp(std Std) *cli.App {
 	app := &cli.App{

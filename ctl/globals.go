@@ -90,6 +90,7 @@ func do(run func(context.Context, *cmd) error) cli.ActionFunc {
 			Token:     token,
 			Timeout:   timeout,
 		}
+		config.Dialer, _ = c.App.Metadata[dialerKey].(api.Dialer)
 		client, err := api.NewClient(config)
 		if err != nil {
 			return usagef("--endpoints: %v", err)

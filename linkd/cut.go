@@ -6,12 +6,15 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/holdline/holdline/linkd/internal/host"
 )
 
 // cut plants a partition: while a file is there, nothing gets through between this node and the
 // others, and no connection ends for it. So it is when a network falls silent.
 type cut struct {
 	file  string
+	host  host.Host
 	mu    sync.Mutex
 	off   bool
 	conns map[*cutConn]struct{} // that lost something
@@ -20,8 +23,8 @@ type cut struct {
 // cutEvery is how often the file is looked for.
 const cutEvery = 20 * time.Millisecond
 
-func newCut(ctx context.Context, file string) *cut {
-	c := &cut{file: file, conns: make(map[*cutConn]struct{})}
+func newCut(ctx context.Context, h host.Host, file string) *cut {
+	c := &cut{file: file, host: h, conns: make(map[*cutConn]struct{})}
 	c.look()
 	go func() {
 		for t := time.NewTicker(cutEvery); ; {
@@ -75,7 +78,7 @@ func (c *cut) dial(ctx context.Context, address string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: context.DeadlineExceeded}
 		}
 	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	conn, err := c.host.Connect(ctx, address)
 	if err != nil {
 		return nil, err
 	}

@@ -231,7 +231,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	o := d.nodeOptions(p.raft)
 	d.advertise(o.Self, p)
 	if file := d.faults.CutOff; file != "" {
-		c := newCut(ctx, file)
+		c := newCut(ctx, d.host, file)
 		o.Dial, o.Listener = c.dial, c.listener(o.Listener)
 	}
 	if d.node, err = node.New(o); err != nil {

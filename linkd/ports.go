@@ -43,8 +43,12 @@ func (d *Daemon) open() (_ *ports, err error) {
 			return nil, fmt.Errorf("open %s: %w", port.what, err)
 		}
 	}
-	if d.host.Simulation == nil {
-		if p.socket, err = api.Socket(d.c.Node.APISocket); err != nil {
+	socket := api.Socket
+	if s := d.host.Simulation; s != nil {
+		socket = s.Socket
+	}
+	if socket != nil {
+		if p.socket, err = socket(d.c.Node.APISocket); err != nil {
 			d.log.Warn("operators on this host can't ask without a token: set node.api_socket to a path where a socket can be", "error", err)
 		}
 	}

@@ -19,9 +19,14 @@ import (
 
 // Recover begins a cluster anew with what this node has, after a majority of its disks was
 // lost for good. It shows what that means, and does it if confirm says so.
-func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) (err error) {
+func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) error {
+	return RecoverOn(ctx, host.System(), c, log, out, confirm)
+}
+
+// RecoverOn is Recover on a given host. It exists for this module's tests on virtual time.
+func RecoverOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) (err error) {
 	defer flush(log, time.Second)
-	d := &Daemon{c: c, host: host.System(), log: log, failed: make(chan error, 1)}
+	d := &Daemon{c: c, host: h, log: log, failed: make(chan error, 1)}
 	if _, err := os.Stat(c.Node.DataDir); err != nil { // Open would create it
 		return fmt.Errorf("node %s has no data to recover from: %w", c.Node.ID, err)
 	}

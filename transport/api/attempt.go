@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"net/http/httptrace"
 	"slices"
 	"sync/atomic"
@@ -115,11 +116,14 @@ var errNoToken = errors.New("a token is needed from here: linkctl token create N
 func (c *Client) wantsTLS(ctx context.Context, e endpoint) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(ctx, "tcp", e.addr) // nothing is said to it
+	conn, err := c.dialer.DialContext(ctx, "tcp", e.addr)
 	if err != nil {
 		return false
 	}
-	return conn.Close() == nil
+	name, _, _ := net.SplitHostPort(e.addr)
+	probe := tls.Client(conn, &tls.Config{ServerName: name, InsecureSkipVerify: true}) // no request follows
+	defer probe.Close()
+	return probe.HandshakeContext(ctx) == nil
 }
 
 // one asks a single endpoint; sent tells whether the node may have got it.

@@ -24,6 +24,7 @@ type ClientConfig struct {
 	TLS       *tls.Config   // nil: plain HTTP, unless an endpoint says https://, or there is a token
 	Token     Token         // shown over TLS only; the zero value: none
 	Timeout   time.Duration // for one request over all endpoints; 0: 10 s
+	Dialer    Dialer        // nil: the operating system's network
 }
 
 // Client asks a cluster through whichever of its nodes answers. It may be used
@@ -31,6 +32,7 @@ type ClientConfig struct {
 type Client struct {
 	secure  bool
 	timeout time.Duration
+	dialer  Dialer
 	http    *http.Client
 
 	mu        sync.Mutex
@@ -42,8 +44,11 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	if cfg.Timeout == 0 {
 		cfg.Timeout = 10 * time.Second
 	}
+	if cfg.Dialer == nil {
+		cfg.Dialer = &net.Dialer{Timeout: min(cfg.Timeout, 3*time.Second)}
+	}
 	shows := cfg.Token.Secret != nil
-	c := &Client{secure: cfg.TLS != nil || shows, timeout: cfg.Timeout}
+	c := &Client{secure: cfg.TLS != nil || shows, timeout: cfg.Timeout, dialer: cfg.Dialer}
 	for _, s := range cfg.Endpoints {
 		e, err := parseEndpoint(s, c.secure)
 		if err != nil {
@@ -59,9 +64,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	if len(c.endpoints) == 0 {
 		return nil, errors.New("no endpoint given: name at least one node's API address as host:port")
 	}
-	var way http.RoundTripper = newTransport(cfg.TLS, cfg.Timeout)
+	var way http.RoundTripper = newTransport(cfg.Dialer, cfg.TLS, cfg.Timeout)
 	if shows {
-		way = shown{newTransport(cfg.Token.pinned(cfg.TLS), cfg.Timeout), cfg.Token}
+		way = shown{newTransport(cfg.Dialer, cfg.Token.pinned(cfg.TLS), cfg.Timeout), cfg.Token}
 	}
 	c.http = &http.Client{
 		Transport: way,
@@ -73,9 +78,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 
 // newTransport speaks HTTP/2 only: its pings notice a node that accepts
 // connections and does nothing more, even on a stream that is rightly silent.
-func newTransport(conf *tls.Config, timeout time.Duration) *http.Transport {
+func newTransport(d Dialer, conf *tls.Config, timeout time.Duration) *http.Transport {
 	t := &http.Transport{
-		DialContext:         dial(&net.Dialer{Timeout: min(timeout, 3*time.Second)}),
+		DialContext:         dial(d),
 		TLSClientConfig:     conf.Clone(),
 		TLSHandshakeTimeout: min(timeout, 3*time.Second),
 		IdleConnTimeout:     time.Minute,

@@ -33,8 +33,13 @@ func (e endpoint) url() string {
 // socketSuffix marks a host name that is a socket's path.
 const socketSuffix = ".socket"
 
+// Dialer opens connections, as a net.Dialer does.
+type Dialer interface {
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
 // dial connects to what url names.
-func dial(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+func dial(d Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if name, _, _ := net.SplitHostPort(address); strings.HasSuffix(name, socketSuffix) {
 			path, err := hex.DecodeString(strings.TrimSuffix(name, socketSuffix))

@@ -54,7 +54,7 @@ func (c *Client) Status(ctx context.Context, q *apipb.StatusRequest) (*apipb.Sta
 	defer cancel()
 	all := c.order()
 	for _, e := range all {
-		only := &Client{secure: c.secure, timeout: c.timeout / time.Duration(len(all)), http: c.http, endpoints: []endpoint{e}}
+		only := &Client{secure: c.secure, timeout: c.timeout / time.Duration(len(all)), dialer: c.dialer, http: c.http, endpoints: []endpoint{e}}
 		if other, err := status(limit, only); err == nil && other.Leader != "" {
 			c.answered(e)
 			return other, nil

@@ -26,8 +26,11 @@ func Socket(path string) (net.Listener, error) {
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	return socket{l}, nil
+	return OnHost(l), nil
 }
+
+// OnHost gives the callers of a listener the rights of those on a Socket.
+func OnHost(l net.Listener) net.Listener { return socket{l} }
 
 type socket struct{ net.Listener }
 

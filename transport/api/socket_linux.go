@@ -10,7 +10,11 @@ import (
 
 // userOf names the user at the other end of a socket of this host.
 func userOf(c net.Conn) string {
-	raw, err := c.(*net.UnixConn).SyscallConn()
+	socket, ok := c.(*net.UnixConn)
+	if !ok {
+		return ""
+	}
+	raw, err := socket.SyscallConn()
 	if err != nil {
 		return ""
 	}

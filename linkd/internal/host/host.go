@@ -25,7 +25,7 @@ type Host struct {
 	Simulation *Simulation
 }
 
-// Simulation has the hooks of a simulated host. All must be set.
+// Simulation has the hooks of a simulated host. All but Socket must be set.
 type Simulation struct {
 	// Disk adjusts the options of the store.
 	Disk func(*store.Options)
@@ -33,6 +33,8 @@ type Simulation struct {
 	Started func(*node.Node)
 	// Exit replaces os.Exit, and may return.
 	Exit func(error)
+	// Socket listens on node.api_socket. Nil: the node has no socket.
+	Socket func(path string) (net.Listener, error)
 }
 
 // System is the real machine.
