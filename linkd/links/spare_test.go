@@ -52,7 +52,7 @@ func TestSpare_LosesNothing(t *testing.T) {
 				time.Sleep(3 * mirror.Quiet)
 				start := r.now()
 				total := 0
-				for i := range kills() {
+				for i := range inSoak(kills(), 2) { // each link is lost
 					r.nodes["a"].Lag(c.lag)
 					time.Sleep(time.Second)
 					from, to := 1+i%2, 2-i%2
