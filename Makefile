@@ -12,8 +12,14 @@ MODULE := github.com/holdline/holdline
 
 CODE := cmd ctl fsm linkd transport
 
-# Tests that run clusters of real processes; each has the machine for itself.
-CLUSTERS := $(addprefix ./,$(wildcard linkd/drill linkd/e2e))
+# Tests that run clusters, some of them of real processes; each package has the machine for itself.
+CLUSTERS := ./linkd/drill ./linkd/e2e
+
+# The packages of the module except $(1).
+except = $$(go list ./... | grep -vxF "$$(go list $(1))")
+
+# The programs that those tests start, built once for all of them.
+PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 
 # Where goroutines share things; the race detector makes them several times slower.
 RACE := ./fsm/... ./linkd/... ./transport/api/... ./transport/raftnet/... ./transport/sipnet ./transport/switchsim/... ./transport/xsi ./ctl
@@ -40,7 +46,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build cross dist test-packages test test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -59,11 +65,19 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	done
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 
-test: ## every test that fits into minutes
 # Less garbage collection saves the compiler and the simulations CPU time.
-	GOGC=300 go test -timeout 20m $$(go list ./... | grep -vxF "$$(go list $(CLUSTERS))")
-# Uncached: drill builds linkd itself, which Go's test cache doesn't see.
-	go test -p 1 -count 1 -timeout 20m $(CLUSTERS)
+test test-quick test-programs: export GOGC = 300
+
+test: test-programs ## every test that fits into minutes
+	go test -timeout 20m $(call except,$(CLUSTERS))
+# Uncached: Go's test cache doesn't see the programs change.
+	$(PROGRAMS) go test -p 1 -count 1 -timeout 20m $(CLUSTERS)
+
+test-quick: ## the unit and component tests, without clusters and long variants
+	go test -short -vet=off $(call except,$(CLUSTERS) ./linkd/internal/sim)
+
+test-programs:
+	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl
 
 test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo -run TestPage -count 1 -timeout 60m -v
@@ -123,8 +137,8 @@ $(OLD):
 release-linkd: $(OLD)
 	cd $(OLD) && go build -o ../linkd-$(RELEASE) ./cmd/linkd
 
-release-check: release-linkd ## a rolling upgrade from the last release under calls, in each of ORDERS
-	HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
+release-check: release-linkd test-programs ## a rolling upgrade from the last release under calls, in each of ORDERS
+	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
 
 # fsm.MaxLevel rises by design.
 api-check: $(OLD) ## check that the exported Go API of the last release still exists

@@ -22,68 +22,74 @@ var protocolVersions = []uint32{14, 19, 20, 24}
 // Applications for Cisco CTI Server, each with two of the three nodes' addresses, hear what T-Servers
 // hear while leaders are killed, and each of their requests is answered once.
 func TestApplicationsAmongTServers(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 20, Agents: 100, Seed: 41, Journal: true, Serve: "any", Applications: protocolVersions})
-	answered := s.keepAsking()
-	for i := range times(20, 2) {
-		if !soak() {
+	onVirtualTime(t, SceneOptions{Rate: times(20.0, 3), Agents: times(100, 30), Seed: 41, Journal: true, Serve: "any", Applications: protocolVersions}, func(t *testing.T, s *stage) {
+		answered := s.keepAsking()
+		for i := range times(20, 2) {
+			if err := sleep(s.ctx, alignTime); err != nil { // the standby hears all that happens until then
+				t.Fatal(err)
+			}
+			since, said := s.mark(), s.said()
 			s.killLeader(i)
-			continue
+			s.everyEventTold(since)
+			s.everyEventSaid(since, said)
 		}
-		if err := sleep(s.ctx, alignTime); err != nil { // the standby hears all that happens until then
-			t.Fatal(err)
-		}
-		since, said := s.mark(), s.said()
-		s.killLeader(i)
-		s.everyEventTold(since)
-		s.everyEventSaid(since, said)
-	}
-	answered()
+		answered()
+	})
 }
 
 // A thousand clients, most of them agents' desktops, lose their node with the leader and open again at
 // the other that they know. Each of them gets a session again.
 func TestThousandApplicationsOpenAgain(t *testing.T) {
 	const all = 1000
-	s := newStage(t, SceneOptions{Rate: 5, Agents: 900, Seed: 42, Serve: "any", Applications: []uint32{24}})
-	s.Applications = nil // the thousand are others
-	leader, err := s.Cluster.Leader(s.ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	others := slices.DeleteFunc(slices.Clone(s.Cluster.Nodes), func(p *Process) bool { return p == leader })
-	clients, stop := context.WithCancel(s.ctx)
-	var running sync.WaitGroup
-	t.Cleanup(func() { stop(); running.Wait() })
-	var pinned atomic.Bool // or a rejected OPEN_REQ moves an application to a node that survives
-	pinned.Store(true)
-	for i := range all {
-		o := ciscoapp.Options{Name: fmt.Sprintf("application %d", i), Version: 24, Sides: [2]string{leader.Cisco, others[i%2].Cisco}, Devices: s.Devices}
-		if i < 900 {
-			o.Desktop = fmt.Sprint(1000 + i)
-			o.Name, o.Devices = "desktop "+o.Desktop, []string{o.Desktop}
+	onVirtualTime(t, SceneOptions{Rate: 5, Agents: 900, Seed: 42, Serve: "any", Applications: []uint32{24}}, func(t *testing.T, s *stage) {
+		bridge := s.Applications[0]
+		s.Applications = nil // the thousand are others
+		leader, err := s.Cluster.Leader(s.ctx)
+		if err != nil {
+			t.Fatal(err)
 		}
-		o.Pinned = pinned.Load
-		a := ciscoapp.New(o)
-		s.Applications = append(s.Applications, a)
-		running.Go(func() { a.Run(clients) })
-	}
-	sessions := make([]int, all)
-	s.allOpenAfter(sessions)
-	for i, a := range s.Applications {
-		sessions[i] = a.Report().Openings
-	}
-	pinned.Store(false)
-	leader.Kill()
-	s.allOpenAfter(sessions)
-	var away []time.Duration
-	for _, a := range s.Applications {
-		r := a.Report()
-		if away = append(away, r.Away); r.FaultN > 0 {
-			t.Errorf("%s: %v", a.Name(), r.Faults)
+		others := slices.DeleteFunc(slices.Clone(s.Cluster.Nodes), func(p *Process) bool { return p == leader })
+		clients, stop := context.WithCancel(s.ctx)
+		var running sync.WaitGroup
+		t.Cleanup(func() { stop(); running.Wait() })
+		var pinned atomic.Bool // or a rejected OPEN_REQ moves an application to a node that survives
+		pinned.Store(true)
+		for i := range all {
+			o := ciscoapp.Options{Name: fmt.Sprintf("application %d", i), Version: 24, Sides: [2]string{leader.Cisco, others[i%2].Cisco}, Devices: s.Devices, Dial: s.Cluster.Platform.Dialer("").DialContext}
+			if i < 900 {
+				o.Desktop = fmt.Sprint(1000 + i)
+				o.Name, o.Devices = "desktop "+o.Desktop, []string{o.Desktop}
+			}
+			o.Pinned = pinned.Load
+			a := ciscoapp.New(o)
+			s.Applications = append(s.Applications, a)
+			running.Go(func() { a.Run(clients) })
 		}
-	}
-	slices.Sort(away)
-	t.Logf("without a session: half of them at most %v, all %v", away[all/2], away[all-1])
+		sessions := make([]int, all)
+		s.allOpenAfter(sessions)
+		for i, a := range s.Applications {
+			sessions[i] = a.Report().Openings
+		}
+		pinned.Store(false)
+		leader.Kill()
+		s.allOpenAfter(sessions)
+		var away []time.Duration
+		for _, a := range s.Applications {
+			r := a.Report()
+			if away = append(away, r.Away); r.FaultN > 0 {
+				t.Errorf("%s: %v", a.Name(), r.Faults)
+			}
+		}
+		faults := bridge.Report().Faults
+		for _, c := range s.TServers {
+			faults = append(faults, c.Report().Faults...)
+		}
+		if len(faults) > 0 {
+			t.Errorf("the other clients received illegal events: %v", faults)
+		}
+		slices.Sort(away)
+		t.Logf("without a session: half of them at most %v, all %v", away[all/2], away[all-1])
+	})
 }
 
 // allOpenAfter waits until each application is in a later session than the given one. The limit
@@ -192,7 +198,7 @@ const timeout = 16
 func (s *stage) holdAndRetrieve(ctx context.Context, a *ciscoapp.Application, device, call string) {
 	requests := map[string]string{"connected": "HOLD_CALL", "hold": "RETRIEVE_CALL"}
 	state, doubtful := "connected", false
-	for sleep(ctx, 50*time.Millisecond) == nil {
+	for sleep(ctx, times(50*time.Millisecond, 300*time.Millisecond)) == nil {
 		is := s.stateAt(call, device)
 		if doubtful {
 			state = is

@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 
@@ -23,12 +22,16 @@ func asteriskSettings(dir, user, secret string) (string, error) {
 // ReadAsterisk is ReadTruth of a switch that is an Asterisk: what its channels are. A phone that is
 // only off the hook has none, and a call waits in its queue until an agent has answered.
 func ReadAsterisk(ctx context.Context, control string) (*Truth, error) {
+	return Sides{Switch: control}.readAsterisk(ctx)
+}
+
+func (s Sides) readAsterisk(ctx context.Context) (*Truth, error) {
 	// In this order what didn't change between two readings is as the second has it.
 	var x amiface.Truth
-	if err := ask(ctx, http.MethodGet, "http://"+control+"/ami", nil, &x); err != nil {
+	if err := s.get(ctx, "/ami", &x); err != nil {
 		return nil, fmt.Errorf("read the switch's truth: %w", err)
 	}
-	t, err := ReadTruth(ctx, control)
+	t, err := s.readModel(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -23,18 +23,19 @@ import (
 // An Asterisk under traffic, whose leader is killed: the truths are equal, calls keep their IDs,
 // and nothing had to be made up for, as the next leader has heard every event.
 func TestAsterisk(t *testing.T) {
-	s := newStage(t, SceneOptions{Protocol: Asterisk, Rate: 30, Seed: 41})
-	for i := range times(20, 1) {
-		if err := sleep(s.ctx, alignTime); err != nil { // a younger standby cannot fill the gap
-			t.Fatal(err)
+	onVirtualTime(t, SceneOptions{Protocol: Asterisk, Rate: times(30.0, 10), Seed: 41}, func(t *testing.T, s *stage) {
+		for i := range times(20, 1) {
+			if err := sleep(s.ctx, alignTime); err != nil { // a younger standby cannot fill the gap
+				t.Fatal(err)
+			}
+			var dead *Process
+			s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
+			s.restart(dead)
 		}
-		var dead *Process
-		s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
-		s.restart(dead)
-	}
-	if n := madeUp(t, s.Cluster); n != 0 {
-		t.Errorf("%d parties were not as events had said", n)
-	}
+		if n := madeUp(t, s.Cluster); n != 0 {
+			t.Errorf("%d parties were not as events had said", n)
+		}
+	})
 }
 
 // A real Asterisk with a FreePBX-style dialplan and aliases, SIP phones that call, hold, transfer and

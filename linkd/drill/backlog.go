@@ -2,7 +2,6 @@ package drill
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"connectrpc.com/connect"
@@ -52,7 +51,7 @@ func (s Sides) awaitAcknowledgements(ctx context.Context) {
 	var last uint64
 	poll(ctx, func() bool {
 		var x xsiface.Truth
-		if ask(ctx, http.MethodGet, "http://"+s.Switch+"/xsi", nil, &x) != nil {
+		if s.get(ctx, "/xsi", &x) != nil {
 			return true
 		}
 		if last == 0 {

@@ -15,14 +15,10 @@ const BERListener = "ber"
 // acceptBER makes the simulated switch speak BER on a connection.
 func acceptBER(conn net.Conn) net.Conn { return cstaber.Accept(conn, new(cstaber.Endpoint), "", "") }
 
-// dialBER dials a BER listener from a local IP address, or from any if that is empty.
-func dialBER(ip string) func(context.Context, string) (net.Conn, error) {
-	var d net.Dialer
-	if ip != "" {
-		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(ip)}
-	}
+// dialBER makes a T-Server speak BER on the connections that dial opens.
+func dialBER(dial func(context.Context, string) (net.Conn, error)) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		nc, err := d.DialContext(ctx, "tcp", address)
+		nc, err := dial(ctx, address)
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,12 +52,16 @@ func (s *Scene) unkind() error {
 // told of it. A phone that is only off the hook has no part there, a queue has one
 // until the agent has answered, and nobody is told how a party outside is.
 func ReadBroadWorks(ctx context.Context, control string) (*Truth, error) {
+	return Sides{Switch: control}.readBroadWorks(ctx)
+}
+
+func (s Sides) readBroadWorks(ctx context.Context) (*Truth, error) {
 	// In this order what didn't change between two readings is as the second has it.
 	var x xsiface.Truth
-	if err := ask(ctx, http.MethodGet, "http://"+control+"/xsi", nil, &x); err != nil {
+	if err := s.get(ctx, "/xsi", &x); err != nil {
 		return nil, fmt.Errorf("read the switch's truth: %w", err)
 	}
-	t, err := ReadTruth(ctx, control)
+	t, err := s.readModel(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +99,8 @@ func ReadBroadWorks(ctx context.Context, control string) (*Truth, error) {
 		t.Calls[i].Connections = parts[t.Calls[i].ID]
 	}
 	t.tracking = map[string]string{}
-	for _, s := range x.Sessions {
-		t.tracking[s.Tracking] = s.Call
+	for _, session := range x.Sessions {
+		t.tracking[session.Tracking] = session.Call
 	}
 	t.tellsOwnUsers()
 	return t, nil
@@ -135,7 +138,7 @@ func (s *Scene) failServer(ctx context.Context) (lost int, took time.Duration, e
 		return 0, 0, err
 	}
 	began := time.Now()
-	if err := Break(ctx, s.Control, switchsim.Fault{Kind: "failover", Server: 1, Percent: 30}); err != nil {
+	if err := s.Sides().inject(ctx, switchsim.Fault{Kind: "failover", Server: 1, Percent: 30}); err != nil {
 		return 0, 0, err
 	}
 	t, err := s.Sides().Truth(ctx)

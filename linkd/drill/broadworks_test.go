@@ -23,50 +23,52 @@ import (
 // Planted by hand, each seen to fail: a failover is never recognised (xsilink/doubts.go);
 // a snapshot's absent parties stay; an event is answered before it is committed.
 func TestBroadWorks(t *testing.T) {
-	s := newStage(t, SceneOptions{Protocol: BroadWorks, Rate: 30, Seed: 31, ResyncRate: 150})
-	s.compared(nil)
-	var dead *Process
-	s.breakLeader("leader killed", func(p *Process) { p.Kill(); dead = p }, 20)
-	s.restart(dead)
+	onVirtualTime(t, SceneOptions{Protocol: BroadWorks, Rate: 30, Agents: 200, Seed: 31, ResyncRate: 150}, func(t *testing.T, s *stage) {
+		s.compared(nil)
+		var dead *Process
+		s.breakLeader("leader killed", func(p *Process) { p.Kill(); dead = p }, 20)
+		s.restart(dead)
 
-	s.failAndCompare("Application Server 1 failed", 1, s.compared)
+		s.failAndCompare("Application Server 1 failed", 1, s.compared)
 
-	s.failAndCompare("Application Server 2 failed, leader killed meanwhile", 2, func(fault func()) {
-		leader := s.leader()
-		fault()
-		s.until("half of the devices are compared", func(ctx context.Context) bool {
-			n, err := leader.unverified(ctx)
-			return err == nil && n > len(s.Devices)/4 && n < len(s.Devices)*3/4
+		s.failAndCompare("Application Server 2 failed, leader killed meanwhile", 2, func(fault func()) {
+			leader := s.leader()
+			fault()
+			s.until("half of the devices are compared", func(ctx context.Context) bool {
+				n, err := leader.unverified(ctx)
+				return err == nil && n > len(s.Devices)/4 && n < len(s.Devices)*3/4
+			})
+			leader.Kill()
+			dead = leader
+			s.recovered()
 		})
-		leader.Kill()
-		dead = leader
-		s.recovered()
+		s.restart(dead)
+		s.judge("all nodes again")
 	})
-	s.restart(dead)
-	s.judge("all nodes again")
 }
 
 // No answer to an event is taken for 3 s; then the channel set is forgotten, and its
 // heartbeats are answered as before. After each the truths are equal.
 func TestBroadWorksChannelFaults(t *testing.T) {
-	s := newStage(t, SceneOptions{Protocol: BroadWorks, Rate: 30, Seed: 32})
-	cause := func(f switchsim.Fault) {
-		t.Helper()
-		if err := Break(s.ctx, s.Control, f); err != nil {
-			t.Fatal(err)
+	onVirtualTime(t, SceneOptions{Protocol: BroadWorks, Rate: times(30.0, 10), Seed: 32}, func(t *testing.T, s *stage) {
+		cause := func(f switchsim.Fault) {
+			t.Helper()
+			if err := s.Sides().inject(s.ctx, f); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	s.compared(nil)
-	cause(switchsim.Fault{Kind: "answer", Services: []string{"eventresponse"}, HTTPStatus: 503, Seconds: 3})
-	answered := s.Switch.Xsi().Counters.Delivered
-	s.until("answers are taken again", func(context.Context) bool { return s.Switch.Xsi().Counters.Delivered > answered+500 })
-	s.judge("answers were refused for 3 s")
+		s.compared(nil)
+		cause(switchsim.Fault{Kind: "answer", Services: []string{"eventresponse"}, HTTPStatus: 503, Seconds: 3})
+		answered := s.Switch.Xsi().Counters.Delivered
+		s.until("answers are taken again", func(context.Context) bool { return s.Switch.Xsi().Counters.Delivered > answered+500 })
+		s.judge("answers were refused for 3 s")
 
-	before := s.epoch()
-	cause(switchsim.Fault{Kind: "forgetset", Alive: true})
-	s.until("the link is driven anew", func(context.Context) bool { return s.epoch() > before })
-	s.recovered()
-	s.judge("the channel set was forgotten")
+		before := s.epoch()
+		cause(switchsim.Fault{Kind: "forgetset", Alive: true})
+		s.until("the link is driven anew", func(context.Context) bool { return s.epoch() > before })
+		s.recovered()
+		s.judge("the channel set was forgotten")
+	})
 }
 
 // epoch counts the claims of the switch, as the leader knows them.
@@ -94,7 +96,7 @@ func (s *stage) until(what string, ok func(ctx context.Context) bool) {
 	limit, cancel := context.WithTimeout(s.ctx, startLimit)
 	defer cancel()
 	for !ok(limit) {
-		if err := sleep(limit, 5*time.Millisecond); err != nil {
+		if err := sleep(limit, 25*time.Millisecond); err != nil {
 			s.t.Fatalf("waiting until %s: %v", what, err)
 		}
 	}
@@ -130,7 +132,7 @@ func (s *stage) failAndCompare(when string, server int, follow func(fault func()
 	fault := func() {
 		s.t.Helper()
 		before := forgotten(s.Switch.Truth())
-		if err := Break(s.ctx, s.Control, switchsim.Fault{Kind: "failover", Server: server, Percent: 40}); err != nil {
+		if err := s.Sides().inject(s.ctx, switchsim.Fault{Kind: "failover", Server: server, Percent: 40}); err != nil {
 			s.t.Fatal(err)
 		}
 		lost = forgotten(s.Switch.Truth()) - before

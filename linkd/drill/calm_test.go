@@ -17,50 +17,48 @@ const lease = 750 * time.Millisecond
 // asked for must have a stall of the machine beside it, longer than the lease,
 // that somebody else saw who has nothing to do with the cluster.
 func TestNoNeedlessElection(t *testing.T) {
-	length, rate := 20*time.Second, 50.0
-	if soak() {
-		length, rate = 30*time.Minute, 200
-	}
-	s := newStage(t, SceneOptions{Rate: rate, Seed: 31})
-	ctx, cancel := context.WithTimeout(s.ctx, length)
-	defer cancel()
-	stalls := watchStalls(ctx, t, s.o.Dir)
-	type election struct {
-		leader       string
-		from, to     uint64    // terms
-		since, until time.Time // the last request that returned the old term, and the first response with the new one
-	}
-	var elections []election
-	var confirmed time.Time
-	term, looks := uint64(0), 0
-	for ctx.Err() == nil {
-		if leader, err := s.Cluster.Leader(ctx); err == nil {
-			asked := time.Now()
-			if st, err := leader.status(ctx); err == nil {
-				if term != 0 && st.Applied.Term != term {
-					elections = append(elections, election{leader.ID, term, st.Applied.Term, confirmed, time.Now()})
+	length, rate := times(30*time.Minute, 20*time.Second), times(200.0, 10)
+	onVirtualTime(t, SceneOptions{Rate: rate, Seed: 31}, func(t *testing.T, s *stage) {
+		ctx, cancel := context.WithTimeout(s.ctx, length)
+		defer cancel()
+		stalls := watchStalls(ctx, t, s.o.Dir)
+		type election struct {
+			leader       string
+			from, to     uint64    // terms
+			since, until time.Time // the last request that returned the old term, and the first response with the new one
+		}
+		var elections []election
+		var confirmed time.Time
+		term, looks := uint64(0), 0
+		for ctx.Err() == nil {
+			if leader, err := s.Cluster.Leader(ctx); err == nil {
+				asked := time.Now()
+				if st, err := leader.status(ctx); err == nil {
+					if term != 0 && st.Applied.Term != term {
+						elections = append(elections, election{leader.ID, term, st.Applied.Term, confirmed, time.Now()})
+					}
+					term, confirmed = st.Applied.Term, asked
 				}
-				term, confirmed = st.Applied.Term, asked
+				looks++
 			}
-			looks++
+			if err := sleep(ctx, 200*time.Millisecond); err != nil {
+				break
+			}
 		}
-		if err := sleep(ctx, 200*time.Millisecond); err != nil {
-			break
+		stalls.watching.Wait() // a stall is recorded only when it ends
+		for _, e := range elections {
+			if longest := stalls.longest(e.since.Add(-3*time.Second), e.until); longest < lease {
+				t.Errorf("%s leads in term %d after %d, and the machine stood still for no longer than %v", e.leader, e.to, e.from, longest)
+			}
 		}
-	}
-	stalls.watching.Wait() // a stall is recorded only when it ends
-	for _, e := range elections {
-		if longest := stalls.longest(e.since.Add(-3*time.Second), e.until); longest < lease {
-			t.Errorf("%s leads in term %d after %d, and the machine stood still for no longer than %v", e.leader, e.to, e.from, longest)
+		t.Logf("%v at %v calls/s, %d looks: term %d, %d elections, longest stall of the machine %v", length, rate, looks, term, len(elections), stalls.longest(time.Time{}, time.Now()))
+		if looks < int(length/time.Second) {
+			t.Errorf("the leader's term was seen %d times only", looks)
 		}
-	}
-	t.Logf("%v at %v calls/s, %d looks: term %d, %d elections, longest stall of the machine %v", length, rate, looks, term, len(elections), stalls.longest(time.Time{}, time.Now()))
-	if looks < int(length/time.Second) {
-		t.Errorf("the leader's term was seen %d times only", looks)
-	}
-	placed := s.place() // calls that stay as they are while the truths are read
-	defer s.clear(placed)
-	s.judge("after " + length.String())
+		placed := s.place() // calls that stay as they are while the truths are read
+		defer s.clear(placed)
+		s.judge("after " + length.String())
+	})
 }
 
 // stalls are times at which the machine stood still.

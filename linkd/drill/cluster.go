@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"syscall"
@@ -17,18 +16,21 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+	"github.com/holdline/holdline/linkd/internal/platform"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
-	"github.com/holdline/holdline/transport/loopback"
 	"github.com/holdline/holdline/transport/raftnet/secret"
 )
 
 // Cluster is three linkd processes on loopback, and spares.
 type Cluster struct {
 	Nodes []*Process
-	http  *http.Client
-	ports loopback.Ports
+	// Platform is what the nodes run on, and HTTP a client on its network.
+	Platform platform.Platform
+	HTTP     *http.Client
+
+	local platform.Local // the default platform
 }
 
 // Process is one linkd process, or the place of one.
@@ -42,11 +44,13 @@ type Process struct {
 	Config, Log, Data string
 	Socket            string // of the operators' API
 	command           []string
+	cluster           *Cluster
+	api               *http.Client // of operator
 	operator          apipbconnect.OperatorClient
 
 	mu    sync.Mutex
-	cmd   *exec.Cmd     // nil before the first start
-	ended chan struct{} // closed while there is no process
+	child platform.Process // nil before the first start
+	ended chan struct{}    // closed while there is no process
 	err   error
 }
 
@@ -151,14 +155,19 @@ type clusterLink struct {
 // newCluster lays out the nodes, with links to some addresses: ports, folders,
 // configuration files.
 func newCluster(o SceneOptions, links []string) (*Cluster, error) {
-	c := &Cluster{http: api.Plain(nil)}
+	c := &Cluster{Platform: o.Platform}
+	if c.Platform == nil {
+		c.Platform = &c.local
+	}
+	dialer := c.Platform.Dialer("")
+	c.HTTP = &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, IdleConnTimeout: time.Minute}}
 	for i := range 3 + o.Spares {
-		n := &Process{ID: fmt.Sprintf("n%d", i+1), CSTA: map[string]string{}, ended: make(chan struct{})}
+		n := &Process{ID: fmt.Sprintf("n%d", i+1), CSTA: map[string]string{}, cluster: c, ended: make(chan struct{})}
 		close(n.ended)
 		addresses := make([]string, 5+len(o.Listeners))
 		for j := range addresses {
 			var err error
-			if addresses[j], err = c.ports.Reserve(); err != nil {
+			if addresses[j], err = c.Platform.Reserve(); err != nil {
 				return nil, err
 			}
 		}
@@ -169,7 +178,7 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		if o.Ports != 0 {
 			n.CSTA[o.Listeners[0]], n.Cisco = fmt.Sprintf("127.0.0.1:%d", o.Ports+i), fmt.Sprintf("127.0.0.1:%d", o.Ports+3+i)
 			for _, address := range []string{n.CSTA[o.Listeners[0]], n.Cisco} {
-				l, err := net.Listen("tcp", address)
+				l, err := c.Platform.Listen(address)
 				if err != nil {
 					return nil, fmt.Errorf("open a port for clients: %w", err)
 				}
@@ -187,7 +196,10 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 			n.command = append(n.command, "--"+o.Plant)
 		}
 		n.Socket = filepath.Join(o.Dir, n.ID+".sock")
-		n.operator = apipbconnect.NewOperatorClient(c.http, api.URL(n.Socket), connect.WithGRPC(), connect.WithAcceptCompression("gzip", nil, nil)) // it is on this machine
+		n.api = api.Plain(func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return dialer.DialContext(ctx, "unix", n.Socket)
+		})
+		n.operator = apipbconnect.NewOperatorClient(n.api, api.URL(n.Socket), connect.WithGRPC(), connect.WithAcceptCompression("gzip", nil, nil)) // it is on this machine
 		c.Nodes = append(c.Nodes, n)
 	}
 	shared := filepath.Join(o.Dir, "secret")
@@ -253,9 +265,10 @@ func (c *Cluster) Stop() {
 		case <-deadline:
 			n.Kill()
 		}
+		n.api.CloseIdleConnections()
 	}
-	c.http.CloseIdleConnections()
-	c.ports.Release()
+	c.HTTP.CloseIdleConnections()
+	c.local.Release()
 }
 
 // Leader is the node that leads and has taken over, as the nodes themselves say.
@@ -298,23 +311,16 @@ func (c *Cluster) Operators() map[string]apipbconnect.OperatorClient {
 
 // Start starts the process.
 func (n *Process) Start() error {
-	log, err := os.OpenFile(n.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	child, err := n.cluster.Platform.Start(n.command, n.Log)
 	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(n.command[0], n.command[1:]...)
-	cmd.Stdout, cmd.Stderr = log, log
-	own(cmd)
-	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start node %s: %w", n.ID, err)
 	}
 	ended := make(chan struct{})
 	n.mu.Lock()
-	n.cmd, n.ended, n.err = cmd, ended, nil
+	n.child, n.ended, n.err = child, ended, nil
 	n.mu.Unlock()
 	go func() {
-		err := cmd.Wait()
+		err := child.Wait()
 		n.mu.Lock()
 		n.err = err
 		n.mu.Unlock()
@@ -327,20 +333,20 @@ func (n *Process) Start() error {
 func (n *Process) Signal(s os.Signal) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.child == nil {
 		return errors.New("not started")
 	}
-	return n.cmd.Process.Signal(s)
+	return n.child.Signal(s)
 }
 
-// PID is the process's ID; 0 if it was never started.
+// PID is the process's ID; 0 if it was never started, or is simulated.
 func (n *Process) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.child == nil {
 		return 0
 	}
-	return n.cmd.Process.Pid
+	return n.child.PID()
 }
 
 // Kill ends the process at once, and waits until it is gone.
@@ -385,7 +391,7 @@ func (n *Process) Ended() <-chan struct{} {
 // WaitReady waits until the node says that it is ready.
 func (n *Process) WaitReady(ctx context.Context) error {
 	for {
-		why := ask(ctx, http.MethodGet, "http://"+n.HTTP+"/readyz", nil, nil)
+		why := ask(ctx, n.cluster.HTTP, http.MethodGet, "http://"+n.HTTP+"/readyz", nil, nil)
 		if why == nil {
 			return nil
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -24,17 +25,19 @@ type Sides struct {
 	TServers     []*tserver.TServer
 	Applications []*ciscoapp.Application
 	Devices      []string // that the T-Servers monitor
+
+	client *http.Client // for the control address; nil: the default
 }
 
 // Truth is what the switch says.
 func (s Sides) Truth(ctx context.Context) (*Truth, error) {
 	switch s.Protocol {
 	case BroadWorks:
-		return ReadBroadWorks(ctx, s.Switch)
+		return s.readBroadWorks(ctx)
 	case Asterisk:
-		return ReadAsterisk(ctx, s.Switch)
+		return s.readAsterisk(ctx)
 	}
-	return ReadTruth(ctx, s.Switch)
+	return s.readModel(ctx)
 }
 
 // Verdict is the outcome of a comparison.
@@ -119,7 +122,7 @@ type comparison struct {
 
 func (c *comparison) done() bool {
 	c.seen++
-	if c.seen < 3 {
+	if c.seen < 3 || len(c.compared) == 0 { // on a slow machine every call may have changed in each round so far
 		return false
 	}
 	for call := range c.first {

@@ -3,21 +3,29 @@ package drill
 import (
 	"strings"
 	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/testbed"
 )
 
-// The drill of linkd dev, with the command's defaults, and in BER with less traffic.
+// The drill of linkd dev, with the command's defaults.
 func TestDevDrill(t *testing.T) {
+	passDrill(t, SceneOptions{Rate: 20, Agents: 200})
+}
+
+func TestDevDrillInBER(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		passDrill(t, SceneOptions{BER: true, Rate: 8, Agents: 40, Platform: bed})
+	})
+}
+
+func passDrill(t *testing.T, o SceneOptions) {
 	if testing.Short() {
-		t.Skip("runs three real processes")
+		t.Skip("runs a cluster")
 	}
-	for name, o := range map[string]SceneOptions{"XML": {Rate: 20, Agents: 200}, "BER": {BER: true, Rate: 8, Agents: 40}} {
-		t.Run(name, func(t *testing.T) {
-			o.Linkd, o.Protocol, o.Seed = linkd, CSTA, 1
-			var out strings.Builder
-			err := Dev(t.Context(), DevOptions{Out: &out, Drill: true, SceneOptions: o})
-			if err != nil || !strings.Contains(out.String(), "relay: ") {
-				t.Fatalf("%v\n%s", err, &out)
-			}
-		})
+	o.Linkd, o.Protocol, o.Seed = linkd, CSTA, 1
+	var out strings.Builder
+	err := Dev(t.Context(), DevOptions{Out: &out, Drill: true, SceneOptions: o})
+	if err != nil || !strings.Contains(out.String(), "relay: ") {
+		t.Fatalf("%v\n%s", err, &out)
 	}
 }

@@ -3,100 +3,16 @@ package drill
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"connectrpc.com/connect"
-	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
-
-// The programs under test, built once.
-var linkd, linkctl string
-
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "holdline-test-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	linkd, linkctl = filepath.Join(dir, "linkd"), filepath.Join(dir, "linkctl")
-	if out, err := exec.Command("go", "build", "-o", dir, "github.com/holdline/holdline/cmd/linkd", "github.com/holdline/holdline/cmd/linkctl").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build the programs: %v\n%s", err, out)
-		os.Exit(1)
-	}
-	code := m.Run()
-	os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-// stage is a running scene with what the tests do to it.
-type stage struct {
-	*Scene
-	t   *testing.T
-	ctx context.Context
-	rnd *rand.Rand
-}
-
-func newStage(t *testing.T, o SceneOptions) *stage {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs three real processes")
-	}
-	patience := 8 * time.Minute
-	if soak() {
-		patience = 2 * time.Hour
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	t.Cleanup(cancel)
-	o.Linkd, o.TServers = linkd, 2
-	if o.Dir == "" {
-		o.Dir = t.TempDir()
-	}
-	if o.Agents == 0 {
-		o.Agents = 200
-	}
-	o.TServerLogger = hclog.New(&hclog.LoggerOptions{Name: "tserver", Output: t.Output(), Level: hclog.Info})
-	scene, err := NewScene(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &stage{Scene: scene, t: t, ctx: ctx, rnd: rand.New(rand.NewPCG(o.Seed, 7))}
-	t.Cleanup(func() {
-		scene.Close()
-		if t.Failed() {
-			s.showLogs(o.Dir)
-		}
-	})
-	starting, cancelStart := context.WithTimeout(ctx, startLimit)
-	defer cancelStart()
-	if err := scene.Start(starting); err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
-// showLogs prints what the nodes warned of.
-func (s *stage) showLogs(dir string) {
-	logs, _ := filepath.Glob(filepath.Join(dir, "*.log"))
-	for _, name := range logs {
-		data, _ := os.ReadFile(name)
-		lines := strings.Split(string(data), "\n")
-		lines = slices.DeleteFunc(lines, func(l string) bool {
-			return os.Getenv("ALL") == "" && !strings.Contains(l, "[WARN]") && !strings.Contains(l, "[ERROR]") && !strings.Contains(l, "panic") && !strings.Contains(l, "leading")
-		})
-		s.t.Logf("%s:\n%s", filepath.Base(name), strings.Join(lines[max(0, len(lines)-130):], "\n"))
-	}
-}
 
 func (s *stage) do(m switchsim.Move) string {
 	s.t.Helper()
@@ -206,9 +122,11 @@ func (s *stage) recovered() {
 	}
 }
 
-// judge compares the three truths and fails on any difference.
+// judge compares the three truths and fails on any difference. One call rings meanwhile: on a slow
+// machine no call of the traffic stays unchanged for a whole round of the comparison.
 func (s *stage) judge(when string) {
 	s.t.Helper()
+	defer s.clear(map[string]string{"ringing": s.do(switchsim.Move{Action: "inbound", To: "1909"})})
 	v, err := Compare(s.ctx, s.Sides())
 	if err != nil {
 		s.t.Fatalf("%s: %v", when, err)
@@ -339,19 +257,8 @@ func (s *stage) restart(n *Process) {
 	}
 }
 
-// soak tells whether there is time for long runs: make soak.
-func soak() bool { return os.Getenv("HOLDLINE_SOAK") != "" }
-
-// times is how often a test breaks something: in a soak, or in minutes.
-func times(long, short int) int {
-	if soak() {
-		return long
-	}
-	return short
-}
-
 func TestLeaderKilledAgainAndAgain(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 11})
+	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Seed: 11})
 	for i := range times(20, 3) {
 		var dead *Process
 		s.breakLeader(fmt.Sprintf("kill %d", i+1), func(p *Process) { p.Kill(); dead = p }, 20)
@@ -362,7 +269,7 @@ func TestLeaderKilledAgainAndAgain(t *testing.T) {
 // A leader that stands still and comes back reads what waited in its sockets
 // and hands it on, if nobody has claimed its link by then.
 func TestLeaderIsFrozen(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 15})
+	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Seed: 15})
 	for i := range times(5, 2) {
 		var frozen *Process
 		s.breakLeader(fmt.Sprintf("frozen leader %d", i+1), func(p *Process) {

@@ -23,20 +23,21 @@ const alignTime = 10 * time.Second
 func TestLeadersKilledLoseNoEvent(t *testing.T) {
 	for seed := range uint64(times(10, 2)) {
 		t.Run(fmt.Sprintf("switch %d", seed), func(t *testing.T) {
-			s := newStage(t, SceneOptions{Rate: 50, Seed: 21 + seed, Journal: true, Serve: "any", Tune: func(o *switchsim.Options) {
+			onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 21 + seed, Journal: true, Serve: "any", Tune: func(o *switchsim.Options) {
 				if seed > 0 { // the first has linkage IDs and no habits
 					giveHabits(o, rand.New(rand.NewPCG(seed, 0)))
 				}
 				t.Logf("linkage IDs: %t, names of calls: %s, status: %s, %+v", !o.CSTA.NoLinkage, cmp.Or(o.CSTA.Rename, "the same"), cmp.Or(o.CSTA.StatusRequest, "answered"), o.Habits)
-			}})
-			for i := range times(10, 1) {
-				if err := sleep(s.ctx, alignTime); err != nil {
-					t.Fatal(err)
+			}}, func(t *testing.T, s *stage) {
+				for i := range times(10, 1) {
+					if err := sleep(s.ctx, alignTime); err != nil {
+						t.Fatal(err)
+					}
+					since := s.mark()
+					s.killLeader(i)
+					s.everyEventTold(since)
 				}
-				since := s.mark()
-				s.killLeader(i)
-				s.everyEventTold(since)
-			}
+			})
 		})
 	}
 }
@@ -67,18 +68,19 @@ func (s *stage) killLeader(i int) {
 // The leader loses the link that it drives, closed or reset, and goes on with the other
 // one, whose monitors were up: no event is lost, none is told twice, as after its death.
 func TestLinksLostLoseNoEvent(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 23, Journal: true, Serve: "any", Rename: host.RenameDistinct, Settings: `failback = "manual"`})
-	for i := range times(50, 2) {
-		if err := sleep(s.ctx, alignTime+6*time.Second); err != nil { // the link that failed is back after 5 s
-			t.Fatal(err)
+	onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 23, Journal: true, Serve: "any", Rename: host.RenameDistinct, Settings: `failback = "manual"`}, func(t *testing.T, s *stage) {
+		for i := range times(50, 2) {
+			if err := sleep(s.ctx, alignTime+6*time.Second); err != nil { // the link that failed is back after 5 s
+				t.Fatal(err)
+			}
+			since := s.mark()
+			if err := s.Switch.Break(switchsim.Fault{Kind: "drop", Link: 1 + i%2, Orderly: i%4 < 2}); err != nil {
+				t.Fatal(err)
+			}
+			s.wholeCall()
+			s.recovered()
+			s.judge(fmt.Sprintf("loss %d", i+1))
+			s.everyEventTold(since)
 		}
-		since := s.mark()
-		if err := s.Switch.Break(switchsim.Fault{Kind: "drop", Link: 1 + i%2, Orderly: i%4 < 2}); err != nil {
-			t.Fatal(err)
-		}
-		s.wholeCall()
-		s.recovered()
-		s.judge(fmt.Sprintf("loss %d", i+1))
-		s.everyEventTold(since)
-	}
+	})
 }

@@ -17,6 +17,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/google/go-cmp/cmp"
+	"github.com/holdline/holdline/linkd/internal/platform"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -172,7 +173,7 @@ func start(t *testing.T, name string, args ...string) *program {
 	t.Helper()
 	p, cmd := new(program), exec.Command(name, args...)
 	cmd.Stdout, cmd.Stderr = p, p
-	own(cmd)
+	platform.Own(cmd)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

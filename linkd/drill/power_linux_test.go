@@ -119,7 +119,7 @@ func TestLossOfPower(t *testing.T) {
 	}
 	dir := t.TempDir()
 	ds := mountDisks(t, dir, seed)
-	s := newStage(t, SceneOptions{Rate: 50, Seed: seed, Dir: dir})
+	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Seed: seed, Dir: dir})
 	unsynced := 0
 	for i := range times(3, 1) {
 		when := fmt.Sprintf("loss of all power %d", i+1)

@@ -47,16 +47,17 @@ func (s *stage) streamsEqual(when string) {
 
 // Copies differ per monitor and per association, lag, and repeat.
 func TestRelayThroughKills(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 2, Agents: 10, Seed: 71, Relay: true, Serve: "any", Rename: host.RenameDistinct, Tune: varied, Applications: []uint32{24}})
-	s.aligned()
-	for i := range times(30, 2) {
-		s.killLeader(i)
-		if err := sleep(s.ctx, alignTime); err != nil {
-			t.Fatal(err)
+	onVirtualTime(t, SceneOptions{Rate: 2, Agents: 10, Seed: 71, Relay: true, Serve: "any", Rename: host.RenameDistinct, Tune: varied, Applications: []uint32{24}}, func(t *testing.T, s *stage) {
+		s.aligned()
+		for i := range times(30, 2) {
+			s.killLeader(i)
+			if err := sleep(s.ctx, alignTime); err != nil {
+				t.Fatal(err)
+			}
+			s.streamsEqual(fmt.Sprint("kill ", i+1))
 		}
-		s.streamsEqual(fmt.Sprint("kill ", i+1))
-	}
-	s.secretsStayInMemory()
+		s.secretsStayInMemory()
+	})
 }
 
 // secretsStayInMemory sends secret values both ways, and searches all that the nodes write.
@@ -125,10 +126,11 @@ func (s *stage) gunzip(file string) []byte {
 }
 
 func TestRelayWithWarmStandbyLeavesNoStuckCall(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 2, Agents: 10, Seed: 72, Relay: true, Gaps: true, Serve: "any", Settings: `standby = "warm"`, Tune: varied})
-	for i := range times(10, 1) {
-		s.killLeader(i)
-	}
+	onVirtualTime(t, SceneOptions{Rate: 2, Agents: 10, Seed: 72, Relay: true, Gaps: true, Serve: "any", Settings: `standby = "warm"`, Tune: varied}, func(t *testing.T, s *stage) {
+		for i := range times(10, 1) {
+			s.killLeader(i)
+		}
+	})
 }
 
 // setRelay changes the setting as an operator does.
@@ -153,29 +155,30 @@ func (s *stage) setRelay(on bool) {
 // With HOLDLINE_RELEASE, the cluster starts on that linkd and is upgraded first.
 func TestRelayTurnedOnAndOffUnderCalls(t *testing.T) {
 	release := os.Getenv("HOLDLINE_RELEASE")
-	s := newStage(t, SceneOptions{Rate: 10, Agents: 40, Seed: 73, Journal: true, Serve: "any", Release: release})
-	for _, n := range s.Cluster.Nodes {
-		if release != "" {
-			if err := n.Terminate(s.ctx); err != nil {
-				t.Errorf("stop %s: %v", n.ID, err)
+	onVirtualTime(t, SceneOptions{Rate: 10, Agents: 40, Seed: 73, Journal: true, Serve: "any", Release: release}, func(t *testing.T, s *stage) {
+		for _, n := range s.Cluster.Nodes {
+			if release != "" {
+				if err := n.Terminate(s.ctx); err != nil {
+					t.Errorf("stop %s: %v", n.ID, err)
+				}
+				n.command[0] = linkd
+				s.restart(n)
+				s.recovered()
 			}
-			n.command[0] = linkd
-			s.restart(n)
-			s.recovered()
 		}
-	}
-	s.until("the new feature level is committed", func(ctx context.Context) bool {
-		st, err := s.leader().status(ctx)
-		return err == nil && st.Level == fsm.MaxLevel
+		s.until("the new feature level is committed", func(ctx context.Context) bool {
+			st, err := s.leader().status(ctx)
+			return err == nil && st.Level == fsm.MaxLevel
+		})
+		since := s.mark()
+		for i := range times(10, 3) {
+			placed := s.place()
+			s.setRelay(i%2 == 0)
+			s.judge(fmt.Sprint("relay = ", i%2 == 0))
+			s.clear(placed)
+		}
+		s.everyEventTold(since)
 	})
-	since := s.mark()
-	for i := range times(10, 3) {
-		placed := s.place()
-		s.setRelay(i%2 == 0)
-		s.judge(fmt.Sprint("relay = ", i%2 == 0))
-		s.clear(placed)
-	}
-	s.everyEventTold(since)
 }
 
 func TestPairSnapshotsThousandsOfDNs(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/linkd/internal/oracle"
-	"github.com/holdline/holdline/transport/loopback"
+	"github.com/holdline/holdline/linkd/internal/platform"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -55,6 +55,7 @@ type SceneOptions struct {
 	Relay         bool // turns a CSTA switch's relay on, and compares the T-Servers' events with the switch's
 	BER           bool // a CSTA switch speaks BER, and so does every second T-Server, on BERListener
 	TServerLogger hclog.Logger
+	Platform      platform.Platform // for this module's tests on virtual time; nil: this machine
 }
 
 // Scene is a cluster, the switch that it watches and the clients that it serves.
@@ -70,7 +71,7 @@ type Scene struct {
 	Applications []*ciscoapp.Application
 
 	oracle  *oracle.Oracle // nil without SceneOptions.Relay
-	ports   loopback.Ports // of the links, which the switch closes and opens again
+	local   platform.Local // the default platform
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	clients context.CancelFunc
@@ -79,21 +80,24 @@ type Scene struct {
 // NewScene lays everything out; Start starts it.
 func NewScene(o SceneOptions) (*Scene, error) {
 	s := &Scene{o: o}
+	if o.Platform == nil {
+		o.Platform = &s.local
+	}
 	var links []net.Listener
 	for range 2 {
-		l, err := s.ports.Listen()
+		l, err := platform.ListenAny(o.Platform)
 		if err != nil {
 			return nil, err
 		}
 		links = append(links, l)
 		s.Links = append(s.Links, l.Addr().String())
 	}
-	control, err := net.Listen("tcp", "127.0.0.1:0")
+	control, err := platform.ListenAny(o.Platform)
 	if err != nil {
 		return nil, err
 	}
 	s.Control = control.Addr().String()
-	again := func(link int) (net.Listener, error) { return net.Listen("tcp", s.Links[link]) }
+	again := func(link int) (net.Listener, error) { return o.Platform.Listen(s.Links[link]) }
 	sw := switchsim.Options{
 		Options: model.Options{Seed: o.Seed, Agents: o.Agents, Rate: o.Rate}, Place: host.Options{QueueFrames: 65536}, Control: control,
 		CSTA: cstaface.Options{Links: links, Rename: o.Rename, Relisten: again},
@@ -185,9 +189,9 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		if whole := tap; o.BER && o.Relay { // editions of XML differ in the bits that they write out
 			tap = func(device string, connection int, event []byte) { whole(device, connection, asBERCarries(event)) }
 		}
-		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
+		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Dial: dialTCP(o.Platform.Dialer(address)), Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
 		if o.BER && i%2 == 1 {
-			options.Links, options.Dial = berAddresses, dialBER(address)
+			options.Links, options.Dial = berAddresses, dialBER(options.Dial)
 		}
 		s.TServers = append(s.TServers, tserver.New(options))
 	}
@@ -196,9 +200,14 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		s.Applications = append(s.Applications, ciscoapp.New(ciscoapp.Options{
 			Name: fmt.Sprintf("application v%d", version), Version: version, Sides: [2]string{nodes[i%3].Cisco, nodes[(i+1)%3].Cisco},
 			Devices: s.Devices, PerParty: o.PerParty, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Logger: o.TServerLogger,
+			Dial: o.Platform.Dialer("").DialContext,
 		}))
 	}
 	return s, nil
+}
+
+func dialTCP(d platform.Dialer) func(context.Context, string) (net.Conn, error) {
+	return func(ctx context.Context, address string) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
 }
 
 // clientAddress is a loopback address for one of the T-Servers.
@@ -250,10 +259,10 @@ func (s *Scene) Close() {
 	}
 	s.Switch.Close()
 	s.running.Wait()
-	s.ports.Release()
+	s.local.Release()
 }
 
 // Sides are the three truths of the scene.
 func (s *Scene) Sides() Sides {
-	return Sides{Switch: s.Control, Protocol: s.o.Protocol, Nodes: s.Cluster.Operators(), TServers: s.TServers, Applications: s.Applications, Devices: s.Devices}
+	return Sides{Switch: s.Control, Protocol: s.o.Protocol, Nodes: s.Cluster.Operators(), TServers: s.TServers, Applications: s.Applications, Devices: s.Devices, client: s.Cluster.HTTP}
 }

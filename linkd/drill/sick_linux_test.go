@@ -11,15 +11,7 @@ import (
 // replaced waits until another node than p leads.
 func (s *stage) replaced(p *Process) {
 	s.t.Helper()
-	limit, cancel := context.WithTimeout(s.ctx, startLimit)
-	defer cancel()
-	for {
-		if n, err := s.Cluster.Leader(limit); err != nil {
-			s.t.Fatalf("nobody took over from %s: %v", p.ID, err)
-		} else if n != p {
-			return
-		}
-	}
+	s.until("another node than "+p.ID+" leads", func(context.Context) bool { return s.leader() != p })
 }
 
 // ended waits until a node's process is gone, and wants it to have failed.
@@ -47,7 +39,7 @@ func TestSickDisks(t *testing.T) {
 	}
 	dir := t.TempDir()
 	ds := mountDisks(t, dir, 16)
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 16, Dir: dir})
+	s := newStage(t, SceneOptions{Rate: times(50.0, 10), Seed: 16, Dir: dir})
 	t.Cleanup(func() { // before the nodes are stopped, which would wait for their disks
 		for _, d := range ds {
 			d.Resume()
@@ -80,30 +72,31 @@ func TestSickDisks(t *testing.T) {
 
 // A node whose state is wrong is made the leader. It finds out, hands over, and joins anew.
 func TestSickState(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 50, Seed: 17})
-	var odd *Process
-	s.breakLeader("a wrong state", func(p *Process) {
-		// The node first compares state hashes 5 s after its start, so it may lead only briefly.
-		odd = s.Cluster.Nodes[(slices.Index(s.Cluster.Nodes, p)+1)%3]
-		odd.command = append(odd.command, "--spoil-state")
-		if err := odd.Terminate(s.ctx); err != nil {
-			t.Fatal(err)
+	onVirtualTime(t, SceneOptions{Rate: times(50.0, 10), Seed: 17}, func(t *testing.T, s *stage) {
+		var odd *Process
+		s.breakLeader("a wrong state", func(p *Process) {
+			// The node first compares state hashes 5 s after its start, so it may lead only briefly.
+			odd = s.Cluster.Nodes[(slices.Index(s.Cluster.Nodes, p)+1)%3]
+			odd.command = append(odd.command, "--spoil-state")
+			if err := odd.Terminate(s.ctx); err != nil {
+				t.Fatal(err)
+			}
+			s.restart(odd)
+			s.transfer(odd)
+			s.recovered()
+			s.replaced(odd)
+			s.until("its data are set aside", func(context.Context) bool {
+				kept, _ := filepath.Glob(filepath.Join(odd.Data, "aside-*", "wal"))
+				return len(kept) == 1
+			})
+			s.until("it is back", func(ctx context.Context) bool { return odd.WaitReady(ctx) == nil })
+		}, 20)
+		s.votes(3)
+		s.judge("a wrong state, and joined anew")
+		if doubt := s.doubt(odd); doubt != "" {
+			t.Errorf("%s still %s", odd.ID, doubt)
 		}
-		s.restart(odd)
-		s.transfer(odd)
-		s.recovered()
-		s.replaced(odd)
-		s.until("its data are set aside", func(context.Context) bool {
-			kept, _ := filepath.Glob(filepath.Join(odd.Data, "aside-*", "wal"))
-			return len(kept) == 1
-		})
-		s.until("it is back", func(ctx context.Context) bool { return odd.WaitReady(ctx) == nil })
-	}, 20)
-	s.votes(3)
-	s.judge("a wrong state, and joined anew")
-	if doubt := s.doubt(odd); doubt != "" {
-		t.Errorf("%s still %s", odd.ID, doubt)
-	}
+	})
 }
 
 // doubt is what a node says against its own state.

@@ -35,7 +35,7 @@ func siteSettings() string {
 func (n *Process) signOn(ctx context.Context, dn string) {
 	for ctx.Err() == nil {
 		q, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+n.IVR+"/agent/"+dn, strings.NewReader("ready"))
-		if r, err := http.DefaultClient.Do(q); err == nil {
+		if r, err := n.cluster.HTTP.Do(q); err == nil {
 			_, _ = io.Copy(io.Discard, r.Body)
 			r.Body.Close()
 		}

@@ -39,47 +39,44 @@ func (s *stage) await(what string, at *Process, want ...uint32) {
 // A site is cut off, the leader's as well as another one, or all are: a majority goes on without its people, and
 // has them back once it is healed; the others show nobody in service. Nothing is lost of the calls.
 func TestASiteIsCutOff(t *testing.T) {
-	s := newStage(t, SceneOptions{Rate: 20, Agents: 50, Seed: 15, Serve: "any", Timing: "lan", Sites: true})
-	for _, n := range s.Cluster.Nodes {
-		s.await("all are signed on", n, signedOn, signedOn, signedOn)
-	}
-	cuts := 2
-	if soak() {
-		cuts = 50
-	}
-	for i := range cuts {
-		leader := s.index(s.leader())
-		off := [][]int{{leader}, {(leader + 1) % 3}, {0, 1, 2}}[i%3]
-		if slices.Contains(off, leader) { // a younger standby cannot fill the gap
-			if err := sleep(s.ctx, alignTime); err != nil {
-				t.Fatal(err)
-			}
-		}
-		want := []uint32{signedOn, signedOn, signedOn}
-		for _, n := range off {
-			t.Logf("%s is cut off", s.Cluster.Nodes[n].Site)
-			if err := s.Cluster.Nodes[n].CutOff(true); err != nil {
-				t.Fatal(err)
-			}
-			want[n] = 0
-		}
-		for n, node := range s.Cluster.Nodes {
-			if slices.Contains(off, n) {
-				s.await("cut off", node, 0, 0, 0)
-			} else {
-				s.await("without the others", node, want...)
-			}
-		}
-		for _, n := range off {
-			if err := s.Cluster.Nodes[n].CutOff(false); err != nil {
-				t.Fatal(err)
-			}
-		}
+	onVirtualTime(t, SceneOptions{Rate: times(20.0, 5), Agents: 50, Seed: 15, Serve: "any", Timing: "lan", Sites: true}, func(t *testing.T, s *stage) {
 		for _, n := range s.Cluster.Nodes {
-			s.await("healed", n, signedOn, signedOn, signedOn)
+			s.await("all are signed on", n, signedOn, signedOn, signedOn)
 		}
-		s.judge("healed")
-	}
+		for i := range times(50, 2) {
+			leader := s.index(s.leader())
+			off := [][]int{{leader}, {(leader + 1) % 3}, {0, 1, 2}}[i%3]
+			if slices.Contains(off, leader) { // a younger standby cannot fill the gap
+				if err := sleep(s.ctx, alignTime); err != nil {
+					t.Fatal(err)
+				}
+			}
+			want := []uint32{signedOn, signedOn, signedOn}
+			for _, n := range off {
+				t.Logf("%s is cut off", s.Cluster.Nodes[n].Site)
+				if err := s.Cluster.Nodes[n].CutOff(true); err != nil {
+					t.Fatal(err)
+				}
+				want[n] = 0
+			}
+			for n, node := range s.Cluster.Nodes {
+				if slices.Contains(off, n) {
+					s.await("cut off", node, 0, 0, 0)
+				} else {
+					s.await("without the others", node, want...)
+				}
+			}
+			for _, n := range off {
+				if err := s.Cluster.Nodes[n].CutOff(false); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, n := range s.Cluster.Nodes {
+				s.await("healed", n, signedOn, signedOn, signedOn)
+			}
+			s.judge("healed")
+		}
+	})
 }
 
 func (s *stage) index(of *Process) int {

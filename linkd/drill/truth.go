@@ -2,6 +2,7 @@ package drill
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,8 +36,12 @@ type Truth struct {
 
 // ReadTruth asks the switch whose control address is given.
 func ReadTruth(ctx context.Context, control string) (*Truth, error) {
+	return Sides{Switch: control}.readModel(ctx)
+}
+
+func (s Sides) readModel(ctx context.Context) (*Truth, error) {
 	var t Truth
-	if err := ask(ctx, http.MethodGet, "http://"+control+"/truth", nil, &t); err != nil {
+	if err := s.get(ctx, "/truth", &t); err != nil {
 		return nil, fmt.Errorf("read the switch's truth: %w", err)
 	}
 	if t.HidesCallers { // who is outside has a trunk's name at best
@@ -72,24 +77,32 @@ func (t *Truth) tells(device string) bool { return t.users == nil || t.users[dev
 
 // Break has the switch whose control address is given make a fault.
 func Break(ctx context.Context, control string, f switchsim.Fault) error {
+	return Sides{Switch: control}.inject(ctx, f)
+}
+
+func (s Sides) inject(ctx context.Context, f switchsim.Fault) error {
 	body, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}
-	if err := ask(ctx, http.MethodPost, "http://"+control+"/fault/"+f.Kind, bytes.NewReader(body), nil); err != nil {
+	if err := ask(ctx, s.client, http.MethodPost, "http://"+s.Switch+"/fault/"+f.Kind, bytes.NewReader(body), nil); err != nil {
 		return fmt.Errorf("break the switch: %w", err)
 	}
 	return nil
 }
 
-// ask speaks to the switch's control port. It reads what is answered into a value, if
-// there is one.
-func ask(ctx context.Context, method, url string, body io.Reader, into any) error {
+// get reads a JSON document from the switch's control port.
+func (s Sides) get(ctx context.Context, path string, into any) error {
+	return ask(ctx, s.client, http.MethodGet, "http://"+s.Switch+path, nil, into)
+}
+
+// ask sends a request, by default with http.DefaultClient, and decodes the response if into is not nil.
+func ask(ctx context.Context, client *http.Client, method, url string, body io.Reader, into any) error {
 	req, err := http.NewRequestWithContext(ctx, method, url, body)
 	if err != nil {
 		return err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := cmp.Or(client, http.DefaultClient).Do(req)
 	if err != nil {
 		return err
 	}

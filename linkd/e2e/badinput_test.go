@@ -8,7 +8,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 	"google.golang.org/protobuf/testing/protocmp"
@@ -28,30 +28,28 @@ const stranger = "127.0.0.66"
 
 // TestBadInput throws at a leader's and a follower's ports what no client of
 // theirs would send. Nothing of it may change the state, and everyone else goes on.
-func TestBadInput(t *testing.T) {
-	r := start(t, drill.SceneOptions{TServers: 1})
+func TestBadInput(t *testing.T) { testbed.Run(t, testBadInput) }
+
+func testBadInput(t *testing.T, bed *testbed.Bed) {
+	r := start(t, bed, drill.SceneOptions{TServers: 1})
 	r.do(t, switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
 	r.do(t, switchsim.Move{Action: "answer", Device: "1901"})
 	r.do(t, switchsim.Move{Action: "dial", Device: "1902", To: "1903"})
-	good := open(t, r.leader.CSTA["tserver1"], "127.0.0.4", 4)
+	good := r.open(t, r.leader.CSTA["tserver1"], "127.0.0.4", 4)
 	good.monitor(t, "1900", "1901")
 	r.compare(t)
 
 	for _, n := range []*drill.Process{r.leader, r.followers()[0]} {
 		who := map[bool]string{true: "leader", false: "follower"}[n == r.leader]
-		before, grown := r.picture(t, n), memory(t, n)
-		t.Run(who+" CSTA port", func(t *testing.T) { badFrames(t, n) })
-		t.Run(who+" CSTA messages", func(t *testing.T) { badMessages(t, n) })
-		t.Run(who+" Raft port", func(t *testing.T) { badRaft(t, n) })
-		t.Run(who+" HTTP ports", func(t *testing.T) { badHTTP(t, n) })
-		t.Run(who+" silent crowd", func(t *testing.T) { silentCrowd(t, n) })
+		before := r.picture(t, n)
+		r.step(t, who+" CSTA port", func(t *testing.T) { r.badFrames(t, n) })
+		r.step(t, who+" CSTA messages", func(t *testing.T) { r.badMessages(t, n) })
+		r.step(t, who+" Raft port", func(t *testing.T) { r.badRaft(t, n) })
+		r.step(t, who+" HTTP ports", func(t *testing.T) { r.badHTTP(t, n) })
+		r.step(t, who+" silent crowd", func(t *testing.T) { r.silentCrowd(t, n) })
 		ready(t, n)
 		if diff := cmp.Diff(before, r.picture(t, n), protocmp.Transform()); diff != "" {
 			t.Errorf("%s: the state changed:\n%s", who, diff)
-		}
-		const most = 128 << 20
-		if now := memory(t, n); now > grown+most {
-			t.Errorf("%s: %d MiB resident, before %d MiB", who, now>>20, grown>>20)
 		}
 		if n := warnings(t, n, "input refused"); len(n) == 0 {
 			t.Errorf("%s: nothing was logged", who)
@@ -69,6 +67,23 @@ func TestBadInput(t *testing.T) {
 	good.clean(t)
 	r.noViolations(t)
 	r.compare(t)
+}
+
+// The same input on real sockets leaves a process's memory bounded, and the node in service.
+func TestBadInputKeepsMemoryBounded(t *testing.T) {
+	r := start(t, nil, drill.SceneOptions{})
+	n := r.leader
+	before := memory(t, n)
+	r.badFrames(t, n)
+	r.badMessages(t, n)
+	r.badRaft(t, n)
+	r.badHTTP(t, n)
+	r.openCrowd(t, n)
+	ready(t, n)
+	const most = 128 << 20
+	if now := memory(t, n); now > before+most {
+		t.Errorf("%d MiB resident, before %d MiB", now>>20, before>>20)
+	}
 }
 
 // callAt gives the ID of a device's only call.
@@ -117,24 +132,20 @@ func (r *rig) picture(t testing.TB, n *drill.Process) picture {
 	return p
 }
 
+type halfCloser interface{ CloseWrite() error }
+
 // strange connects as the stranger.
-func strange(t testing.TB, address string) net.Conn {
+func (r *rig) strange(t testing.TB, address string) net.Conn {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(stranger)}}
-	c, err := d.DialContext(ctx, "tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := r.connect(t, address, stranger)
 	_ = c.SetDeadline(time.Now().Add(patience))
 	return c
 }
 
 // closed writes something and waits until the server closes the connection.
-func closed(t testing.TB, address string, data []byte) {
+func (r *rig) closed(t testing.TB, address string, data []byte) {
 	t.Helper()
-	c := strange(t, address)
+	c := r.strange(t, address)
 	defer c.Close()
 	_, _ = c.Write(data) // it may be closed before all is written
 	if _, err := io.Copy(io.Discard, c); err != nil && os.IsTimeout(err) {
@@ -143,9 +154,9 @@ func closed(t testing.TB, address string, data []byte) {
 }
 
 // counted gives a counter of a node; labels is part of the series' name.
-func counted(t testing.TB, n *drill.Process, series, labels string) float64 {
+func (r *rig) counted(t testing.TB, n *drill.Process, series, labels string) float64 {
 	t.Helper()
-	resp, err := http.Get("http://" + n.HTTP + "/metrics")
+	resp, err := r.Cluster.HTTP.Get("http://" + n.HTTP + "/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,9 +179,9 @@ func counted(t testing.TB, n *drill.Process, series, labels string) float64 {
 	return sum
 }
 
-func refused(t testing.TB, n *drill.Process, reason string) float64 {
+func (r *rig) refused(t testing.TB, n *drill.Process, reason string) float64 {
 	t.Helper()
-	return counted(t, n, "holdline_csta_client_bad_input_total", `reason="`+reason+`"`)
+	return r.counted(t, n, "holdline_csta_client_bad_input_total", `reason="`+reason+`"`)
 }
 
 func header(length int, invoke string) []byte {
@@ -180,7 +191,7 @@ func header(length int, invoke string) []byte {
 }
 
 // badFrames sends what is no frame, or no XML.
-func badFrames(t *testing.T, n *drill.Process) {
+func (r *rig) badFrames(t *testing.T, n *drill.Process) {
 	address := n.CSTA["tserver1"]
 	random := rand.New(rand.NewPCG(7, 7))
 	noise := func(size int) []byte {
@@ -216,34 +227,34 @@ func badFrames(t *testing.T, n *drill.Process) {
 		{"not well-formed", frame(1, "<MakeCall><callingDevice>"+strings.Repeat("9", 60000)+"</callingDevice></MakeCall>")},
 		{"not well-formed", frame(1, "<SystemStatus><systemStatus>\x00</systemStatus></SystemStatus>")},
 	} {
-		before := refused(t, n, bad.reason)
-		closed(t, address, bad.data)
+		before := r.refused(t, n, bad.reason)
+		r.closed(t, address, bad.data)
 		eventually(t, fmt.Sprintf("%q to be counted as %s", bad.data[:min(len(bad.data), 60)], bad.reason), func() bool {
-			return refused(t, n, bad.reason) == before+1
+			return r.refused(t, n, bad.reason) == before+1
 		})
 	}
 	for size := range 40 { // whatever it is taken for
-		c := strange(t, address)
+		c := r.strange(t, address)
 		_, _ = c.Write(noise(1 + size*size*7))
-		_ = c.(*net.TCPConn).CloseWrite()
+		_ = c.(halfCloser).CloseWrite()
 		_, _ = io.Copy(io.Discard, c)
 		c.Close()
 	}
-	before := refused(t, n, "half a frame")
+	before := r.refused(t, n, "half a frame")
 	whole := frame(1, `<SystemStatus xmlns="`+namespace(4)+`"/>`)
 	for cut := 1; cut < len(whole); cut += 9 {
-		c := strange(t, address)
+		c := r.strange(t, address)
 		_, _ = c.Write(whole[:cut])
-		_ = c.(*net.TCPConn).CloseWrite()
+		_ = c.(halfCloser).CloseWrite()
 		_, _ = io.Copy(io.Discard, c)
 		c.Close()
 	}
-	eventually(t, "half frames to be counted", func() bool { return refused(t, n, "half a frame") > before })
+	eventually(t, "half frames to be counted", func() bool { return r.refused(t, n, "half a frame") > before })
 }
 
 // badMessages sends frames that are XML, and nothing that CSTA has.
-func badMessages(t *testing.T, n *drill.Process) {
-	c := dial(t, n.CSTA["tserver1"], stranger, 4)
+func (r *rig) badMessages(t *testing.T, n *drill.Process) {
+	c := r.dial(t, n.CSTA["tserver1"], stranger, 4)
 	odd := func(name, message, want string) {
 		t.Helper()
 		c.mu.Lock()
@@ -279,21 +290,21 @@ func badMessages(t *testing.T, n *drill.Process) {
 }
 
 // badRaft sends to the port of the nodes what no node would.
-func badRaft(t *testing.T, n *drill.Process) {
+func (r *rig) badRaft(t *testing.T, n *drill.Process) {
 	random := rand.New(rand.NewPCG(8, 8))
-	before := counted(t, n, "holdline_raftnet_refused_total", "")
+	before := r.counted(t, n, "holdline_raftnet_refused_total", "")
 	for range 20 {
 		noise := make([]byte, 1+random.IntN(70000))
 		for i := range noise {
 			noise[i] = byte(random.Uint32())
 		}
-		closed(t, n.Raft, noise)
+		r.closed(t, n.Raft, noise)
 	}
-	closed(t, n.Raft, []byte("GET / HTTP/1.1\r\nHost: node\r\n\r\n"))
-	closed(t, n.Raft, bytes.Repeat([]byte{0}, 65536))
-	closed(t, n.Raft, bytes.Repeat([]byte{0xff}, 65536))
+	r.closed(t, n.Raft, []byte("GET / HTTP/1.1\r\nHost: node\r\n\r\n"))
+	r.closed(t, n.Raft, bytes.Repeat([]byte{0}, 65536))
+	r.closed(t, n.Raft, bytes.Repeat([]byte{0xff}, 65536))
 	eventually(t, "all that was refused to be counted", func() bool {
-		return counted(t, n, "holdline_raftnet_refused_total", "") == before+23
+		return r.counted(t, n, "holdline_raftnet_refused_total", "") == before+23
 	})
 	for what, times := range warnings(t, n, "connection refused on the raft port") {
 		if times > 1 {
@@ -303,7 +314,7 @@ func badRaft(t *testing.T, n *drill.Process) {
 }
 
 // badHTTP does the same to the operators' API and to health and metrics.
-func badHTTP(t *testing.T, n *drill.Process) {
+func (r *rig) badHTTP(t *testing.T, n *drill.Process) {
 	random := rand.New(rand.NewPCG(9, 9))
 	for _, address := range []string{n.API, n.HTTP} {
 		for range 10 {
@@ -311,9 +322,9 @@ func badHTTP(t *testing.T, n *drill.Process) {
 			for i := range noise {
 				noise[i] = byte(random.Uint32())
 			}
-			c := strange(t, address)
+			c := r.strange(t, address)
 			_, _ = c.Write(noise)
-			_ = c.(*net.TCPConn).CloseWrite()
+			_ = c.(halfCloser).CloseWrite()
 			_, _ = io.Copy(io.Discard, c)
 			c.Close()
 		}
@@ -323,7 +334,7 @@ func badHTTP(t *testing.T, n *drill.Process) {
 			"POST /holdline.api.v1.Operator/Nonsense HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n",
 			"GET /" + strings.Repeat("a", 100000) + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
 		} {
-			c := strange(t, address)
+			c := r.strange(t, address)
 			_, _ = c.Write([]byte(request))
 			answer, _ := io.ReadAll(c)
 			c.Close()
@@ -334,19 +345,24 @@ func badHTTP(t *testing.T, n *drill.Process) {
 	}
 }
 
-// silentCrowd opens a thousand connections that say nothing. A client that has
-// something to say gets through all the same, and in the end the crowd is gone.
-func silentCrowd(t *testing.T, n *drill.Process) {
-	const many = 1000
-	before := counted(t, n, "holdline_csta_client_connections_total", "")
-	var crowd []net.Conn
-	for range many {
-		crowd = append(crowd, strange(t, n.CSTA["tserver1"]))
+// openCrowd opens a thousand connections that send nothing. A further client is served all the same.
+func (r *rig) openCrowd(t *testing.T, n *drill.Process) (crowd []net.Conn) {
+	for range 1000 {
+		c := r.strange(t, n.CSTA["tserver1"])
+		t.Cleanup(func() { c.Close() })
+		crowd = append(crowd, c)
 	}
-	c := open(t, n.CSTA["tserver1"], stranger, 4)
+	c := r.open(t, n.CSTA["tserver1"], stranger, 4)
 	c.must(t, "RequestSystemStatus", "")
 	c.clean(t)
 	c.close()
+	return crowd
+}
+
+// silentCrowd checks that the node counts and closes the connections of openCrowd.
+func (r *rig) silentCrowd(t *testing.T, n *drill.Process) {
+	before := r.counted(t, n, "holdline_csta_client_connections_total", "")
+	crowd := r.openCrowd(t, n)
 	for i, c := range crowd {
 		_ = c.SetDeadline(time.Now().Add(patience))
 		if _, err := io.Copy(io.Discard, c); err != nil && os.IsTimeout(err) {
@@ -354,10 +370,10 @@ func silentCrowd(t *testing.T, n *drill.Process) {
 		}
 		c.Close()
 	}
-	if after := counted(t, n, "holdline_csta_client_connections_total", ""); after < before+many {
+	if after := r.counted(t, n, "holdline_csta_client_connections_total", ""); after < before+float64(len(crowd)) {
 		t.Errorf("%v connections were counted", after-before)
 	}
-	eventually(t, "the end of the crowd", func() bool { return counted(t, n, "holdline_csta_client_connections", "") < 10 })
+	eventually(t, "the end of the crowd", func() bool { return r.counted(t, n, "holdline_csta_client_connections", "") < 10 })
 }
 
 // ready fails unless the node says that it is ready.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/platform"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )
@@ -45,8 +47,8 @@ type vendorsSwitch struct {
 	requests []byte
 }
 
-func (v *vendorsSwitch) before(t *testing.T, address string) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+func (v *vendorsSwitch) before(t *testing.T, on platform.Platform, address string) string {
+	l, err := platform.ListenAny(on)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +65,7 @@ func (v *vendorsSwitch) before(t *testing.T, address string) string {
 	}
 	go func() {
 		for node, err := l.Accept(); err == nil; node, err = l.Accept() {
-			pbx, err := net.Dial("tcp", address)
+			pbx, err := on.Dialer("").DialContext(t.Context(), "tcp", address)
 			if err != nil {
 				_ = node.Close()
 				continue
@@ -86,16 +88,15 @@ func (v *vendorsSwitch) before(t *testing.T, address string) string {
 }
 
 // A BER client and an XML client control the two ends of a call on a relayed BER switch.
-func TestBERSwitchWithClientsOfBothEncodings(t *testing.T) {
+func TestBERSwitchWithClientsOfBothEncodings(t *testing.T) { testbed.Run(t, testBothEncodings) }
+
+func testBothEncodings(t *testing.T, bed *testbed.Bed) {
 	var pbx vendorsSwitch
-	r := start(t, drill.SceneOptions{BER: true, Settings: "relay = true\n", Through: func(a string) string { return pbx.before(t, a) }})
-	xml := open(t, r.leader.CSTA["tserver1"], "127.0.0.1", 4)
+	r := start(t, bed, drill.SceneOptions{BER: true, Settings: "relay = true\n", Through: func(a string) string { return pbx.before(t, bed, a) }})
+	xml := r.open(t, r.leader.CSTA["tserver1"], "127.0.0.1", 4)
 	xml.monitor(t, "1002")
 
-	nc, err := net.Dial("tcp", r.followers()[0].CSTA[drill.BERListener])
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc := r.connect(t, r.followers()[0].CSTA[drill.BERListener], "")
 	defer nc.Close()
 	in, e := bufio.NewReader(nc), cstaber.Endpoint{Framing: cstaber.FramingNone}
 	encode := func(m csta.Message) []byte {

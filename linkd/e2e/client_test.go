@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -43,33 +42,28 @@ type heard struct {
 	expected bool
 }
 
-// dial connects from an address of this host's own: clients are told apart by it.
-func dial(t testing.TB, address, from string, edition int) *client {
+// dial connects a client from a loopback address.
+func (r *rig) dial(t testing.TB, address, from string, edition int) *client {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
-	conn, err := d.DialContext(ctx, "tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := r.connect(t, address, from)
 	c := &client{
 		edition: edition, conn: conn, done: make(chan struct{}), changed: make(chan struct{}), answers: map[string]*element{}, xrefs: map[string]string{},
 	}
 	go c.read()
 	t.Cleanup(c.close)
+	r.clients = append(r.clients, c)
 	return c
 }
 
 // open connects and goes through the implicit association until the server says
 // normal.
-func open(t testing.TB, address, from string, edition int) *client {
+func (r *rig) open(t testing.TB, address, from string, edition int) *client {
 	t.Helper()
-	c := dial(t, address, from, edition)
+	c := r.dial(t, address, from, edition)
 	c.wait(t, "the first SystemStatus", func() bool { return len(c.status) > 0 })
-	r := c.ask(t, "SystemRegister", "<requestTypes><systemStatus>true</systemStatus><requestSystemStatus>false</requestSystemStatus></requestTypes>")
-	if r.name != "SystemRegisterResponse" || r.at("sysStatRegisterID").text == "" {
-		t.Fatalf("SystemRegister: %v", r)
+	e := c.ask(t, "SystemRegister", "<requestTypes><systemStatus>true</systemStatus><requestSystemStatus>false</requestSystemStatus></requestTypes>")
+	if e.name != "SystemRegisterResponse" || e.at("sysStatRegisterID").text == "" {
+		t.Fatalf("SystemRegister: %v", e)
 	}
 	c.wait(t, "systemStatus normal", func() bool { return c.status[len(c.status)-1] == "normal" })
 	return c

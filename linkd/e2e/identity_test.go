@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -20,14 +21,16 @@ import (
 func TestWhichCallIsThis(t *testing.T) {
 	for _, linkage := range []bool{true, false} {
 		t.Run(map[bool]string{true: "with linkage", false: "without linkage"}[linkage], func(t *testing.T) {
-			r := start(t, drill.SceneOptions{TServers: 2, Tune: func(o *switchsim.Options) { o.CSTA.NoLinkage = !linkage }})
-			for _, rename := range []host.Rename{host.RenameDistinct, host.RenameSwapped} {
-				for _, late := range []bool{false, true} {
-					t.Run(fmt.Sprintf("%s, changes after the kill %v", rename, late), func(t *testing.T) { r.renamed(t, rename, linkage, late) })
-					r.afterwards(t)
+			testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+				r := start(t, bed, drill.SceneOptions{TServers: 2, Tune: func(o *switchsim.Options) { o.CSTA.NoLinkage = !linkage }})
+				for _, rename := range []host.Rename{host.RenameDistinct, host.RenameSwapped} {
+					for _, late := range []bool{false, true} {
+						r.step(t, fmt.Sprintf("%s, changes after the kill %v", rename, late), func(t *testing.T) { r.renamed(t, rename, linkage, late) })
+						r.afterwards(t)
+					}
 				}
-			}
-			r.noViolations(t)
+				r.noViolations(t)
+			})
 		})
 	}
 }

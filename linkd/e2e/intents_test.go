@@ -9,6 +9,8 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/platform"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -21,30 +23,52 @@ type intents struct {
 	from    int // of the next client
 }
 
-// TestRequestInFlight breaks the leader at each point of a request's way.
+// TestRequestInFlight kills the leader at each point of a request's way.
 func TestRequestInFlight(t *testing.T) {
+	testbed.Run(t, func(t *testing.T, bed *testbed.Bed) {
+		s := newIntents(t, bed)
+		s.run(t, []step{
+			{"killed right after the commit", s.killedAfterCommit},
+			{"killed after the write", s.killedAfterWrite},
+			{"killed before the outcome", s.killedBeforeOutcome},
+			{"answered by another leader", s.otherServices},
+			{"killed while a router thinks", s.killedWhileRouting},
+		})
+	})
+}
+
+// Only a real process can be frozen.
+func TestRequestInFlightAtAFrozenLeader(t *testing.T) {
+	s := newIntents(t, nil)
+	s.run(t, []step{
+		{"frozen between check and write", s.frozenBeforeWrite},
+		{"frozen at any moment", s.frozenAnywhere},
+	})
+}
+
+func newIntents(t *testing.T, bed *testbed.Bed) *intents {
+	var on platform.Platform = bed
+	if bed == nil {
+		local := new(platform.Local)
+		t.Cleanup(local.Release)
+		on = local
+	}
 	s := &intents{from: 30}
-	s.rig = start(t, drill.SceneOptions{
+	s.rig = start(t, bed, drill.SceneOptions{
 		TServers: 1, Extra: "timers {\n  request = \"2s\"\n}\n",
 		Through: func(link string) string {
-			p := newProxy(t, link)
+			p := newProxy(t, on, link)
 			s.proxies = append(s.proxies, p)
 			return p.listener.Addr().String()
 		},
 	})
-	for _, test := range []struct {
-		name string
-		run  func(*testing.T)
-	}{
-		{"killed right after the commit", s.killedAfterCommit},
-		{"killed after the write", s.killedAfterWrite},
-		{"killed before the outcome", s.killedBeforeOutcome},
-		{"answered by another leader", s.otherServices},
-		{"killed while a router thinks", s.killedWhileRouting},
-		{"frozen between check and write", s.frozenBeforeWrite},
-		{"frozen at any moment", s.frozenAnywhere},
-	} {
-		t.Run(test.name, test.run)
+	return s
+}
+
+// run heals the cluster after each step, and compares it with the switch at the end.
+func (s *intents) run(t *testing.T, steps []step) {
+	for _, x := range steps {
+		s.step(t, x.name, x.run)
 		s.heal(t)
 	}
 	s.noViolations(t)
@@ -94,7 +118,7 @@ func (s *intents) client(t *testing.T, devices ...string) (*client, *drill.Proce
 	t.Helper()
 	s.from++
 	n := s.followers()[s.from%2]
-	c := open(t, n.CSTA["tserver1"], fmt.Sprintf("127.0.0.%d", s.from), 4)
+	c := s.open(t, n.CSTA["tserver1"], fmt.Sprintf("127.0.0.%d", s.from), 4)
 	c.monitor(t, devices...)
 	for _, q := range s.Switch.Requests() {
 		s.counts[q.Service] = s.asked(q.Service)
@@ -134,7 +158,7 @@ func (s *intents) makeCall(t *testing.T, c *client, what string, there func() bo
 	invoke := c.send("MakeCall", makeCall)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	for ctx.Err() == nil { // as fast as it can: what follows is to come right after
+	for ; ctx.Err() == nil; time.Sleep(100 * time.Microsecond) { // what follows is to come right after
 		switch e := c.answerTo(invoke); {
 		case e != nil && e.at("systemResourceAvailibility").text == "networkOutOfService":
 			s.findLeader(t)
@@ -336,7 +360,7 @@ func (s *intents) otherServices(t *testing.T) {
 func (s *intents) killedWhileRouting(t *testing.T) {
 	c, n := s.client(t, "6000", "1901", "1902")
 	s.from++
-	other := open(t, n.CSTA["tserver1"], fmt.Sprintf("127.0.0.%d", s.from), 4)
+	other := s.open(t, n.CSTA["tserver1"], fmt.Sprintf("127.0.0.%d", s.from), 4)
 	registered := func(c *client) string {
 		return c.must(t, "RouteRegister", "<routeingDevice>6000</routeingDevice>").at("routeRegisterReqID").text
 	}

@@ -4,11 +4,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"go.uber.org/goleak"
 )
 
@@ -20,17 +20,13 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) int {
-	dir, err := os.MkdirTemp("", "holdline-e2e-")
+	dir, remove, err := testbed.Programs()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	defer os.RemoveAll(dir)
+	defer remove()
 	linkd = filepath.Join(dir, "linkd")
-	if out, err := exec.Command("go", "build", "-o", linkd, "github.com/holdline/holdline/cmd/linkd").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build linkd: %v\n%s", err, out)
-		return 1
-	}
 	code := m.Run()
 	if code == 0 {
 		if err := goleak.Find(); err != nil {

@@ -2,11 +2,14 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"io"
 	"net"
 	"sync"
 	"testing"
+
+	"github.com/holdline/holdline/linkd/internal/platform"
 )
 
 // proxy stands between the nodes and one link of the switch. It can keep back
@@ -14,6 +17,7 @@ import (
 // last check and its write.
 type proxy struct {
 	listener net.Listener
+	dialer   platform.Dialer
 	target   string
 	wg       sync.WaitGroup
 
@@ -25,13 +29,13 @@ type proxy struct {
 	ended bool
 }
 
-func newProxy(t testing.TB, target string) *proxy {
+func newProxy(t testing.TB, on platform.Platform, target string) *proxy {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := platform.ListenAny(on)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &proxy{listener: l, target: target}
+	p := &proxy{listener: l, dialer: on.Dialer(""), target: target}
 	p.wg.Go(p.accept)
 	t.Cleanup(p.close)
 	return p
@@ -55,7 +59,7 @@ func (p *proxy) accept() {
 		if err != nil {
 			return
 		}
-		sw, err := net.Dial("tcp", p.target)
+		sw, err := p.dialer.DialContext(context.Background(), "tcp", p.target)
 		if err != nil {
 			node.Close()
 			continue

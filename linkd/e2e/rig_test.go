@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -19,17 +21,21 @@ import (
 // 1900 to 1919.
 type rig struct {
 	*drill.Scene
-	leader *drill.Process
-	counts map[string]int // requests executed, by service, that were looked at
+	leader  *drill.Process
+	counts  map[string]int // requests executed, by service, that were looked at
+	clients []*client      // that the current step opened
 }
 
-// start starts a cluster whose every node serves clients.
-func start(t *testing.T, o drill.SceneOptions) *rig {
+// start starts a cluster whose every node serves clients: on a test bed, or if that is nil on real processes.
+func start(t *testing.T, bed *testbed.Bed, o drill.SceneOptions) *rig {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("runs three real processes")
+		t.Skip("runs a cluster")
 	}
 	dir := t.TempDir()
+	if bed != nil {
+		dir, o.Platform = bed.Dir, bed
+	}
 	o.Linkd, o.Dir, o.Serve, o.Listeners = linkd, dir, "any", []string{"tserver1", "tserver2"}
 	if o.Agents == 0 {
 		o.Agents = 10
@@ -56,6 +62,34 @@ func start(t *testing.T, o drill.SceneOptions) *rig {
 	}
 	r.findLeader(t)
 	return r
+}
+
+type step struct {
+	name string
+	run  func(*testing.T)
+}
+
+// step runs part of a test and closes the clients that it opened. A synctest bubble has no subtests.
+func (r *rig) step(t *testing.T, name string, run func(*testing.T)) {
+	t.Helper()
+	t.Log("step:", name)
+	r.clients = nil
+	run(t)
+	for _, c := range r.clients {
+		c.close()
+	}
+}
+
+// connect opens a connection from a loopback address: clients are told apart by it.
+func (r *rig) connect(t testing.TB, address, from string) net.Conn {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	conn, err := r.Cluster.Platform.Dialer(from).DialContext(ctx, "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conn
 }
 
 // keepLogs shows the nodes' logs.

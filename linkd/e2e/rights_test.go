@@ -9,6 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -72,7 +73,9 @@ var ofTheAssociation = strings.Fields("SystemStatus RequestSystemStatus SystemRe
 
 // TestRights goes through all that a client can ask for, as clients with too few rights and as
 // a stranger: each hears the right error, and nothing reaches the switch.
-func TestRights(t *testing.T) {
+func TestRights(t *testing.T) { testbed.Run(t, testRights) }
+
+func testRights(t *testing.T, bed *testbed.Bed) {
 	catalogue, err := catalogue()
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +85,7 @@ func TestRights(t *testing.T) {
 			t.Errorf("what does a client need for %s?", name)
 		}
 	}
-	r := start(t, drill.SceneOptions{TServers: 2, Strangers: "refuse", Extra: `
+	r := start(t, bed, drill.SceneOptions{TServers: 2, Strangers: "refuse", Extra: `
 client "tservers" { addresses = ["127.0.0.1"] }
 client "monitor" {
   addresses = ["127.0.0.2"]
@@ -109,7 +112,7 @@ client "some" {
 	})
 	call := ""
 	for _, n := range []*drill.Process{r.leader, r.followers()[0]} {
-		all := open(t, n.CSTA["tserver1"], "127.0.0.1", 6)
+		all := r.open(t, n.CSTA["tserver1"], "127.0.0.1", 6)
 		eventually(t, "the call, on "+n.ID, func() bool {
 			info := all.must(t, "SnapshotDevice", "<snapshotObject>1910</snapshotObject>").at("crossRefIDorSnapshotData", "snapshotData")
 			if len(info.children) == 0 {
@@ -120,7 +123,7 @@ client "some" {
 		})
 		without := map[string]*client{}
 		for right, from := range map[string]string{"monitor": "127.0.0.2", "control": "127.0.0.3", "route": "127.0.0.4", "some": "127.0.0.5"} {
-			without[right] = open(t, n.CSTA["tserver2"], from, 6)
+			without[right] = r.open(t, n.CSTA["tserver2"], from, 6)
 		}
 		before := r.asked()
 		for name, x := range needs {
@@ -130,7 +133,7 @@ client "some" {
 					t.Errorf("%s as %s: got %v, want %s", name, map[bool]string{true: "a client without DNs", false: "one that may not " + x.right}[c == without["some"]], got, want)
 				}
 			}
-			stranger := dial(t, n.CSTA["tserver1"], "127.0.0.9", 6)
+			stranger := r.dial(t, n.CSTA["tserver1"], "127.0.0.9", 6)
 			stranger.wait(t, "the first SystemStatus", func() bool { return len(stranger.status) > 0 })
 			if got := stranger.ask(t, name, ask); got.at("operation").text != "securityViolation" {
 				t.Errorf("%s as a stranger: %v", name, got)
@@ -151,22 +154,17 @@ client "some" {
 		t.Errorf("%d calls, and there was one", n)
 	}
 
-	t.Run("idle connections keep nobody out", func(t *testing.T) {
+	r.step(t, "idle connections keep nobody out", func(t *testing.T) {
 		var idle []net.Conn
 		defer func() {
 			for _, c := range idle {
 				c.Close()
 			}
 		}()
-		d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP("127.0.0.9")}}
 		for range 1200 { // max_clients is 1000
-			c, err := d.DialContext(t.Context(), "tcp", r.leader.CSTA["tserver1"])
-			if err != nil {
-				t.Fatal(err)
-			}
-			idle = append(idle, c)
+			idle = append(idle, r.connect(t, r.leader.CSTA["tserver1"], "127.0.0.9"))
 		}
-		open(t, r.leader.CSTA["tserver1"], "127.0.0.1", 6).monitor(t, "1901")
+		r.open(t, r.leader.CSTA["tserver1"], "127.0.0.1", 6).monitor(t, "1901")
 	})
 	r.compare(t)
 }

@@ -30,7 +30,7 @@ func (c *client) segments(t *testing.T, name, ref, content string) []*element {
 
 // manyMonitors gives a client more of them than fit into one answer.
 func (s *services) manyMonitors(t *testing.T) {
-	c, session := explicitly(t, s.followers()[0].CSTA["tserver1"], "127.0.0.27", "many", "", 6)
+	c, session := s.explicitly(t, s.followers()[0].CSTA["tserver1"], "127.0.0.27", "many", "", 6)
 	const n = 201
 	var sent []string
 	for range n {

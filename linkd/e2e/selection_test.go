@@ -6,20 +6,23 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-// How links are chosen, with real processes and sockets. The cases are tested on
-// virtual time in package links; here it is seen that clients go on.
-func TestLinksByPriority(t *testing.T) {
-	r := start(t, drill.SceneOptions{TServers: 1, Settings: `
+// How links are chosen, in a whole cluster. The cases are tested
+// in package links; here it is seen that clients go on.
+func TestLinksByPriority(t *testing.T) { testbed.Run(t, testLinksByPriority) }
+
+func testLinksByPriority(t *testing.T, bed *testbed.Bed) {
+	r := start(t, bed, drill.SceneOptions{TServers: 1, Settings: `
   failback      = "manual"
   restart_delay = "500ms"
   keepalive     = "1s"
   linger        = "1s"
 `})
-	c := open(t, r.leader.CSTA["tserver1"], "127.0.0.7", 4)
+	c := r.open(t, r.leader.CSTA["tserver1"], "127.0.0.7", 4)
 	c.monitor(t, "1900", "1901")
 	r.driven(t, "a")
 	r.talk(t, c)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill"
+	"github.com/holdline/holdline/linkd/internal/testbed"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -23,30 +24,29 @@ type services struct {
 func (s *services) all() []*client { return []*client{s.ed3, s.ed4, s.ed5, s.ed6} }
 
 // TestServices drives each service and event through client, cluster and switch.
-func TestServices(t *testing.T) {
-	r := start(t, drill.SceneOptions{
+func TestServices(t *testing.T) { testbed.Run(t, testServices) }
+
+func testServices(t *testing.T, bed *testbed.Bed) {
+	r := start(t, bed, drill.SceneOptions{
 		TServers: 2, Listener: "heartbeat = \"" + heartbeat.String() + "\"\n  heartbeat_misses = 4",
 		Settings: "association = \"explicit\"\n  session = \"3s\"\n  monitor_release = \"1s\"",
 		Tune:     func(o *switchsim.Options) { o.CSTA.ReplyTimeout, o.CSTA.SegmentItems = 9*time.Second, 2 },
 	})
 	f := r.followers()
 	s := &services{rig: r}
-	s.ed3 = open(t, f[0].CSTA["tserver1"], "127.0.0.3", 3)
-	s.ed4 = open(t, r.leader.CSTA["tserver1"], "127.0.0.4", 4)
-	s.ed5 = open(t, f[1].CSTA["tserver2"], "127.0.0.5", 5)
-	s.ed6 = open(t, f[1].CSTA["tserver1"], "127.0.0.6", 6)
-	s.deaf = open(t, r.leader.CSTA["tserver2"], "127.0.0.7", 4)
+	s.ed3 = s.open(t, f[0].CSTA["tserver1"], "127.0.0.3", 3)
+	s.ed4 = s.open(t, r.leader.CSTA["tserver1"], "127.0.0.4", 4)
+	s.ed5 = s.open(t, f[1].CSTA["tserver2"], "127.0.0.5", 5)
+	s.ed6 = s.open(t, f[1].CSTA["tserver1"], "127.0.0.6", 6)
+	s.deaf = s.open(t, r.leader.CSTA["tserver2"], "127.0.0.7", 4)
 	s.deaf.silence()
-	s.brief = dial(t, f[0].CSTA["tserver2"], "127.0.0.8", 6)
+	s.brief = s.dial(t, f[0].CSTA["tserver2"], "127.0.0.8", 6)
 	s.brief.must354(t, "StartApplicationSession", "<applicationInfo><applicationID>brief</applicationID></applicationInfo><requestedProtocolVersions><protocolVersion>"+namespace(6)+
 		"</protocolVersion></requestedProtocolVersions><requestedSessionDuration>10</requestedSessionDuration>")
 	for _, c := range s.all() {
 		c.monitor(t, "1900", "1901", "1902", "1903", "1904", "7000", "6000")
 	}
-	for _, test := range []struct {
-		name string
-		run  func(*testing.T)
-	}{
+	for _, test := range []step{
 		{"basic call", s.basicCall},
 		{"consultation", s.consultation},
 		{"transfer", s.transfer},
@@ -79,13 +79,13 @@ func TestServices(t *testing.T) {
 		{"registration of the link", s.registrationOfTheLink},
 		{"heartbeats", s.heartbeats},
 	} {
-		t.Run(test.name, test.run)
+		s.step(t, test.name, test.run)
 		s.settle(t)
 		s.clean(t)
 	}
-	t.Run("overload outlives the leader", s.overloadOutlivesTheLeader)
+	s.step(t, "overload outlives the leader", s.overloadOutlivesTheLeader)
 	s.compareAfterwards(t)
-	t.Run("links end their sessions", s.linksEndTheirSessions)
+	s.step(t, "links end their sessions", s.linksEndTheirSessions)
 	s.noViolations(t)
 }
 

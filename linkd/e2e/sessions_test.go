@@ -11,9 +11,9 @@ import (
 
 // explicitly starts an ECMA-354 association; session asks for one that the
 // client had.
-func explicitly(t *testing.T, address, from, application, session string, edition int) (*client, string) {
+func (s *services) explicitly(t *testing.T, address, from, application, session string, edition int) (*client, string) {
 	t.Helper()
-	c := dial(t, address, from, edition)
+	c := s.dial(t, address, from, edition)
 	info := "<applicationID>" + application + "</applicationID>"
 	if session != "" {
 		info += "<applicationSpecificInfo><SessionLoginInfo><sessionID>" + session + "</sessionID></SessionLoginInfo></applicationSpecificInfo>"
@@ -32,7 +32,7 @@ func explicitly(t *testing.T, address, from, application, session string, editio
 // sessions goes through an explicit association, comes back to it by its ID on
 // another node, and ends it.
 func (s *services) sessions(t *testing.T) {
-	a, id := explicitly(t, s.leader.CSTA["tserver2"], "127.0.0.20", "desk", "", 5)
+	a, id := s.explicitly(t, s.leader.CSTA["tserver2"], "127.0.0.20", "desk", "", 5)
 	golden(t, a.ask(t, "ResetApplicationSessionTimer", "<sessionID>"+id+"</sessionID><requestedSessionDuration>120</requestedSessionDuration>"),
 		"<ResetApplicationSessionTimerPosResponse><actualSessionDuration>120</actualSessionDuration></ResetApplicationSessionTimerPosResponse>")
 	golden(t, a.ask(t, "ResetApplicationSessionTimer", "<sessionID>999999</sessionID>"),
@@ -52,7 +52,7 @@ func (s *services) sessions(t *testing.T) {
 	// What happens now is told when the client comes back, wherever that is.
 	s.ed4.must(t, "HoldCall", conn("callToBeHeld", call, "1900"))
 	s.ed4.must(t, "RetrieveCall", conn("callToBeRetrieved", call, "1900"))
-	b, again := explicitly(t, s.followers()[1].CSTA["tserver2"], "127.0.0.20", "desk", id, 5)
+	b, again := s.explicitly(t, s.followers()[1].CSTA["tserver2"], "127.0.0.20", "desk", id, 5)
 	if again != id {
 		t.Errorf("session %s came back as %s", id, again)
 	}
@@ -71,13 +71,13 @@ func (s *services) sessions(t *testing.T) {
 	b.clean(t)
 
 	// The session is gone, and its ID is not used again.
-	c, third := explicitly(t, s.leader.CSTA["tserver2"], "127.0.0.20", "desk", id, 6)
+	c, third := s.explicitly(t, s.leader.CSTA["tserver2"], "127.0.0.20", "desk", id, 6)
 	if third == id {
 		t.Errorf("session %s was stopped and came back", id)
 	}
 	c.clean(t)
 
-	d := dial(t, s.leader.CSTA["tserver2"], "127.0.0.21", 6)
+	d := s.dial(t, s.leader.CSTA["tserver2"], "127.0.0.21", 6)
 	golden(t, d.ask(t, "StartApplicationSession", "<applicationInfo><applicationID>old</applicationID></applicationInfo><requestedProtocolVersions><protocolVersion>urn:unheard-of</protocolVersion></requestedProtocolVersions>"),
 		"<StartApplicationSessionNegResponse><errorCode><definedError>requestedProtocolVersionNotSupported</definedError></errorCode></StartApplicationSessionNegResponse>")
 	d.clean(t)
@@ -87,7 +87,7 @@ func (s *services) sessions(t *testing.T) {
 // another node.
 func (s *services) comesBack(t *testing.T) {
 	address := "127.0.0.22"
-	a := open(t, s.leader.CSTA["tserver1"], address, 4)
+	a := s.open(t, s.leader.CSTA["tserver1"], address, 4)
 	a.monitor(t, "1900", "1901")
 	call := s.call(t, s.ed4, "1900", "1901")
 	a.event(t, "EstablishedEvent", "1900")
@@ -95,7 +95,7 @@ func (s *services) comesBack(t *testing.T) {
 	a.close()
 	s.ed4.must(t, "HoldCall", conn("callToBeHeld", call, "1900"))
 
-	b := open(t, s.followers()[0].CSTA["tserver1"], address, 4)
+	b := s.open(t, s.followers()[0].CSTA["tserver1"], address, 4)
 	s.ed4.must(t, "RetrieveCall", conn("callToBeRetrieved", call, "1900"))
 	s.each(t, "RetrievedEvent", "1900")
 	b.mu.Lock()
@@ -120,7 +120,7 @@ func (s *services) comesBack(t *testing.T) {
 
 // monitors starts monitors with filters, changes and stops them.
 func (s *services) monitors(t *testing.T) {
-	c := open(t, s.followers()[1].CSTA["tserver1"], "127.0.0.23", 6)
+	c := s.open(t, s.followers()[1].CSTA["tserver1"], "127.0.0.23", 6)
 	start := func(object, filter, kind string) string {
 		t.Helper()
 		e := c.must(t, "MonitorStart", "<monitorObject>"+object+"</monitorObject>"+filter+"<monitorType>"+kind+"</monitorType>")

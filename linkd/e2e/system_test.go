@@ -20,7 +20,7 @@ func (s *services) system(t *testing.T) {
 			t.Errorf("an unknown request: %v", e)
 		}
 	}
-	c := open(t, s.followers()[0].CSTA["tserver2"], "127.0.0.24", 5)
+	c := s.open(t, s.followers()[0].CSTA["tserver2"], "127.0.0.24", 5)
 	e := c.must(t, "SystemRegister", "<requestTypes><systemStatus>true</systemStatus></requestTypes><requestedStatusFilter><overloadReached>true</overloadReached></requestedStatusFilter>")
 	id := e.at("sysStatRegisterID").text
 	golden(t, e, "<SystemRegisterResponse><sysStatRegisterID>"+id+"</sysStatRegisterID><actualStatusFilter><overloadReached>true</overloadReached></actualStatusFilter></SystemRegisterResponse>")
@@ -52,7 +52,7 @@ func (s *services) overload(t *testing.T, c *client) {
 	before := c.statuses()
 	s.reports(t, "overloadReached", s.all()...)
 	for _, n := range s.Cluster.Nodes {
-		late := dial(t, n.CSTA["tserver1"], "127.0.0.25", 4)
+		late := s.dial(t, n.CSTA["tserver1"], "127.0.0.25", 4)
 		late.wait(t, "the overload", func() bool { return len(late.status) > 1 })
 		late.must(t, "RequestSystemStatus", "")
 		golden(t, late.must(t, "RequestSystemStatus", ""), "<RequestSystemStatusResponse><systemStatus>overloadReached</systemStatus></RequestSystemStatusResponse>")
@@ -132,7 +132,7 @@ func (s *services) overloadOutlivesTheLeader(t *testing.T) {
 		r, err := operator.Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{Local: true}))
 		return err == nil && r.Msg.Switches[0].Node == s.leader.ID && r.Msg.Switches[0].Status == "overloadReached"
 	})
-	late := dial(t, s.leader.CSTA["tserver1"], "127.0.0.26", 4)
+	late := s.dial(t, s.leader.CSTA["tserver1"], "127.0.0.26", 4)
 	late.wait(t, "status overloadReached", func() bool { return len(late.status) > 0 && late.status[len(late.status)-1] == "overloadReached" })
 	golden(t, s.ed3.must(t, "HoldCall", conn("callToBeHeld", call, "1900")), "<HoldCallResponse/>")
 	s.ed3.event(t, "HeldEvent", "1900")

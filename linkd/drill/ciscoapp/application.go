@@ -28,6 +28,8 @@ type Options struct {
 	PerParty bool
 	Journal  bool // keep every event of a call
 	Logger   hclog.Logger
+	// Dial opens a connection. Nil: a net.Dialer.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // What the guide has clients wait.
@@ -54,7 +56,6 @@ const (
 type Application struct {
 	o       Options
 	devices map[string]bool
-	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu          sync.Mutex
 	conn        net.Conn // nil: it isn't open
@@ -76,9 +77,12 @@ func New(o Options) *Application {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
 	}
+	if o.Dial == nil {
+		o.Dial = (&net.Dialer{Timeout: openLimit}).DialContext
+	}
 	o.Logger = o.Logger.Named(o.Name)
 	a := &Application{
-		o: o, dial: (&net.Dialer{Timeout: openLimit}).DialContext, devices: map[string]bool{}, peripherals: map[uint32]bool{}, calls: map[identity]*call{}, agents: map[string]uint32{},
+		o: o, devices: map[string]bool{}, peripherals: map[uint32]bool{}, calls: map[identity]*call{}, agents: map[string]uint32{},
 		changed: make(chan struct{}), waiting: map[uint32]*request{},
 	}
 	for _, d := range o.Devices {
@@ -111,7 +115,7 @@ var errNotOpen = errors.New("not opened")
 
 // session opens and listens until the connection ends.
 func (a *Application) session(ctx context.Context, address string) error {
-	conn, err := a.dial(ctx, "tcp", address)
+	conn, err := a.o.Dial(ctx, "tcp", address)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNotOpen, err)
 	}

@@ -71,7 +71,7 @@ func play(t *testing.T, script func(*testing.T, *Application, *server)) {
 		for _, version := range []uint32{14, 19, 20, 24} {
 			s := &server{t: t, version: version, conns: make(chan *side)}
 			a := New(Options{Name: "app", Sides: [2]string{"A", "B"}, Version: version, Devices: []string{"1001"}})
-			a.dial = s.dial
+			a.o.Dial = s.dial
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan struct{})
 			go func() { a.Run(ctx); close(ended) }()

@@ -1,11 +1,11 @@
-package drill
+package platform
 
 import (
 	"os/exec"
 	"syscall"
 )
 
-// own ties the process to this one: it ends with it, whatever happens.
-func own(cmd *exec.Cmd) {
+// Own ties the process to this one: it ends with it, whatever happens.
+func Own(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }
