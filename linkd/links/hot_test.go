@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -222,6 +223,9 @@ func TestHotStandby_Divergence(t *testing.T) {
 				time.Sleep(time.Second)
 				r.nodes["b"].lead()
 				r.await(20*time.Second, "all is compared", ready)
+				// A guessed backlog can put a device without a gap into an ended call. Its snapshot is
+				// believed only when the difference has outlasted any lag.
+				time.Sleep(anchor.MaxLag)
 				r.sim.SetRate(0)
 				time.Sleep(2 * time.Second)
 				r.await(5*time.Second, "all is compared", ready)

@@ -424,7 +424,7 @@ func (r *rig) compare() (calls, parties int) {
 		}
 		t, ok := truth[linkage]
 		if !ok {
-			r.t.Errorf("stuck call %d %v, linkage %s", c.Id, h, linkage)
+			r.t.Errorf("stuck call %d %v, linkage %s\n%s", c.Id, h, linkage, r.history(c.Id))
 			continue
 		}
 		delete(truth, linkage)

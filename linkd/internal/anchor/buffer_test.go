@@ -31,6 +31,10 @@ func TestClaim(t *testing.T) {
 			s.log(notReady, ready)
 			s.own(ready, "1000 DELIVERED 7")
 		}, []string{"1000 DELIVERED 7"}, both},
+		"a guess passes over an event that the log lacks": {func(s *standby) {
+			s.own("1000 DELIVERED 7", notReady, "1000 CONNECTION_CLEARED 7", ready)
+			s.log("1000 DELIVERED 7", "1000 CONNECTION_CLEARED 7")
+		}, []string{ready}, both},
 		"a cycle of events from before the monitor cancels nothing": {func(s *standby) {
 			s.own(notReady, ready)
 			r := s.Begin()

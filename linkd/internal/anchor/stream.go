@@ -66,12 +66,7 @@ func (s *stream) overlap(offset int) (from, to int) {
 // consistent reports whether all pairs at an offset are copies.
 func (s *stream) consistent(offset int, ids *callIDs) bool {
 	from, to := s.overlap(offset)
-	for i := to - 1; i >= from; i-- {
-		if !ids.copies(s.logged[i+offset], s.own[i].fact) {
-			return false
-		}
-	}
-	return true
+	return s.lastCopies(offset, ids) == to-from
 }
 
 // refute drops the provisional offset.
@@ -131,17 +126,33 @@ func onlyIndex[T any](list []T, match func(T) bool) int {
 	return i
 }
 
-// guess returns the most likely offset of a stream that is not covered: the one with the longest
-// overlap, or else the one by which no own event has been committed.
+// guess returns the most likely offset of a stream that is not covered: the one at which most of the
+// latest events are copies, or else the one by which no own event has been committed.
 func (s *stream) guess(ids *callIDs) int {
 	best, longest := len(s.logged), 0
 	if q := s.search; q.found && !q.disputed {
 		return q.offset
 	}
 	for offset := len(s.logged) - 1; offset > -len(s.own); offset-- {
-		if from, to := s.overlap(offset); to-from > longest && s.consistent(offset, ids) {
-			best, longest = offset, to-from
+		if n := s.lastCopies(offset, ids); n > longest {
+			best, longest = offset, n
 		}
 	}
 	return best
+}
+
+// lastCopies counts the pairs at an offset that follow the last one that differs, so that an event
+// which only one side has does not hide the offset. After a difference, they count only if one is
+// about a call, because other events repeat too often.
+func (s *stream) lastCopies(offset int, ids *callIDs) int {
+	from, to := s.overlap(offset)
+	i, call := to, false
+	for i > from && ids.copies(s.logged[i-1+offset], s.own[i-1].fact) {
+		i--
+		call = call || s.own[i].fact.GetCall() != nil
+	}
+	if i > from && !call {
+		return 0
+	}
+	return to - i
 }
