@@ -183,11 +183,13 @@ func (h *hotStandby) lookAgain(t time.Time) {
 func (h *hotStandby) compareMonitors(v *fsm.State, sw string) {
 	s, _ := v.Switch(sw)
 	h.pass, h.queued = h.pass+1, 0
+	limited := false
 	for d := range v.Devices(sw) {
 		if !v.Wanted(d) && (d.ReleaseMs == 0 || h.jobs[d.Id] == nil) {
 			continue
 		}
 		if end := h.l.m.released.end(sw, d.Id); !end.IsZero() {
+			limited = true
 			h.lookAgain(end)
 			continue
 		}
@@ -197,6 +199,7 @@ func (h *hotStandby) compareMonitors(v *fsm.State, sw string) {
 		}
 		j := h.jobs.of(d.Id)
 		j.pass = h.pass
+		limited = limited || !j.up && !j.again.IsZero()
 		switch same := bytes.Equal(j.data, d.MonitorData); {
 		case j.open:
 			j.stale = j.stale || !same
@@ -215,6 +218,11 @@ func (h *hotStandby) compareMonitors(v *fsm.State, sw string) {
 		default:
 			h.unwatch(id, j)
 		}
+	}
+	h.l.mu.Lock()
+	defer h.l.mu.Unlock()
+	if h.l.standby == h {
+		h.l.vitals.limited = limited
 	}
 }
 

@@ -37,6 +37,7 @@ var errPathDead = errors.New("the switch does not respond on this link, but does
 type vitals struct {
 	sink     *factSink // receives the connection's events; nil: it has no monitors
 	standing time.Time // since when its hot standby has had monitors; zero: it has not
+	limited  bool      // that standby lacks a monitor that it was refused or has released
 	answered time.Time // the last probe, or the association
 	asked    time.Time // the first probe since then; zero: none
 	probing  bool
@@ -153,6 +154,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	if !v.standing.IsZero() {
 		p.Standby = time.Since(v.standing)
 	}
+	p.Limited = l.standby != nil && v.limited
 	sink, ok := v.sink, !v.mute()
 	l.mu.Unlock()
 	if needed && sink != nil {

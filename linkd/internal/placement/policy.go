@@ -270,7 +270,7 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 		return to(all[i], Direct), directWait
 	}
 	all = slices.DeleteFunc(all, func(m *Member) bool {
-		return directPaths(m, c) < ownPaths || len(m.Report) == 0 && len(c.Leader.Report) > 0
+		return directPaths(m, c) < ownPaths || len(m.Report) == 0 && len(c.Leader.Report) > 0 || limited(m, c)
 	})
 	if p.Site != "" {
 		if i := slices.IndexFunc(all, func(m *Member) bool { return m.Site == p.Site }); i >= 0 && c.Leader.Site != p.Site {
@@ -288,6 +288,11 @@ func (p *Policy) optional(c *Cluster) (Move, time.Duration) {
 		return to(best, Proximity), proximityWait
 	}
 	return Move{}, 0
+}
+
+// limited reports whether a node's standby lacks monitors, so that a move to it would cause a gap.
+func limited(m *Member, c *Cluster) bool {
+	return slices.ContainsFunc(c.Switches, func(sw Switch) bool { return m.Report[sw.Name].Limited })
 }
 
 // directPaths counts the switches that a node reaches without a tunnel, among those that the leader

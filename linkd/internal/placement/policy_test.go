@@ -99,9 +99,13 @@ func TestDecide(t *testing.T) {
 		"nearer":                          {change: func(c *Cluster, _ *Policy) { far(c) }, want: Move{"n3", "n3", Proximity, true}, after: proximityWait},
 		"nearer, but turned off":          {change: func(c *Cluster, p *Policy) { far(c); p.Nearest = false }},
 		"nearer, but no voter":            {change: func(c *Cluster, _ *Policy) { far(c); c.Others[1].Voter = false }},
-		"noise on one host":               {change: func(c *Cluster, _ *Policy) { far(c); c.Others[0].RTT, c.Others[1].RTT = ms, ms }},
-		"preferred site":                  {change: func(_ *Cluster, p *Policy) { p.Site = "west" }, want: Move{"n2", "n2", Preferred, true}, after: proximityWait},
-		"at the preferred site":           {change: func(c *Cluster, p *Policy) { far(c); p.Site = "east" }},
+		"nearer, but without monitors": {change: func(c *Cluster, _ *Policy) {
+			far(c)
+			c.Others[1].Report["pbx"] = Path{Standby: time.Hour, RTT: ms, Limited: true}
+		}},
+		"noise on one host":     {change: func(c *Cluster, _ *Policy) { far(c); c.Others[0].RTT, c.Others[1].RTT = ms, ms }},
+		"preferred site":        {change: func(_ *Cluster, p *Policy) { p.Site = "west" }, want: Move{"n2", "n2", Preferred, true}, after: proximityWait},
+		"at the preferred site": {change: func(c *Cluster, p *Policy) { far(c); p.Site = "east" }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, p, began := healthy(), &Policy{Nearest: true}, time.Unix(1e9, 0)

@@ -59,6 +59,8 @@ type Path struct {
 	Tunnelled bool `json:",omitempty"` // through another node
 	// Standby is how long a hot standby has had its monitors; 0: there is none.
 	Standby time.Duration `json:",omitempty"`
+	// Limited says that the switch has refused the standby a monitor, or that the standby has released one.
+	Limited bool `json:",omitempty"`
 	// Uncommitted is the age of the standby's oldest event that the Raft log lacks.
 	Uncommitted time.Duration `json:",omitempty"`
 	// Gap says that a claim of this standby would be followed by messagesLost.

@@ -3,6 +3,7 @@ package sim
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/linkd"
 )
@@ -92,4 +93,14 @@ func TestDrainedNodeYieldsTheOnlyAssociation(t *testing.T) {
 // The switch keeps its links, and reports "enabled" twice with no other status in between.
 func TestSwitchRestartsTwice(t *testing.T) {
 	mustHold(t, Options{Seed: 1, Episodes: []Episode{{{SwitchRestart, 0, 0, 3000, 1}, {SwitchRestart, 1, 1000, 3000, 1}}}})
+}
+
+// The node beside the switch comes back, and is refused its monitors.
+func TestNoMoveForProximityWithoutMonitors(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Strict: true, Delay: 15 * time.Millisecond, Traits: []Trait{TwoMonitors}, Episodes: []Episode{
+		{{Crash, 0, 0, 5000, 0}, {Latency, 2, 100, 60000, 0}},
+	}})
+	if strings.Contains(strings.Join(r.History, "\n"), "nearer to the switches") {
+		t.Error("leadership moved")
+	}
 }
