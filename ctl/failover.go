@@ -12,8 +12,9 @@ import (
 
 func failoverCommand() *cli.Command {
 	return &cli.Command{
-		Name:  "failover",
-		Usage: "inspect the last failover",
+		Name:   "failover",
+		Usage:  "inspect the last failover",
+		Action: do(failoverShow),
 		Subcommands: []*cli.Command{
 			{
 				Name:  "show",

@@ -19,7 +19,7 @@ import (
 // alarms have those of every node. Whom it reaches and hears, the others' answers tell. A
 // further source is one more function.
 func (d *Daemon) findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.clocks, d.room, d.certificates, d.dnsFindings, d.ignoredSettings, d.untold} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.clocks, d.room, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.untold} {
 		out = append(out, source()...)
 	}
 	return out
@@ -216,10 +216,23 @@ func roomHealth(free, size uint64) string {
 	return operator.OK
 }
 
+// secretFile checks the cluster secret's file.
+func (d *Daemon) secretFile() []*apipb.Finding {
+	secret := d.c.Secret()
+	if secret == nil {
+		return nil
+	}
+	if err := secret.Check(); err != nil {
+		return []*apipb.Finding{operator.SecretUnusable.Finding(operator.Unhealthy, d.c.Node.ID, "correct the secret file: it is read without a restart",
+			"cannot use its secret file, so the earlier secrets and their tokens stay valid, and it would not start again: %v", err)}
+	}
+	return nil
+}
+
 // ahead is how long before its end a certificate is spoken of.
 const ahead = 30 * 24 * time.Hour
 
-// certificates checks the certificates and the secret that the node's file names.
+// certificates checks the certificates that the node's file names.
 func (d *Daemon) certificates() (out []*apipb.Finding) {
 	look := func(block, cert, key, ca string) {
 		ends, err := tlsfiles.Ends(cert, key, ca)
@@ -234,12 +247,6 @@ func (d *Daemon) certificates() (out []*apipb.Finding) {
 			say(operator.Unhealthy, "has a certificate that ended on %s", ends.UTC().Format(time.DateOnly))
 		case left < ahead:
 			say(operator.Degraded, "has a certificate that ends on %s", ends.UTC().Format(time.DateOnly))
-		}
-	}
-	if secret := d.c.Secret(); secret != nil {
-		if err := secret.Check(); err != nil {
-			out = append(out, operator.CertificateEnds.Finding(operator.Unhealthy, d.c.Node.ID, "correct the secret file: it is read without a restart",
-				"cannot use its secret file, so the earlier secrets and their tokens stay valid, and it would not start again: %v", err))
 		}
 	}
 	if t := d.c.TLS; t != nil {

@@ -82,7 +82,7 @@ func TestUnusableSecretFileIsAFinding(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if found := d.certificates(); len(found) != want {
+		if found := d.secretFile(); len(found) != want {
 			t.Errorf("secret %q: findings %v, want %d", text, found, want)
 		}
 	}

@@ -51,6 +51,7 @@ const (
 	MonitorsRefused
 	SettingsDiffer
 	SettingIgnored
+	SecretUnusable
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -92,6 +93,7 @@ var kinds = [...]struct{ name, cause string }{
 	AlarmsWait:         {"alarms_wait", "communicationsSubsystemFailure"},
 	DNSFailing:         {"dns_failing", "underlyingResourceUnavailable"},
 	SettingIgnored:     {"setting_ignored", "configurationOrCustomizationError"},
+	SecretUnusable:     {"secret_unusable", "configurationOrCustomizationError"},
 	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
 	MonitorsRefused:    {"monitors_refused", "informationMissing"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
