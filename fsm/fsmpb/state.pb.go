@@ -1751,6 +1751,7 @@ type IslandPart struct {
 	SignedOff     []*SignOn              `protobuf:"bytes,6,rep,name=signed_off,json=signedOff,proto3" json:"signed_off,omitempty"` // that the cluster has, and that ended on the island
 	SignOn        uint64                 `protobuf:"varint,7,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`         // Island.sign_on
 	Monitors      []*ExpiredMonitor      `protobuf:"bytes,8,rep,name=monitors,proto3" json:"monitors,omitempty"`                    // level 12: of the island's clients
+	Devices       []*Device              `protobuf:"bytes,9,rep,name=devices,proto3" json:"devices,omitempty"`                      // level 12: agents and features that differ from the cluster's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1837,6 +1838,13 @@ func (x *IslandPart) GetSignOn() uint64 {
 func (x *IslandPart) GetMonitors() []*ExpiredMonitor {
 	if x != nil {
 		return x.Monitors
+	}
+	return nil
+}
+
+func (x *IslandPart) GetDevices() []*Device {
+	if x != nil {
+		return x.Devices
 	}
 	return nil
 }
@@ -8476,7 +8484,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +
-	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xb5\x02\n" +
+	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xe8\x02\n" +
 	"\n" +
 	"IslandPart\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -8487,7 +8495,8 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"signed_off\x18\x06 \x03(\v2\x17.holdline.fsm.v1.SignOnR\tsignedOff\x12\x17\n" +
 	"\asign_on\x18\a \x01(\x04R\x06signOn\x12;\n" +
-	"\bmonitors\x18\b \x03(\v2\x1f.holdline.fsm.v1.ExpiredMonitorR\bmonitors\"\xa6\x01\n" +
+	"\bmonitors\x18\b \x03(\v2\x1f.holdline.fsm.v1.ExpiredMonitorR\bmonitors\x121\n" +
+	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\"\xa6\x01\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -9351,155 +9360,156 @@ var file_state_proto_depIdxs = []int32{
 	23,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	34,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	0,   // 7: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 8: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 9: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	69,  // 10: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	70,  // 11: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	24,  // 12: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	24,  // 13: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	24,  // 14: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	24,  // 15: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	71,  // 16: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	54,  // 17: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	22,  // 18: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	28,  // 19: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	29,  // 20: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	72,  // 21: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 22: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	72,  // 23: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	73,  // 24: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	30,  // 25: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	29,  // 26: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	51,  // 27: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	28,  // 28: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	27,  // 29: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	51,  // 30: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	74,  // 31: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 32: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	75,  // 33: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 34: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 35: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	28,  // 36: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	29,  // 37: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	73,  // 38: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 39: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 40: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 41: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 42: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 43: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 44: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 45: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 46: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	35,  // 47: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	35,  // 48: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	73,  // 49: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 50: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	36,  // 51: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	72,  // 52: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 53: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	73,  // 54: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	76,  // 55: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	36,  // 56: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 57: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 58: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	44,  // 59: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 60: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 61: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 62: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 63: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 64: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 65: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 66: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	31,  // 67: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	32,  // 68: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	33,  // 69: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	38,  // 70: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	39,  // 71: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	40,  // 72: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	42,  // 73: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	48,  // 74: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	47,  // 75: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	41,  // 76: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 77: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 78: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 79: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 80: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 81: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	43,  // 82: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 83: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 84: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 85: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	34,  // 86: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	77,  // 87: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	8,   // 88: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	51,  // 89: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	54,  // 90: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	55,  // 91: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	78,  // 92: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	56,  // 93: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	58,  // 94: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	63,  // 95: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	64,  // 96: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	65,  // 97: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	66,  // 98: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	67,  // 99: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	68,  // 100: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	57,  // 101: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	49,  // 102: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	50,  // 103: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	75,  // 104: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	76,  // 105: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	51,  // 106: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	54,  // 107: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	79,  // 108: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	76,  // 109: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	75,  // 110: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 111: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 112: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	72,  // 113: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	72,  // 114: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 115: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	72,  // 116: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	72,  // 117: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	72,  // 118: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	53,  // 119: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	73,  // 120: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	72,  // 121: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	72,  // 122: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	72,  // 123: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	80,  // 124: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	28,  // 125: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	81,  // 126: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	74,  // 127: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 128: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	74,  // 129: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 130: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 131: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	75,  // 132: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	70,  // 133: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	59,  // 134: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	61,  // 135: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	62,  // 136: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	60,  // 137: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 138: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	33,  // 139: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 140: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	83,  // 141: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	35,  // 142: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	53,  // 143: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	76,  // 144: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 145: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	40,  // 146: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	72,  // 147: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	76,  // 148: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	74,  // 149: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 150: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	151, // [151:151] is the sub-list for method output_type
-	151, // [151:151] is the sub-list for method input_type
-	151, // [151:151] is the sub-list for extension type_name
-	151, // [151:151] is the sub-list for extension extendee
-	0,   // [0:151] is the sub-list for field type_name
+	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	0,   // 8: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 9: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 10: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	69,  // 11: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	70,  // 12: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	24,  // 13: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	24,  // 14: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	24,  // 15: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	24,  // 16: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	71,  // 17: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	54,  // 18: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	22,  // 19: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	28,  // 20: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	29,  // 21: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	72,  // 22: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 23: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	72,  // 24: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	73,  // 25: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	30,  // 26: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	29,  // 27: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	51,  // 28: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	28,  // 29: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	27,  // 30: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	51,  // 31: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	74,  // 32: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 33: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	75,  // 34: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 35: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 36: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	28,  // 37: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	29,  // 38: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	73,  // 39: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 40: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 41: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 42: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 43: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 44: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 45: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 46: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 47: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	35,  // 48: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	35,  // 49: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	73,  // 50: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 51: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	36,  // 52: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	72,  // 53: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 54: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	73,  // 55: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	76,  // 56: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	36,  // 57: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 58: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 59: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	44,  // 60: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 61: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 62: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 63: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 64: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 65: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 66: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 67: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	31,  // 68: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	32,  // 69: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	33,  // 70: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	38,  // 71: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	39,  // 72: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	40,  // 73: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	42,  // 74: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	48,  // 75: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	47,  // 76: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	41,  // 77: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 78: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 79: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 80: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 81: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 82: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	43,  // 83: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 84: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 85: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 86: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	34,  // 87: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	77,  // 88: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	8,   // 89: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	51,  // 90: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	54,  // 91: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	55,  // 92: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	78,  // 93: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	56,  // 94: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	58,  // 95: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	63,  // 96: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	64,  // 97: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	65,  // 98: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	66,  // 99: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	67,  // 100: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	68,  // 101: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	57,  // 102: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	49,  // 103: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	50,  // 104: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	75,  // 105: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 106: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	51,  // 107: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	54,  // 108: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	79,  // 109: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	76,  // 110: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	75,  // 111: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 112: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 113: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	72,  // 114: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	72,  // 115: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 116: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	72,  // 117: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	72,  // 118: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	72,  // 119: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	53,  // 120: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	73,  // 121: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	72,  // 122: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	72,  // 123: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	72,  // 124: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	80,  // 125: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	28,  // 126: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	81,  // 127: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	74,  // 128: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 129: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	74,  // 130: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 131: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 132: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	75,  // 133: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	70,  // 134: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	59,  // 135: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	61,  // 136: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	62,  // 137: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	60,  // 138: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 139: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	33,  // 140: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 141: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	83,  // 142: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	35,  // 143: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	53,  // 144: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	76,  // 145: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 146: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	40,  // 147: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	72,  // 148: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	76,  // 149: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	74,  // 150: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 151: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	152, // [152:152] is the sub-list for method output_type
+	152, // [152:152] is the sub-list for method input_type
+	152, // [152:152] is the sub-list for extension type_name
+	152, // [152:152] is the sub-list for extension extendee
+	0,   // [0:152] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

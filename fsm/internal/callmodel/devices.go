@@ -42,6 +42,17 @@ func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
 	})
 }
 
+// ImportFeatures silently gives a device the agents and features that it had in an island. An unknown
+// device is kept until its clients have had time to return.
+func (t *Devices) ImportFeatures(from *fsmpb.Device) {
+	d, ok := t.DeviceByID(from.Switch, from.Id)
+	if !ok {
+		d = &fsmpb.Device{Switch: from.Switch, Id: from.Id, Kind: from.Kind, Calls: t.CallsWith(from.Switch, from.Id)}
+		t.SetDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id), t.TimeMS+t.Settings.TombstoneMs)
+	}
+	t.Edit(d, func(d *fsmpb.Device) { d.Agents, d.Dnd, d.Forwarding = from.Agents, from.Dnd, from.Forwarding })
+}
+
 // Unwatch counts one client monitor less. The monitor at the switch outlives the last one by the
 // release time.
 func (t *Devices) Unwatch(sw, id string) {

@@ -135,6 +135,23 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others boo
 	return own, others
 }
 
+// believesAbsence reports whether a call that a snapshot lacks has ended for the device. Without a
+// gap, its last events may be about to come under an ID that is not known yet. The call stays
+// unidentified for them; if none comes, the device has a gap after all.
+func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
+	if d := r.current(); !r.StillVerified(d) || d.EventsLost || r.Relayed(r.Switch) || !isUnidentified(r.Source, c) {
+		return true
+	}
+	x := state.ConnOf(c, r.device)
+	mayBeListed := slices.ContainsFunc(reported, func(s *snapshotCall) bool { return s.call == nil })
+	if !mayBeListed && !r.persists(state.Decimal(c.Id)+state.Sep+r.device, x.GetEpoch(), x.GetOrdinal()) {
+		r.ambiguous[c.Id] = true
+		return false
+	}
+	r.BeginGap(r.device)
+	return true
+}
+
 // believesFeatures reports whether a snapshot's agents and features are to be applied. They are while
 // a request waits for them, because some switches send no event for its effect.
 func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {

@@ -101,7 +101,7 @@ func (r *resync) compare(list []*fsmpb.SnapshotCall) {
 	}
 	reported := r.read(list)
 	for _, c := range r.match(reported) {
-		if !r.ambiguous[c.Id] {
+		if !r.ambiguous[c.Id] && r.believesAbsence(c, reported) {
 			r.drop(c)
 		}
 	}

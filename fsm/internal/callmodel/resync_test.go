@@ -304,6 +304,7 @@ func TestTwoSimilarCalls(t *testing.T) {
 		// One left the queue: still either may be the other. When both left, they end.
 		r.Snapshot("Q", r.Ordinal, "q:queued")
 		r.WantCalls("1 Q=queued; 2 Q=queued")
+		r.Change("Q", afterGap)
 		r.Snapshot("Q", r.Ordinal)
 		r.WantCalls("")
 	})

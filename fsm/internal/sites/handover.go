@@ -4,6 +4,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // IslandIndex is the first log index of an island that a node starts at a log time, or 0 if the node
@@ -32,7 +33,7 @@ const (
 	partBytes = 128 << 10
 )
 
-// Homeward returns the commands that import an island's calls and its site's sign-ons into the
+// Homeward returns the commands that import an island's calls, features and sign-ons into the
 // cluster, given the node's copy of the cluster's state. The last command starts the import.
 func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	node, id := s.Island.Node, s.Index // the index rises with each attempt
@@ -42,7 +43,7 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	parts, size := []*fsmpb.IslandPart{part(1)}, 0
 	room := func(m state.Message) *fsmpb.IslandPart {
 		p := parts[len(parts)-1]
-		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors) == partCalls {
+		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices) == partCalls {
 			p = part(len(parts) + 1)
 			parts, size = append(parts, p), m.SizeVT()
 		}
@@ -73,9 +74,31 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 			p.Monitors = append(p.Monitors, e)
 		}
 	}
+	for _, d := range changedFeatures(s, cluster) {
+		p := room(d)
+		p.Devices = append(p.Devices, d)
+	}
 	var all []*fsmpb.Command
 	for _, p := range parts {
 		all = append(all, &fsmpb.Command{Kind: &fsmpb.Command_IslandPart{IslandPart: p}})
 	}
 	return append(all, &fsmpb.Command{Kind: &fsmpb.Command_EndIsland{EndIsland: &fsmpb.EndIsland{Node: node, Island: id, Parts: uint32(len(parts))}}})
+}
+
+// changedFeatures lists the agents and features of the devices at which an island differs from the cluster.
+func changedFeatures(s, cluster *state.Data) (changed []*fsmpb.Device) {
+	if s.Level < state.LevelIslandFeatures {
+		return nil
+	}
+	for sw := range s.AloneOn(s.Island.Node) {
+		for d := range s.DevicesOf(sw.Name) {
+			features := func(o *fsmpb.Device) *fsmpb.Device {
+				return &fsmpb.Device{Switch: d.Switch, Id: d.Id, Kind: d.Kind, Agents: o.GetAgents(), Dnd: o.GetDnd(), Forwarding: o.GetForwarding()}
+			}
+			if was, _ := cluster.DeviceByID(d.Switch, d.Id); !proto.Equal(features(d), features(was)) {
+				changed = append(changed, features(d))
+			}
+		}
+	}
+	return changed
 }

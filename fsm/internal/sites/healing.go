@@ -121,6 +121,11 @@ func (t *Islands) importPart(p *fsmpb.IslandPart) {
 			t.importCall(c)
 		}
 	}
+	for _, d := range p.Devices {
+		if t.Level >= state.LevelIslandFeatures && t.Switches.At(d.Switch).GetIsland() == p.Node && state.ValidName(d.Id) {
+			t.devices.ImportFeatures(d)
+		}
+	}
 	for _, o := range p.SignedOff {
 		t.signOns.End(state.SignOnKey(o))
 	}

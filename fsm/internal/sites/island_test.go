@@ -243,3 +243,23 @@ func TestAnIslandIsLost(t *testing.T) {
 		})
 	}
 }
+
+// A client that returns to another node must be told if what it saw in the island has ended since.
+func TestIslandFeaturesAreImported(t *testing.T) {
+	r := fsmtest.NewIslands(t)
+	fsmtest.Data(r.M).Level = state.LevelIslandFeatures
+	i := r.CutOff("n-west", false)
+	i.In(func(t *machine.Layers) {
+		devices := t.Store.Writers().Devices
+		provisioned, _ := t.Txn.DeviceByID("pbx", "1000")
+		devices.Edit(provisioned, func(d *fsmpb.Device) { d.Dnd = true })
+		devices.Put(&fsmpb.Device{Switch: "pbx", Id: "3000", Forwarding: []*fsmpb.Forward{{Type: "forwardImmediate"}}})
+	})
+	r.Heal(i)
+	if d, _ := r.M.View().Device("pbx", "1000"); !d.Dnd {
+		t.Error("do-not-disturb is off")
+	}
+	if d, _ := r.M.View().Device("pbx", "3000"); len(d.GetForwarding()) != 1 {
+		t.Errorf("the device that is not provisioned is %v", d)
+	}
+}

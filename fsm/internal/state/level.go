@@ -95,6 +95,9 @@ const (
 	// LevelDroppedParties: a monitored party that a merger's list drops receives ConnectionCleared.
 	LevelDroppedParties = 12
 
+	// LevelIslandFeatures: the cluster imports an island's agents and features with its calls.
+	LevelIslandFeatures = 12
+
 	// LevelTokenSecrets: a token is bound to the cluster secret under which it was created.
 	LevelTokenSecrets = 12
 

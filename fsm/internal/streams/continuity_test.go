@@ -195,6 +195,24 @@ func TestModelIdentifiesACallByContinuity(t *testing.T) {
 	r.Say("100: ConnectionCleared y/+1").Want("1 renamed x>y\n1 connectioncleared +1 | +1=null 100=connected")
 }
 
+func TestSnapshotOvertakesTheEndOfACallWithoutAnID(t *testing.T) {
+	overtaken := func() gapRig {
+		r := gapRig{fsmtest.NewRig(t, "100")}
+		r.Raise(state.LevelContinuity)
+		fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Device: "100", Claimed: true})
+		r.Snapshot("100", r.Ordinal).Say(inbound)
+		r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
+		r.Seen()
+		r.Snapshot("100", r.Ordinal).Want("")
+		return r
+	}
+	overtaken().Say("100: ConnectionCleared y/+1").Want("1 renamed x>y\n1 connectioncleared +1 | +1=null 100=connected")
+
+	r := overtaken()
+	r.Pass(5*state.Second).Snapshot("100", r.Ordinal).WantCalls("")
+	r.want("100: messagesLost")
+}
+
 func TestExitFromALaterCallConfirmsNoOldID(t *testing.T) {
 	r := newGapRig(t, `300: Queued x/300 calling=+1 called=300 local=queued
 		300: Diverted x/300 local=null
