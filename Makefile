@@ -15,6 +15,11 @@ CODE := cmd ctl fsm linkd transport
 # Tests that run clusters, some of them of real processes; each package has the machine for itself.
 CLUSTERS := ./linkd/drill ./linkd/e2e
 
+# Component tests that take several CPU-seconds each; test-quick leaves them out.
+LONG := TestHotStandby_LosesNothing TestSpare_LosesNothing TestServerFailover TestServerFailoverAndLeaderKilled \
+	TestBroadWorksFaults TestBroadWorksLeaderChanges TestBroadWorksBacksOff TestAsteriskToldAsByOneLeader \
+	TestLeaderDiesAfterEachFact TestHandover TestCallIDsUsedAgain TestAudit_Off TestNodesComeAndGo
+
 # The packages of the module except $(1).
 except = $$(go list ./... | grep -vxF "$$(go list $(1))")
 
@@ -68,13 +73,14 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 # Less garbage collection saves the compiler and the simulations CPU time.
 test test-quick test-programs: export GOGC = 300
 
-test: test-programs ## every test that fits into minutes
-	go test -timeout 20m $(call except,$(CLUSTERS))
+test: test-programs ## every test that fits into minutes; lint runs vet
+	go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
 # Uncached: Go's test cache doesn't see the programs change.
-	$(PROGRAMS) go test -p 1 -count 1 -timeout 20m $(CLUSTERS)
+	$(PROGRAMS) go test -vet=off -p 1 -count 1 -timeout 20m $(CLUSTERS)
 
 test-quick: ## the unit and component tests, without clusters and long variants
-	go test -short -vet=off $(call except,$(CLUSTERS) ./linkd/internal/sim)
+# Some packages mostly wait, so more of them run at once than there may be cores.
+	go test -short -vet=off -p 4 -skip '^($(subst $() ,|,$(strip $(LONG))))$$' $(call except,$(CLUSTERS) ./linkd/internal/sim)
 
 test-programs:
 	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl

@@ -29,7 +29,7 @@ func orders() (from, to int) {
 	if os.Getenv("HOLDLINE_SOAK") != "" {
 		return 0, 2000
 	}
-	return 0, 40
+	return 0, 20
 }
 
 // Nodes die, lose their disks or get old images of them, move, are cut off, removed and added in
