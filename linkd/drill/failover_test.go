@@ -315,7 +315,11 @@ func (s *stage) otherLeader(ctx context.Context, not *Process) error {
 func (s *stage) transfer(to *Process) {
 	s.t.Helper()
 	s.until(to.ID+" has taken leadership", func(ctx context.Context) bool {
-		r, err := s.leader().operator.TransferLeader(ctx, connect.NewRequest(&apipb.TransferLeaderRequest{To: to.ID}))
+		leader := s.leader()
+		if leader == to {
+			return true
+		}
+		r, err := leader.operator.TransferLeader(ctx, connect.NewRequest(&apipb.TransferLeaderRequest{To: to.ID}))
 		if err == nil {
 			return r.Msg.To == to.ID
 		}

@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
@@ -37,9 +36,6 @@ const underWay = 2000
 // twice but what a replay repeats.
 func (s *stage) everyEventTold(since mark) {
 	s.t.Helper()
-	if err := sleep(s.ctx, time.Second); err != nil {
-		s.t.Fatal(err)
-	}
 	told := make([]map[string][]tserver.Entry, len(s.TServers))
 	s.until("there are 1,000 events to compare", func(context.Context) bool {
 		n := 0

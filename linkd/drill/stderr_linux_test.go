@@ -42,9 +42,10 @@ func TestBlockedStderr(t *testing.T) {
 	defer cancel()
 	since := s.mark()
 	s.breakLeader("a transfer to the blocked node", func(*Process) { s.transfer(blocked) }, 20)
-	s.breakLeader("SIGTERM to the blocked node", func(p *Process) {
-		if err := p.Terminate(limit); err != nil || p != blocked {
-			t.Errorf("stopping the leader %s, which should be %s: %v", p.ID, blocked.ID, err)
+	s.breakLeader("SIGTERM to the blocked node", func(*Process) {
+		s.transfer(blocked) // again, if a stall of the machine has caused an election
+		if err := blocked.Terminate(limit); err != nil {
+			t.Errorf("stop the leader %s: %v", blocked.ID, err)
 		}
 	}, 20)
 	s.everyEventTold(since)

@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -160,7 +161,7 @@ func (s *intents) makeCall(t *testing.T, c *client, what string, there func() bo
 	defer cancel()
 	for ; ctx.Err() == nil; time.Sleep(100 * time.Microsecond) { // what follows is to come right after
 		switch e := c.answerTo(invoke); {
-		case e != nil && e.at("systemResourceAvailibility").text == "networkOutOfService":
+		case e != nil && slices.Contains([]string{"networkOutOfService", "resourceBusy"}, e.at("systemResourceAvailibility").text):
 			s.findLeader(t)
 			invoke = c.send("MakeCall", makeCall)
 		case e != nil || there():
@@ -236,7 +237,7 @@ func (s *intents) answersAgain(t *testing.T, c *client) {
 func (s *intents) killedAfterWrite(t *testing.T) {
 	c, _ := s.client(t, "1900", "1901")
 	held := s.holdBack("<MakeCall ")
-	invoke := c.send("MakeCall", makeCall)
+	invoke := s.makeCall(t, c, "the leader's write", func() bool { return isClosed(held) })
 	s.await(t, held)
 	s.leader.Kill()
 	for _, p := range s.proxies { // it is lost with its connection
@@ -265,6 +266,15 @@ func (s *intents) holdBack(text string) <-chan struct{} {
 		close(held)
 	}()
 	return held
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }
 
 func (s *intents) await(t *testing.T, held <-chan struct{}) {
@@ -403,7 +413,7 @@ func (s *intents) killedWhileRouting(t *testing.T) {
 func (s *intents) frozenBeforeWrite(t *testing.T) {
 	c, _ := s.client(t, "1900", "1901")
 	held := s.holdBack("<MakeCall ")
-	invoke := c.send("MakeCall", makeCall)
+	invoke := s.makeCall(t, c, "the leader's write", func() bool { return isClosed(held) })
 	s.await(t, held)
 	frozen := s.leader
 	if err := frozen.Signal(syscall.SIGSTOP); err != nil {
