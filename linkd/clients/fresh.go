@@ -27,7 +27,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 			stale = append(stale, d)
 		}
 	}
-	if len(stale) == 0 {
+	if len(stale) == 0 || c.Leaderless() {
 		c.due = append(c.due, give)
 		return
 	}
@@ -82,8 +82,10 @@ func (c *Conn) stale(v *fsm.State, device string) bool {
 	return !ok || !v.Reported(d) || d.VerifiedEpoch != sw.Epoch && !v.StillVerified(d)
 }
 
-// verify has devices snapshotted and waits until that is done, or long enough.
+// verify has devices snapshotted and waits until that is done, long enough, or the leader is lost.
 func (c *Conn) verify(ctx context.Context, devices []string, by string) error {
+	ctx, stop := c.whileLeaderKnown(ctx)
+	defer stop()
 	sw := c.l.place.Switch
 	asked := make(map[string]uint64, len(devices)) // resyncs that were asked for before
 	for _, d := range devices {

@@ -146,7 +146,7 @@ func (s *Session) Admit(r Right, reads bool) error {
 func (s *Session) Submit(m Command) {
 	s.monitoring(&m)
 	s.c.unmask(m.Ask)
-	if err := s.c.judge(m.Ask); err != nil {
+	if err := cmp.Or(s.c.judge(m.Ask), s.certainRefusal(m.Ask)); err != nil {
 		s.refuse(m.Request, err)
 		return
 	}

@@ -12,8 +12,9 @@ import (
 
 // monitor is what a client wants of one of its monitors: its session's, or one that it started.
 type monitor struct {
-	calls, agents uint32 // masks
-	current       bool   // everything that is alive was told
+	calls, agents uint32          // masks
+	current       bool            // everything that is alive was told
+	postponed     map[uint64]bool // but for these calls, whose events were still deferred
 
 	// While the monitor catches up:
 	answers  map[connectionOf]*fsmpb.Position // see progress
@@ -23,7 +24,7 @@ type monitor struct {
 // started notes a monitor that came up. What its client missed follows, then what is alive of which it
 // heard nothing by that, then what is new.
 func (c *conn) started(xref uint64, calls, agents uint32) {
-	m := &monitor{calls: calls, agents: agents, replayed: make(map[string]bool)}
+	m := &monitor{calls: calls, agents: agents, replayed: make(map[string]bool), postponed: make(map[uint64]bool)}
 	c.monitors[xref] = m
 	c.Present(func(v *fsm.State) {
 		c.catchUp(v, xref, m)

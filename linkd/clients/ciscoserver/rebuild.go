@@ -84,6 +84,10 @@ func (s *scene) alive(v *fsm.State, call *fsm.Call) {
 	if _, known := s.part(call.Id); known || !s.c.Hears(v, call) || len(call.Connections) == 0 {
 		return
 	}
+	if len(call.Deferred) > 0 { // the state is ahead of the feed: the first of those events begins the call
+		s.wants.postponed[call.Id] = true
+		return
+	}
 	s.begin(call.Id, nil)
 	call = s.c.Shown(call, s.monitor)
 	var parties []*fsmpb.Hearer
@@ -96,9 +100,10 @@ func (s *scene) alive(v *fsm.State, call *fsm.Call) {
 
 // others reports the other parties of a call whose first replayed event is k.
 func (s *scene) others(call uint64, k *fsmpb.CallChange) {
-	if s.wants.current {
+	if s.wants.current && !s.wants.postponed[call] {
 		return
 	}
+	delete(s.wants.postponed, call)
 	now := s.now(call, k)
 	answered := func(device string) bool {
 		if at, ok := s.progress()[connectionOf{call, device}]; ok {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -112,7 +113,7 @@ func (c *conn) wrong(r *ged188.OpenReq, f ged188.Fields) *ged188.Error {
 	switch {
 	case r.Reserved1|r.Reserved2|r.Reserved3 != 0:
 		return bad(ged188.InvalidReservedField, "a reserved field isn't 0")
-	case f.Text(ged188.TagClientID) == "":
+	case !slices.ContainsFunc(f, func(x ged188.Field) bool { return x.Tag == ged188.TagClientID }): // it may be empty
 		return bad(ged188.RequiredDataMissing, "it has no ClientID")
 	case r.IdleTimeout < minIdle:
 		return bad(ged188.InvalidTimeout, "its IdleTimeout is %d s, and the least is %d", r.IdleTimeout, minIdle)
@@ -194,7 +195,7 @@ func (c *conn) seat(r *ged188.OpenReq, id string, f ged188.Fields) bool {
 	if seat != "" {
 		seat = "/" + strings.ToValidUTF8(seat, "?")
 	}
-	c.Introduce(id, id+seat)
+	c.Introduce(id, cmp.Or(id+seat, "/")) // without a seat it would share the sessions of CSTA clients
 	return true
 }
 

@@ -294,3 +294,21 @@ func TestReopenedBeforeTheAnswer(t *testing.T) {
 		}
 	})
 }
+
+func TestClientIDMayBeEmptyButNotMissing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := follower(t, newCluster(t, "1000", "1001"), clients.Options{})
+		open := func(fields ...ged188.Field) ged188.Type {
+			a := n.dial(16)
+			a.send(ged188.TypeOpenReq, &ged188.OpenReq{InvokeID: 1, VersionNumber: 16, IdleTimeout: ged188.None, PeripheralID: ged188.None, ServiceRequested: control}, fields...)
+			return a.next().Type
+		}
+		desk := ged188.Text(ged188.TagAgentExtension, "1001")
+		if got := open(ged188.Text(ged188.TagClientID, ""), desk); got != ged188.TypeOpenConf {
+			t.Errorf("empty: %v", got)
+		}
+		if got := open(desk); got != ged188.TypeFailureConf {
+			t.Errorf("missing: %v", got)
+		}
+	})
+}

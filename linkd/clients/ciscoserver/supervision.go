@@ -9,6 +9,7 @@ import (
 
 // Fields of SUPERVISE_CALL_REQ.
 const (
+	tagSupervisorID         ged188.Tag = 69
 	tagSupervisorInstrument ged188.Tag = 85
 	tagAgentConnection      ged188.Tag = 90
 	tagSupervisorConnection ged188.Tag = 91
@@ -26,8 +27,12 @@ func (c *conn) supervise(m *ged188.Message, x *ged188.SuperviseCall) (*fsmpb.Req
 	if !c.View().Emulates(c.o.Switch) {
 		return nil, ged188.FunctionNotAvailable
 	}
-	supervisor := cmp.Or(m.Text(tagSupervisorInstrument), m.Text(tagSupervisorConnection), c.device)
+	supervisor := cmp.Or(m.Text(tagSupervisorInstrument), m.Text(tagSupervisorConnection), c.View().AgentAt(c.o.Switch, m.Text(tagSupervisorID)), c.device)
 	agent := c.connection(x.AgentConnectionCallID, cmp.Or(m.Text(ged188.TagAgentInstrument), m.Text(tagAgentConnection)))
+	agent.Device = cmp.Or(agent.Device, c.deviceIn(m.Fields))
+	if x.AgentConnectionCallID == ged188.None {
+		agent.Call = 0 // the agent's active call
+	}
 	r := &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, First: agent, Destination: supervisor, Option: "active"}
 	switch x.SupervisoryAction {
 	case supervisorClear:

@@ -42,6 +42,19 @@ func TestSupervisionAndReasonCodes(t *testing.T) {
 			a.expect("SUPERVISE_CALL_CONF 7")
 		}
 
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_READY_EVENT, Device: "1001", AgentId: "1001"}}})
+		a.hear()
+		for _, agent := range []ged188.Field{ged188.Text(ged188.TagAgentExtension, "1001"), ged188.Text(ged188.TagAgentID, "1001")} {
+			for _, call := range []uint32{1, ged188.None} {
+				a.send(ged188.TypeSuperviseCallReq, &ged188.SuperviseCall{InvokeID: 7, AgentConnectionCallID: call, SupervisoryAction: supervisorMonitor},
+					agent, ged188.Text(tagSupervisorInstrument, "1000"))
+				if r := cl.Done(done); r.First.Call != 1 || r.First.Device != "1001" || r.Destination != "1000" {
+					t.Errorf("by field %d and call %d: %v", agent.Tag, call, r)
+				}
+				a.expect("SUPERVISE_CALL_CONF 7")
+			}
+		}
+
 		a.send(ged188.TypeSetAgentStateReq, &ged188.SetAgentState{InvokeID: 8, AgentState: ged188.AgentNotReady, EventReasonCode: 12}, ged188.Text(ged188.TagAgentInstrument, "1001"))
 		if r := cl.Done(done); r.Reason != "12" {
 			t.Errorf("the switch was sent %v", r)

@@ -3,6 +3,7 @@ package ciscoserver
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -62,6 +63,35 @@ func TestDesktopSeesAMonitoredCallerUnlessItIsWithheld(t *testing.T) {
 				event(fsmpb.EventType_CONNECTION_CLEARED, "1000", "1000", nil)
 				check("the caller hangs up", late, "CONNECTION_CLEARED 1 1001")
 			})
+		})
+	}
+}
+
+func TestSessionOpenedDuringADeferralReceivesDeliveredOnce(t *testing.T) {
+	for services, want := range map[uint32][]string{
+		control:                 {"BEGIN_CALL 1 1001", "DELIVERED 1 1001"},
+		ged188.ServiceAllEvents: {"BEGIN_CALL 1 call1", "ORIGINATED 1 call1 snapshot", "DELIVERED 1 call1"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cl := newCluster(t, "1000", "1001")
+			n := follower(t, cl, clients.Options{})
+			board, a := n.dial(20), n.dial(20)
+			board.openReq(ged188.ServiceAllEvents, nil, ged188.Text(ged188.TagClientSignature, "board"))
+			board.next()
+			event := func(typ fsmpb.EventType, via, device string) {
+				cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
+					Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: "x", Device: device}, Device: party(device), Calling: party("1000"), Called: party("1001"),
+				}}})
+			}
+			event(fsmpb.EventType_ORIGINATED, "1000", "1000")
+			event(fsmpb.EventType_DELIVERED, "1000", "1001")
+			a.open(services)
+			synctest.Wait()
+			event(fsmpb.EventType_DELIVERED, "1001", "1001")
+			got, _ := a.shown("")
+			if got = slices.DeleteFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM") }); !slices.Equal(got, want) {
+				t.Errorf("received %q, want %q", got, want)
+			}
 		})
 	}
 }

@@ -69,7 +69,7 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if err := c.Allow(right, objects...); err != nil {
 		return errorCode(err)
 	}
-	if (admitted != nil || c.Session.Backlogged() && c.idle(r.Device)) && c.lastReported(asked) {
+	if (admitted != nil || c.Leaderless() || c.Session.Backlogged() && c.idle(r.Device)) && c.lastReported(asked) {
 		return nil
 	}
 	if admitted != nil {

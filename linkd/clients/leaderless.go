@@ -1,0 +1,61 @@
+package clients
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// A client's keep-alive may be any request, and a late response counts as a miss. So while there
+// is no leader, a request whose response does not depend on the switch does not wait for one.
+
+// Leaderless reports whether no leader is known, as during a failover.
+func (c *Conn) Leaderless() bool { return !c.l.d.Role.LeaderKnown() }
+
+// whileLeaderKnown returns a context that also ends when no leader is known.
+func (c *Conn) whileLeaderKnown(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer cancel()
+		for changed := c.l.d.Role.Changed(); !c.Leaderless(); changed = c.l.d.Role.Changed() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, func() { cancel(); <-done }
+}
+
+// certainRefusal returns the error that any leader would give a command, if there is no leader now.
+// A pending command of the session could still create what the command names.
+func (s *Session) certainRefusal(ask *fsmpb.ClientCommand) error {
+	if !s.met || len(s.pending)+len(s.queue) > 0 || !s.c.Leaderless() {
+		return nil
+	}
+	v, r := s.c.View(), ask.GetRequest()
+	unknown := func(x *fsmpb.Conn) bool {
+		_, live := v.Call(x.GetCall())
+		return x.GetCall() != 0 && !live
+	}
+	xref := cmp.Or(ask.GetStopMonitor().GetXref(), ask.GetChangeFilter().GetXref())
+	var value string
+	switch _, monitored := v.Monitor(xref); {
+	case xref != 0 && !monitored:
+		value = "invalidMonitorCrossRefID"
+	case r.GetService() == fsmpb.Service_ESCAPE && v.Emulates(s.c.l.place.Switch):
+		value = "serviceNotSupported"
+	case unknown(r.GetFirst()) && r.Second == nil:
+		value = "invalidCallID"
+	case unknown(r.GetFirst()):
+		value = "invalidActiveCallID"
+	default:
+		return nil
+	}
+	return &fsm.Refusal{Category: "operation", Value: value, Text: "the request cannot succeed"}
+}
