@@ -70,8 +70,8 @@ HTTP
       losenumbers  {"next": 5, "percent": 0}
       double       {"next": 5, "percent": 0}
       loseacks     {"next": 5, "percent": 0}
-      farfirst     {"next": 5, "percent": 0}   report a transfer to the far ends first
-      renumber     {"next": 5, "percent": 0}   a transferred call gets a new tracking ID
+      farfirst     {"next": 5, "percent": 0}   report a transfer or a supervisor to the far ends first
+      renumber     {"next": 5, "percent": 0}   a transferred or supervised call gets a new tracking ID
       nohold       {"next": 5, "percent": 0}   a new call leaves the active one active
       cut          {"cut": "anywhere"}
 

@@ -70,6 +70,7 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.DurationFlag{Name: "xsi-hold", Destination: &o.Xsi.Hold, Usage: "how long an event is kept while no channel is open", Value: 30 * time.Second},
 		&cli.IntFlag{Name: "xsi-expires", Destination: &o.Xsi.ChannelExpires, Usage: "lifetime granted to channels and subscriptions, in seconds", Value: 86400},
 		&cli.Float64Flag{Name: "xsi-rate", Destination: &o.Xsi.Rate, Usage: "requests per second above which the response is 503; 0 = no limit"},
+		&cli.IntFlag{Name: "xsi-release", Destination: &o.Xsi.Release, Usage: "major release of BroadWorks; before 23 there is no eventPackageList", Value: 24},
 		&cli.BoolFlag{Name: "xsi-one-by-one", Destination: &o.Xsi.OneByOne, Usage: "send a user's next event only after the previous one is acknowledged"},
 		&cli.StringFlag{Name: "xsi-cut", Destination: (*string)(&o.Xsi.Cut), Usage: "chunk boundaries in event streams: whole (events) or anywhere", Value: string(host.CutWhole)},
 		&cli.BoolFlag{Name: "json", Usage: "print the addresses as one line of JSON"},

@@ -105,22 +105,24 @@ func TestBroadWorksCallAudit(t *testing.T) {
 		}
 		r.begin("n1")
 		r.fill(r.stations(), 80*scale) // 100 devices each
-		busy, before := map[string]bool{}, r.sim.Xsi().Counters.Refreshed
+		busy, audited := map[string]bool{}, map[string]bool{}
 		for p := range r.liveParts() {
 			busy[p.device] = true
 		}
 		for range 60 {
-			was := r.sim.Xsi().Counters.Refreshed
+			began, events := time.Now(), r.sim.Xsi().Counters.Events
 			time.Sleep(time.Second)
-			if n := r.sim.Xsi().Counters.Refreshed - was; n > uint64(5*scale+1) {
-				t.Fatalf("%d refreshes in one second", n)
+			devices := map[string]bool{}
+			for _, q := range r.sim.Requests() {
+				if (q.Service == "call" || q.Service == "refresh") && !q.At.Before(began) {
+					d := strings.TrimSuffix(q.Devices[0], "@pbx.example")
+					if devices[d], audited[d] = true, true; q.Service == "refresh" && d[0] == '1' {
+						t.Errorf("the audit refreshed user %s, whose calls are unchanged", d)
+					}
+				}
 			}
-		}
-		total, all := int(r.sim.Xsi().Counters.Refreshed-before), r.sim.Requests()
-		audited := map[string]bool{}
-		for _, q := range all[max(0, len(all)-total):] {
-			if q.Service == "refresh" {
-				audited[strings.TrimSuffix(q.Devices[0], "@pbx.example")] = true
+			if n := r.sim.Xsi().Counters.Events - events; len(devices) > 5*scale+1 || n > 2 {
+				t.Fatalf("%d audits and %d events in one second", len(devices), n)
 			}
 		}
 		for d := range audited {

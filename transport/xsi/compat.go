@@ -50,9 +50,11 @@ func (u User) GroupPark(ctx context.Context, callID string) error {
 	return u.put(ctx, callID, "GroupCallPark")
 }
 
-// CoachAgent turns a silently monitored call into a coaching call.
-func (u User) CoachAgent(ctx context.Context, callID string) error {
-	return u.put(ctx, callID, "CoachAgent")
+// CoachAgent enters the call of the agent at an address, so that only the agent hears the user
+// (§3.5.4.7.1). It starts a call, whose events name it.
+func (u User) CoachAgent(ctx context.Context, address string) error {
+	_, err := u.begin(ctx, "/CoachAgent", address)
+	return err
 }
 
 // ParkRetrieve retrieves the call that is parked at an address.

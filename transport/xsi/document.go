@@ -29,7 +29,7 @@ func rootOf(d Document) string {
 var documents = byRoot(
 	new(Channel), new(ChannelSet), new(ChannelHeartBeat), new(Subscription), new(SubscriptionList), new(EventResponse),
 	new(ErrorInfo), new(Versions), new(Call), new(Calls), new(CallStartInfo), new(Conference), new(HookStatus),
-	new(ApplicationController), new(CallCenter), new(RoutePointQueue),
+	new(ApplicationController), new(CallCenter), new(RoutePointQueue), new(ACDQueue),
 	&Service{Name: ServiceDoNotDisturb}, &Service{Name: ServiceCallForwardingAlways},
 	&Service{Name: ServiceCallForwardingBusy}, &Service{Name: ServiceCallForwardingNoAnswer},
 )

@@ -34,7 +34,7 @@ type RoutePointEntry struct {
 	Play                   *PlayInfo `xsi:"playCollectInfo"`
 	Outgoing               bool      `xsi:"outgoingCall"`
 	OutgoingAnswerTime     Timestamp `xsi:"outgoingCallAnswerTime"`
-	AnsweringUser          string    `xsi:"answeringUserId"`
+	AnsweringUser          string    `xsi:"answeringUserId"` // only after the answer: nothing shows an offer (§4.7.2.2)
 	AnsweringCallID        string    `xsi:"answeringCallId"`
 	AnsweringNetworkCallID string    `xsi:"answeringNetworkCallId"`
 }

@@ -41,7 +41,7 @@ var families = []family{
 		"redirect treatmentStarted":              {ACDCallStrandedUnavailable},
 		"redirect treatmentStarted redirections": {ACDCallStranded},
 		"overflowReason! redirect treatmentStarted redirections": {ACDCallOverflowed},
-		"overflowReason! redirect reason!":                       {"ACDCallOverflowedTreatmentCompletedEvent"},
+		"overflowReason! redirect reason!":                       {ACDCallOverflowedTreatmentCompleted},
 	}},
 	{new(QueueSnapshot), only(ACDSubscription, ACDSubscriptionResync)},
 	{new(PolicyEvent), map[string][]EventType{
@@ -82,7 +82,7 @@ var families = []family{
 		"releaseReason! outgoingCallReleaseCause cpdResult":     {RoutePointCallReleased},
 		"failureReason! redirect":                               {RoutePointCallFailed},
 		"overFlowReason redirect treatmentStarted redirections": {RoutePointCallOverflowed},
-		"overFlowReason redirect reason!":                       {"RoutePointCallOverflowedTreatmentCompletedEvent"},
+		"overFlowReason redirect reason!":                       {RoutePointCallOverflowedTreatmentCompleted},
 		"redirect!":                                             {RoutePointCallTransferred},
 		"cpdResult reason":                                      {RoutePointCallUpdated},
 		"redirect":                                              {RoutePointCallBounced},

@@ -42,7 +42,7 @@ const (
 	ConferenceReleased  EventType = "ConferenceReleasedEvent"
 )
 
-// Events of queues, Call Center Queue (§4.7.2). The type names of the stranded
+// Events of queues, Call Center Queue (§4.7.3). The type names of the stranded
 // treatments are misspelt in the schema.
 const (
 	ACDCallAdded                        EventType = "ACDCallAddedEvent"
@@ -59,6 +59,7 @@ const (
 	ACDCallEscaped                      EventType = "ACDCallEscapedEvent"
 	ACDCallStranded                     EventType = "ACDCallStrandedEvent"
 	ACDCallStrandedTreatmentCompleted   EventType = "ACDCallStrandedTreatementCompletedEvent"
+	ACDCallOverflowedTreatmentCompleted EventType = "ACDCallOverflowedTreatmentCompletedEvent"
 	ACDCallStrandedUnavailable          EventType = "ACDCallStrandedUnavailableEvent"
 	ACDCallStrandedUnavailableTreatment EventType = "ACDCallStrandedUnavailableTreatementCompletedEvent"
 	ACDCallForwarded                    EventType = "ACDCallForwardedEvent"
@@ -71,30 +72,31 @@ const (
 // AgentStateChanged is the event of agents, Call Center Agent, that tells their state.
 const AgentStateChanged EventType = "AgentStateEvent"
 
-// Events of route points, Route Point Queue (§4.7.3).
+// Events of route points, Route Point Queue (§4.7.2).
 const (
-	RoutePointCallForwarded        EventType = "RoutePointCallForwardedEvent"
-	RoutePointHolidayPolicyApplied EventType = "RoutePointHolidayPolicyAppliedEvent"
-	RoutePointNightPolicyApplied   EventType = "RoutePointNightPolicyAppliedEvent"
-	RoutePointCallAdded            EventType = "RoutePointCallAddedEvent"
-	RoutePointCallAbandoned        EventType = "RoutePointCallAbandonedEvent"
-	RoutePointCallReleased         EventType = "RoutePointCallReleasedEvent"
-	RoutePointCallFailed           EventType = "RoutePointCallFailedEvent"
-	RoutePointCallOverflowed       EventType = "RoutePointCallOverflowedEvent"
-	RoutePointCallTransferred      EventType = "RoutePointCallTransferredEvent"
-	RoutePointCallUpdated          EventType = "RoutePointCallUpdatedEvent"
-	RoutePointCallBounced          EventType = "RoutePointCallBouncedEvent"
-	RoutePointCallOfferedToAgent   EventType = "RoutePointCallOfferedToAgentEvent"
-	RoutePointCallAnsweredByAgent  EventType = "RoutePointCallAnsweredByAgentEvent"
-	RoutePointBusyCompleted        EventType = "RoutePointBusyCompletedEvent"
-	RoutePointMOHCompleted         EventType = "RoutePointMOHCompletedEvent"
-	RoutePointRingbackCompleted    EventType = "RoutePointRingbackCompletedEvent"
-	RoutePointSilenceCompleted     EventType = "RoutePointSilenceCompletedEvent"
-	RoutePointTreatmentStarted     EventType = "RoutePointTreatmentStartedEvent"
-	RoutePointTreatmentCompleted   EventType = "RoutePointTreatmentCompletedEvent"
-	RoutePointFailed               EventType = "RoutePointFailedEvent"
-	RoutePointRecovered            EventType = "RoutePointRecoveredEvent"
-	RoutePointSubscriptionResync   EventType = "RoutePointSubscriptionResyncEvent"
+	RoutePointCallForwarded                    EventType = "RoutePointCallForwardedEvent"
+	RoutePointHolidayPolicyApplied             EventType = "RoutePointHolidayPolicyAppliedEvent"
+	RoutePointNightPolicyApplied               EventType = "RoutePointNightPolicyAppliedEvent"
+	RoutePointCallAdded                        EventType = "RoutePointCallAddedEvent"
+	RoutePointCallAbandoned                    EventType = "RoutePointCallAbandonedEvent"
+	RoutePointCallReleased                     EventType = "RoutePointCallReleasedEvent"
+	RoutePointCallFailed                       EventType = "RoutePointCallFailedEvent"
+	RoutePointCallOverflowed                   EventType = "RoutePointCallOverflowedEvent"
+	RoutePointCallOverflowedTreatmentCompleted EventType = "RoutePointCallOverflowedTreatmentCompletedEvent"
+	RoutePointCallTransferred                  EventType = "RoutePointCallTransferredEvent"
+	RoutePointCallUpdated                      EventType = "RoutePointCallUpdatedEvent"
+	RoutePointCallBounced                      EventType = "RoutePointCallBouncedEvent"
+	RoutePointCallOfferedToAgent               EventType = "RoutePointCallOfferedToAgentEvent"
+	RoutePointCallAnsweredByAgent              EventType = "RoutePointCallAnsweredByAgentEvent"
+	RoutePointBusyCompleted                    EventType = "RoutePointBusyCompletedEvent"
+	RoutePointMOHCompleted                     EventType = "RoutePointMOHCompletedEvent"
+	RoutePointRingbackCompleted                EventType = "RoutePointRingbackCompletedEvent"
+	RoutePointSilenceCompleted                 EventType = "RoutePointSilenceCompletedEvent"
+	RoutePointTreatmentStarted                 EventType = "RoutePointTreatmentStartedEvent"
+	RoutePointTreatmentCompleted               EventType = "RoutePointTreatmentCompletedEvent"
+	RoutePointFailed                           EventType = "RoutePointFailedEvent"
+	RoutePointRecovered                        EventType = "RoutePointRecoveredEvent"
+	RoutePointSubscriptionResync               EventType = "RoutePointSubscriptionResyncEvent"
 )
 
 // Events of a user's services, each in the package of its name.
@@ -110,4 +112,5 @@ const (
 var eventSpellings = map[EventType]EventType{
 	"ACDCallStrandedTreatmentCompletedEvent":            ACDCallStrandedTreatmentCompleted,
 	"ACDCallStrandedUnavailableTreatmentCompletedEvent": ACDCallStrandedUnavailableTreatment,
+	"ACDCallStrandedUnavailableTreatmentCompleteEvent":  ACDCallStrandedUnavailableTreatment,
 }

@@ -64,8 +64,8 @@ func (s *server) send(ctx context.Context, q request) (r *http.Response, peer ne
 			return nil, nil, sent, err
 		}
 		s.cookies.take(u, r)
-		if wait := s.opt.Throttle.note(q.class(), r); wait > 0 && s.opt.Throttled != nil {
-			s.opt.Throttled(q.class(), wait)
+		if wait := s.opt.Throttle.note(q.class(ctx), r); wait > 0 && s.opt.Throttled != nil {
+			s.opt.Throttled(q.class(ctx), wait)
 		}
 		if !renewed && r.StatusCode == http.StatusUnauthorized && s.credentialsChanged(ctx, h) {
 			renewed = true // a token was replaced while the request was on its way

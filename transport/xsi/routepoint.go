@@ -79,6 +79,11 @@ func (p RoutePoint) Act(ctx context.Context, callID string, action Document) err
 	return p.server.tell(ctx, request{method: http.MethodPut, path: p.calls + "/" + url.PathEscape(callID) + "/" + name, body: action})
 }
 
+// Release ends a queued call (§3.5.12.3).
+func (p RoutePoint) Release(ctx context.Context, callID string) error {
+	return p.server.tell(ctx, request{method: http.MethodDelete, path: p.calls + "/" + url.PathEscape(callID)})
+}
+
 // Fail applies the route point's failure policy to a call.
 func (p RoutePoint) Fail(ctx context.Context, callID string) error {
 	return p.server.tell(ctx, request{method: http.MethodPut, path: p.calls + "/" + url.PathEscape(callID) + "/Fail"})

@@ -20,7 +20,7 @@ const (
 	ClassSubscription        // creating, refreshing and deleting subscriptions
 	ClassListing             // reading channel sets and subscriptions
 	ClassQuery               // reading a user's calls and services
-	ClassControl             // call control and changes to services
+	ClassControl             // call control, at queues and route points too, and changes to services
 	classes
 )
 
@@ -28,8 +28,10 @@ func (c Class) String() string {
 	return [classes]string{"heartbeats", "event responses", "channels", "subscriptions", "listings", "queries", "call control"}[c]
 }
 
-func (q request) class() Class {
+func (q request) class(ctx context.Context) Class {
 	switch user := strings.HasPrefix(q.path, actionsPath+"/user/"); {
+	case strings.HasPrefix(q.path, actionsPath+"/routepoint/"), strings.HasPrefix(q.path, actionsPath+"/callcenter/"), user && ctx.Value(control{}) != nil:
+		return ClassControl
 	case user && q.method == http.MethodGet:
 		return ClassQuery
 	case user:
@@ -110,14 +112,23 @@ func (t *Throttle) note(c Class, r *http.Response) (first time.Duration) {
 
 // admit returns the error of a request that must be withheld.
 func (t *Throttle) admit(ctx context.Context, q request) error {
-	wait, status := t.remaining(q.class())
+	wait, status := t.remaining(q.class(ctx))
 	if wait == 0 || ctx.Value(exempt{}) != nil {
 		return nil
 	}
 	return &StatusError{Method: q.method, Path: q.path, Status: status, RetryAfter: wait, withheld: true}
 }
 
-type exempt struct{}
+type (
+	exempt  struct{}
+	control struct{}
+)
+
+// ForCallControl returns a context whose queries count as call control, because they are a step of
+// it. A back-off from other queries then does not withhold them.
+func ForCallControl(ctx context.Context) context.Context {
+	return context.WithValue(ctx, control{}, true)
+}
 
 // Unthrottled returns a context whose requests are sent even during a back-off. It is for the
 // single request that undoes the first half of a refused operation.

@@ -20,7 +20,7 @@ func (u User) Conference(ctx context.Context) (*Conference, error) {
 	return ask[*Conference](ctx, u.server, request{method: http.MethodGet, path: u.calls + "/Conference"})
 }
 
-// EndConference releases all its calls.
+// EndConference releases all its calls, so it also disconnects the other parties (§3.5.4.32).
 func (u User) EndConference(ctx context.Context) error {
 	return u.server.tell(ctx, request{method: http.MethodDelete, path: u.calls + "/Conference"})
 }

@@ -51,5 +51,6 @@ func (l *link) backOff(classes ...xsi.Class) (wait time.Duration) {
 var (
 	forSubscribing = []xsi.Class{xsi.ClassSubscription}
 	forRefreshing  = []xsi.Class{xsi.ClassSubscription, xsi.ClassEventResponse}
+	forAuditing    = []xsi.Class{xsi.ClassSubscription, xsi.ClassEventResponse, xsi.ClassQuery}
 	forQuerying    = []xsi.Class{xsi.ClassQuery}
 )

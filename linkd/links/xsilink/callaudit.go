@@ -2,12 +2,19 @@ package xsilink
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"slices"
 	"time"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
 )
 
 // An Application Server can fail over without any event. If no new calls follow, nothing reveals
-// that its calls are gone. So every device with live calls is asked for a snapshot periodically.
+// that its calls are gone. So every device with live calls is checked periodically.
+// A refresh brings one event per package, and each needs a response. So a user's calls are read with
+// one request each, and only a difference causes a refresh.
 
 const (
 	// callAuditAge is how long a device may have calls without a snapshot. With the default rate,
@@ -17,7 +24,7 @@ const (
 	defaultCallAuditRate = 50
 )
 
-// auditCalls refreshes devices with live calls until the connection ends.
+// auditCalls checks devices with live calls until the connection ends.
 func (vs *views) auditCalls() {
 	if vs.o.Audit == 0 {
 		return
@@ -26,7 +33,7 @@ func (vs *views) auditCalls() {
 	window := make(chan struct{}, max(1, vs.o.MaxOutstanding/4))
 	next := time.Now()
 	for range vs.Every(time.Second) {
-		if vs.backOff(forRefreshing...) > 0 {
+		if vs.backOff(forAuditing...) > 0 {
 			continue // audits do not compete with the retries
 		}
 		var due []string
@@ -51,9 +58,46 @@ func (vs *views) auditCalls() {
 				<-window
 				continue
 			}
-			vs.subs.refreshAs(device, true, func(bool) { <-window })
+			vs.audit(device, func(bool) { <-window })
 		}
 	}
+}
+
+// audit checks one device's calls.
+func (vs *views) audit(device string, done func(ok bool)) {
+	if vs.o.kind(device) != person { // it has a single package
+		vs.subs.refreshAs(device, true, done)
+		return
+	}
+	vs.afterBackOff(driver.Background, forQuerying, func(ctx context.Context) {
+		if vs.unchanged(ctx, device) {
+			done(true)
+		} else {
+			vs.subs.refreshAs(device, true, done)
+		}
+	}, func(error) { done(false) })
+}
+
+// unchanged reports whether the server has a user's calls as their last events reported them.
+func (vs *views) unchanged(ctx context.Context, device string) bool {
+	var halves []half
+	vs.InTurn(func() {
+		for _, h := range vs.of(device).live() {
+			halves = append(halves, *h)
+		}
+	})
+	for _, h := range halves {
+		began := time.Now()
+		call, err := vs.client.User(vs.userID(device)).Call(ctx, h.id, false)
+		if vs.took(began, err) != nil {
+			return errors.Is(err, xsi.ErrOverload) // a refresh would add to the load
+		}
+		controllable := call.AllowAnswer == h.allowAnswer && call.AllowRetrieve == h.allowTalk
+		if call.State != h.state || call.ExtTrackingID != h.tracking || call.RecordingState != h.recording || !controllable {
+			return false
+		}
+	}
+	return true
 }
 
 // dueForAudit lists the devices that need a snapshot, those that have waited longest first.

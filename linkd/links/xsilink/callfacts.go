@@ -22,6 +22,9 @@ func (vs *views) callFacts(device string, e *xsi.CallEvent) []*fsmpb.Fact {
 	v := vs.of(device)
 	was, h := v.note(vs.link, &e.Call)
 	m := &mapping{views: vs, device: device, v: v, was: was, h: h, call: &e.Call}
+	if m.supervision(e.Type) {
+		return m.facts
+	}
 	switch e.Type {
 	case xsi.CallOriginating, xsi.CallCollecting:
 		m.begin(fsmpb.EventType_SERVICE_INITIATED)
@@ -49,7 +52,7 @@ func (vs *views) callFacts(device string, e *xsi.CallEvent) []*fsmpb.Fact {
 		m.transferred()
 	case xsi.CallForwarded:
 		m.forwarded()
-	case xsi.CallPickedUp, xsi.CallBargedIn, xsi.CallMonitored:
+	case xsi.CallPickedUp:
 		m.became()
 	case xsi.CallRecordingStarted, xsi.CallRecordingResumed:
 		m.recording(fsmpb.EventType_RECORD, "")
@@ -137,10 +140,7 @@ func (m *mapping) caller(far string) {
 	switch there, known := m.hasPart(far, tracking); {
 	case there || !known:
 	case m.byDevice[far].hasLeft(tracking):
-		m.facts = append(m.facts, callFact(&fsmpb.CallEvent{
-			Type: fsmpb.EventType_CONNECTION_CLEARED, Via: m.device, Subject: &fsmpb.SwitchConn{Call: tracking, Device: far}, Device: named(far),
-			Linkage: tracking, Cause: "normalClearing",
-		}))
+		m.facts = append(m.facts, clearedFact(tracking, m.device, far))
 	default: // or its own events are yet to come
 		m.lost(far, "it calls "+m.device+" and didn't say so")
 	}

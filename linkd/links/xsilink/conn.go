@@ -2,9 +2,14 @@ package xsilink
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -41,7 +46,7 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 		c.End(err)
 		c.Wait()
 		c.client.Close()
-		return nil, fmt.Errorf("open a channel on link %s: %w", o.Link, err)
+		return nil, fmt.Errorf("open a channel on link %s: %w%s", o.Link, err, schemeHint(o.Servers[o.Self], err))
 	}
 	c.Go(c.Serve)
 	c.Go(c.channels.check)
@@ -49,16 +54,32 @@ func Open(ctx context.Context, o Options) (*Conn, error) {
 	return c, nil
 }
 
+// schemeHint is the remedy for an error that suggests HTTPS at an HTTP port, or the reverse.
+func schemeHint(server string, err error) string {
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	status, answered := errors.AsType[*xsi.StatusError](err)
+	closed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
+	switch secure := strings.HasPrefix(server, "https:"); {
+	case secure && (notTLS || closed || errors.Is(err, context.DeadlineExceeded)):
+		return ": if the port serves HTTP and not HTTPS, set tls = false or use the HTTPS port"
+	case !secure && (closed || answered && status.Status == http.StatusBadRequest && status.Info == nil):
+		return ": if the port serves HTTPS, set tls = true"
+	}
+	return ""
+}
+
 func newConn(o Options) *Conn {
 	if o.Throttle == nil {
 		o.Throttle = new(xsi.Throttle)
 	}
 	c := &Conn{link: &link{Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link)}}
+	c.desks = desks{guests: make(map[string]guest), hosts: make(map[string]string), changing: make(map[string]bool)}
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)
 	c.channels = &channels{link: c.link, subs: c.subs, deliver: c.inbox.deliver, regained: c.makeGood, slots: make(map[int]*slot)}
 	c.requests = &requests{link: c.link, views: c.views}
+	c.views.guestSignedOut = c.requests.vacateLater
 	return c
 }
 
@@ -69,6 +90,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 		c.Sink = sink
 		if begins = sink != nil && c.inbox.ledAt.IsZero(); begins {
 			c.inbox.ledAt = time.Now()
+			c.inheritGuests()
 		}
 		c.inbox.releaseHeld()
 	})
@@ -176,8 +198,9 @@ func (c *Conn) Unwatch(device string, done func()) {
 func (c *Conn) Watches(device string) bool { return c.subs.Watches(device) }
 
 // Snapshot implements driver.Conn. The agent's state and the services come with the
-// same refresh, as events of their own.
+// same refresh, as events of their own, unless they have their own subscriptions.
 func (c *Conn) Snapshot(device string, _ driver.Ask, done func(ok bool)) {
+	c.subs.refreshPackage(device, xsi.PackageCallCenterAgent)
 	c.subs.refresh(device, done)
 }
 

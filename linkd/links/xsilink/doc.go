@@ -18,8 +18,8 @@
 // the inbox, which puts them in order and answers them; views, which know what was last told
 // of each device and turn events into facts; subscriptions, whose refreshes bring snapshots;
 // and clients' requests. How a failover of an Application Server is recognised, and how users
-// and queues are found whose calls differ all the same, is in doubts.go and callaudit.go. There are no routing
-// dialogues: Xsi lets an application route calls only as far as its controller is ready.
+// and queues are found whose calls differ all the same, is in doubts.go and callaudit.go. Routing is in routing.go and offers.go,
+// supervision in supervision.go and supervisorfacts.go.
 //
 // It never answers an event before it is committed, chooses a link, decides what is
 // monitored or asked, reads the state, or repeats a request that may have been

@@ -16,6 +16,7 @@ type arrival struct {
 	event   *xsi.SubscriptionEvent
 	at      time.Time
 	claim   uint64 // of the switch when it came
+	extra   bool   // it is from a device's extra subscription
 }
 
 // Limits of what is kept of events.
@@ -41,7 +42,7 @@ type inbox struct {
 	ledAt  time.Time            // when this node began to lead; zero: it doesn't
 	held   []arrival            // events that came before
 	known  recent               // events that were dealt with here
-	orders map[string]*ordering // by device
+	orders map[string]*ordering // by device, or by extra.key
 	signs  signs
 }
 

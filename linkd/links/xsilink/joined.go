@@ -17,14 +17,17 @@ func (vs *views) conferenceFacts(device string, e *xsi.ConferenceEvent) []*fsmpb
 	m := &mapping{views: vs, device: device, v: v}
 	switch e.Type {
 	case xsi.ConferenceStarted, xsi.ConferenceUpdated:
-		m.joined(members(&e.Conference))
+		if !m.conferenceOfSupervisor(&e.Conference) {
+			m.joined(members(&e.Conference))
+			v.conference.supervised = e.Conference.Type != ""
+		}
 	case xsi.ConferenceWasHeld, xsi.ConferenceRetrieved:
 		typ, local := fsmpb.EventType_RETRIEVED, fsmpb.ConnectionState_CONNECTED
 		if e.Type == xsi.ConferenceWasHeld {
 			typ, local = fsmpb.EventType_HELD, fsmpb.ConnectionState_HOLD
 		}
 		if v.conference == nil {
-			v.conference = &conference{members: members(&e.Conference)}
+			v.conference = &conference{members: members(&e.Conference), supervised: e.Conference.Type != ""}
 		}
 		v.conference.held = typ == fsmpb.EventType_HELD
 		if m.h = v.known(v.conference); m.h != nil {
@@ -101,6 +104,10 @@ func (vs *views) redirectedFacts(device string, e *xsi.CallsRedirected) []*fsmpb
 // before answering.
 func (m *mapping) redirected(halves []*half, calls []xsi.Call) {
 	if len(halves) == 0 {
+		return
+	}
+	if len(halves) == 2 && halves[0].supervises != "" && halves[0].supervises == halves[1].supervises {
+		m.endLegs(halves...)
 		return
 	}
 	var to xsi.Redirect

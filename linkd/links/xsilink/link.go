@@ -1,9 +1,12 @@
 package xsilink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
+	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,7 +27,8 @@ type link struct {
 	o       Options
 	log     hclog.Logger
 	client  *xsi.Client
-	users   sync.Map      // by device: the user ID under which it is subscribed
+	users   sync.Map // by device: the user ID under which it is subscribed
+	desks   desks
 	unknown atomic.Uint64 // what was forgiven or skipped
 }
 
@@ -79,12 +83,18 @@ func (l *link) odd(what string) {
 	}
 }
 
-// number is the device that an address is: "tel:+15550100777;ext=1" is
-// +15550100777.
+// number is the device that an address is: "tel:+15550100777;ext=1" and
+// "sip:+15550100777@host;user=phone" are +15550100777, and "sip:alice@host" is alice@host.
 func number(a xsi.Address) string {
 	n := a.URI
-	for _, scheme := range []string{"tel:", "sip:"} {
-		n = strings.TrimPrefix(n, scheme)
+	if scheme, rest, ok := strings.Cut(n, ":"); ok && slices.Contains([]string{"tel", "sip", "sips"}, strings.ToLower(scheme)) {
+		n = rest
+	}
+	if user, host, ok := strings.Cut(n, "@"); ok && (strings.HasPrefix(user, "+") || strings.Contains(strings.ToLower(host), ";user=phone")) {
+		if n = user; strings.Contains(n, "%") {
+			plain, _ := url.PathUnescape(n)
+			n = cmp.Or(plain, n)
+		}
 	}
 	n, _, _ = strings.Cut(n, ";")
 	return strings.Clone(n)

@@ -31,6 +31,22 @@ func (o *Options) kind(device string) kind {
 	return person
 }
 
+// Replicated is implemented by a driver.State that has what BroadWorks' snapshots do not show.
+type Replicated interface {
+	// Call returns the live call that has, or once had, a tracking ID.
+	Call(tracking string) (driver.Part, bool)
+	// Guests returns the agent IDs of hoteling guests, by host.
+	Guests() map[string]string
+}
+
+// liveCall returns the state's call with a tracking ID; it has no parties if there is none.
+func (o *Options) liveCall(tracking string) (call driver.Part) {
+	if s, ok := o.State.(Replicated); ok {
+		call, _ = s.Call(tracking)
+	}
+	return call
+}
+
 // Options of a link. Every field must be set, but for those that say otherwise.
 type Options struct {
 	Link string // its name, for logs

@@ -26,8 +26,9 @@ const (
 	maxSkipped = 256                     // lost events that are remembered, in case that they come after all
 )
 
-// ordering is the order of the events of one device.
+// ordering is the order of the events of one subscription.
 type ordering struct {
+	key          string // in inbox.orders
 	subscription string
 	last         uint32             // number of the last event that was dealt with
 	waiting      map[uint32]arrival // newer ones
@@ -47,12 +48,26 @@ func (i *inbox) enter(a arrival) {
 		return // answered with the first one
 	}
 	device := i.device(a.event.Target())
-	if i.replaced(device, a.event.SubscriptionID) {
+	key := device
+	switch p, further := packageOf(a.event.Data); {
+	case !i.subs.isTarget(device, a.event.Target()):
+		i.dismiss(a)
+		return
+	case further && i.isExtra(device, a.event.SubscriptionID):
+		if a.event.Data.EventType() == xsi.SubscriptionTerminated {
+			i.subs.extraEnded(device, a.event.SubscriptionID)
+		}
+		if p == "" || i.subs.isCombined(device) {
+			i.dismiss(a)
+			return
+		}
+		key, a.extra = extra{device, p}.key(), true
+	case i.replaced(device, a.event.SubscriptionID):
 		i.dismiss(a)
 		return
 	}
 	n := uint32(max(a.event.SequenceNumber, 0))
-	o := i.orderOf(device, a.event.SubscriptionID, n)
+	o := i.orderOf(device, key, a.event.SubscriptionID, n)
 	if n == 0 {
 		i.event(device, a, false)
 		return
@@ -98,6 +113,16 @@ func (i *inbox) dismiss(a arrival) {
 	i.answer(a, xsi.StatusDelivered)
 }
 
+// isExtra reports whether a device's calls are known to come by another subscription.
+func (i *inbox) isExtra(device, subscription string) bool {
+	own, _ := i.subs.Name(device)
+	known := []string{own, i.o.State.Last(device).Subscription}
+	if o := i.orders[device]; o != nil {
+		known = append(known, o.subscription)
+	}
+	return len(i.subs.packages(device)) > 1 && cmp.Or(known...) != "" && !slices.Contains(known, subscription)
+}
+
 // replaced tells whether a subscription is not a device's own any more: events of that came
 // already, and the snapshot that it began with says more.
 func (i *inbox) replaced(device, subscription string) bool {
@@ -113,8 +138,8 @@ func (i *inbox) replaced(device, subscription string) bool {
 
 // orderOf finds the order of a device's events. It begins where a leader before left
 // off, or with the first event that comes.
-func (i *inbox) orderOf(device, subscription string, n uint32) *ordering {
-	old := i.orders[device]
+func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
+	old := i.orders[key]
 	if old != nil {
 		if old.subscription == subscription {
 			return old
@@ -127,13 +152,13 @@ func (i *inbox) orderOf(device, subscription string, n uint32) *ordering {
 		}
 	}
 	o := &ordering{
-		subscription: strings.Clone(subscription), last: before(n),
+		key: key, subscription: strings.Clone(subscription), last: before(n),
 		waiting: make(map[uint32]arrival), lower: make(map[uint32]arrival), skipped: make(map[uint32]bool),
 	}
 	if p := i.o.State.Last(device); p.Subscription == subscription && p.Sequence > 0 {
 		o.last = p.Sequence
 	}
-	i.orders[device] = o
+	i.orders[key] = o
 	return o
 }
 
@@ -174,6 +199,7 @@ func (i *inbox) skip(device string, o *ordering) {
 	i.odd("gap")
 	i.log.Warn("events are missing: asking for a snapshot", "device", device, "missing", missing)
 	o.last = before(first)
+	i.views.noteGap(device)
 	i.drain(device, o)
 	i.Tell(driver.LostFact(device, "events are missing"))
 }
@@ -188,7 +214,7 @@ func (i *inbox) awaitGap(device string, o *ordering) {
 		for more := true; more && i.Pause(gapWait); {
 			i.InTurn(func() {
 				now := time.Now()
-				live := i.Sink != nil && i.orders[device] == o
+				live := i.Sink != nil && i.orders[o.key] == o
 				if live && late(o.waiting, now) {
 					i.skip(device, o)
 				}
@@ -219,7 +245,13 @@ func (i *inbox) giveUp(device string, o *ordering) {
 // event turns an event into facts, and answers it once they took effect. restarted
 // says that BroadWorks counts anew.
 func (i *inbox) event(device string, a arrival, restarted bool) {
-	failover := i.observe(device, a.event, restarted)
+	var failover *fsmpb.Fact
+	if !a.extra { // each user shows a sign once
+		failover = i.observe(device, a.event, restarted)
+	}
+	if restarted {
+		i.views.noteGap(device)
+	}
 	facts := i.views.facts(device, a.event)
 	i.commit(device, a, facts, restarted)
 	switch {
@@ -258,7 +290,9 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	subscription := strings.Clone(a.event.SubscriptionID)
 	for n, f := range facts {
 		f.Event, f.Part, f.Last, f.Target, f.Restarted = id, uint32(n+1), n == len(facts)-1, device, restarted
-		f.Subscription, f.Sequence = subscription, uint32(max(a.event.SequenceNumber, 0))
+		if !a.extra {
+			f.Subscription, f.Sequence = subscription, uint32(max(a.event.SequenceNumber, 0))
+		}
 		i.Tell(f)
 	}
 	i.known.set(id, eventPending)

@@ -22,7 +22,7 @@ func TestQueue(t *testing.T) {
 	agent := func(e *xsi.QueueEvent) { e.Entry.AnsweringUser = "1000@pbx.example" }
 	r.want(tell(xsi.ACDCallAdded, func(e *xsi.QueueEvent) { e.Position = 2 }), "queued t1/7000 calling=+15550100 called=7000")
 	r.want(tell(xsi.ACDCallOfferedToAgent, agent), "delivered t1/1000 calling=+15550100 called=7000 last=7000")
-	r.want(tell(xsi.ACDCallBounced, nil), "")
+	r.want(tell(xsi.ACDCallBounced, nil), "connectioncleared t1/1000") // the agent is not monitored
 	r.want(tell(xsi.ACDCallUpdated, func(e *xsi.QueueEvent) { e.Entry.ExtTrackingID = "t2" }), "callinformation t2/7000 was=t1")
 	r.want(tell(xsi.ACDCallAnsweredByAgent, func(e *xsi.QueueEvent) { agent(e); e.Entry.ExtTrackingID = "t2" }), "diverted t2/7000 to=1000")
 	for _, kind := range []xsi.EventType{xsi.ACDCallAbandoned, xsi.ACDCallReleased, xsi.ACDCallEscaped, xsi.ACDCallStranded} {

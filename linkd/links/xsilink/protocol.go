@@ -54,6 +54,9 @@ type Settings struct {
 	Prompts []string `hcl:"prompts" form:"audio"`
 	// Hoteling lets SetAgentState name another user as the agent at a device.
 	Hoteling bool `hcl:"hoteling"`
+	// GenesysConnector presents hot desking, queue joins and the causes of Stop as Genesys documents
+	// them for its CSTA Connector.
+	GenesysConnector bool `hcl:"genesys_connector"`
 }
 
 var defaultPackages = []xsi.Package{

@@ -1,9 +1,11 @@
 package xsilink
 
 import (
-	"strings"
+	"cmp"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -13,20 +15,34 @@ import (
 // waiting is the mapping of an event about a call at a queue or route point.
 type waiting struct {
 	mapping
-	agent string // who gets it; empty: nobody is known to
+	agent   string // who gets it; empty: nobody is known to
+	bounced bool   // at some time
+	removed bool   // from the queue
+}
+
+// change is what an event reports of a queued call.
+type change struct {
+	typ      xsi.EventType
+	position int           // in the queue; 0: not reported
+	to       *xsi.Redirect // where the call goes on
+	treated  bool          // a policy plays an announcement first, and another event follows it
 }
 
 func (vs *views) waiting(queue, id, tracking string, from xsi.Party, agent string) *waiting {
 	call := &xsi.Call{CallID: id, ExtTrackingID: tracking, RemoteParty: from}
-	return &waiting{mapping{views: vs, device: queue, call: call}, vs.device(agent)}
+	return &waiting{mapping: mapping{views: vs, device: queue, call: call}, agent: vs.device(agent)}
 }
 
 func (vs *views) entry(queue string, x *xsi.QueueEntry) *waiting {
-	return vs.waiting(queue, x.CallID, x.ExtTrackingID, x.RemoteParty, x.AnsweringUser)
+	w := vs.waiting(queue, x.CallID, x.ExtTrackingID, x.RemoteParty, x.AnsweringUser)
+	w.bounced, w.removed = x.Bounced, x.RemoveTime != 0
+	return w
 }
 
 func (vs *views) point(point string, x *xsi.RoutePointEntry) *waiting {
-	return vs.waiting(point, x.CallID, x.ExtTrackingID, x.RemoteParty, x.AnsweringUser)
+	w := vs.waiting(point, x.CallID, x.ExtTrackingID, x.RemoteParty, x.AnsweringUser)
+	w.bounced, w.removed = x.Bounced, x.RemoveTime != 0
+	return w
 }
 
 // note notes the call in the view of the queue.
@@ -46,37 +62,41 @@ func (w *waiting) tell(typ fsmpb.EventType, subject, cause string) *fsmpb.CallEv
 	case fsmpb.EventType_CALL_INFORMATION, fsmpb.EventType_STOP, fsmpb.EventType_PLAY:
 	default:
 		w.v.drop(w.h.id)
+		delete(w.v.offers, w.h.id)
 	}
 	return e
 }
 
-// happens maps what happens to the call. position is its place in the queue, 0 if that isn't
-// told; to says where it goes on, unless a treatment comes before.
-func (w *waiting) happens(typ xsi.EventType, position int, to *xsi.Redirect, treated bool) []*fsmpb.Fact {
-	switch typ {
+// happens maps what happens to the call.
+func (w *waiting) happens(c change) []*fsmpb.Fact {
+	switch c.typ {
 	case xsi.ACDCallAdded, xsi.RoutePointCallAdded:
 		e := w.tell(fsmpb.EventType_QUEUED, w.device, "newCall")
 		w.moves.note(w.h.tracking, w.device)
-		if position > 0 {
-			e.NumberQueued, e.CallsInFront = new(int32(position)), new(int32(position-1))
+		w.v.offer(w.h.id).state = notOffered
+		if c.position > 0 {
+			e.NumberQueued, e.CallsInFront = new(int32(c.position)), new(int32(c.position-1))
 		}
 		w.caller(w.deviceOf(w.call.RemoteParty))
 	case xsi.ACDCallOfferedToAgent, xsi.RoutePointCallOfferedToAgent:
-		if w.agent != "" && !w.subs.tells(w.agent) { // else it is a copy of what the agent is told
-			w.tell(fsmpb.EventType_DELIVERED, w.agent, "distributed").LastRedirection = named(w.device)
-		}
+		w.offered()
 	case xsi.ACDCallAnsweredByAgent, xsi.RoutePointCallAnsweredByAgent:
 		w.tell(fsmpb.EventType_DIVERTED, w.device, "distributed").NewDestination = named(w.agent)
 	case xsi.ACDCallBounced, xsi.RoutePointCallBounced:
-		if to != nil { // else it is in the queue still; that the agent lost it, the agent's own event tells
-			w.leaves(to)
+		w.withdrawn()
+		if c.to != nil || w.removed { // else it is in the queue still
+			w.leaves(c.to)
 		}
 	case xsi.ACDCallAbandoned, xsi.ACDCallReleased, xsi.ACDCallEscaped, xsi.RoutePointCallAbandoned, xsi.RoutePointCallReleased:
 		w.leaves(nil)
 	case xsi.ACDCallStranded, xsi.ACDCallStrandedUnavailable, xsi.ACDCallOverflowed, xsi.ACDCallTransferred,
 		xsi.RoutePointCallTransferred, xsi.RoutePointCallFailed, xsi.RoutePointCallOverflowed:
-		if !treated {
-			w.leaves(to)
+		w.withdrawn()
+		w.applyPolicy(c)
+	case xsi.ACDCallOverflowedTreatmentCompleted, xsi.ACDCallStrandedTreatmentCompleted, xsi.ACDCallStrandedUnavailableTreatment,
+		xsi.RoutePointCallOverflowedTreatmentCompleted:
+		if w.wasQueued() {
+			w.leaves(c.to)
 		}
 	case xsi.ACDCallUpdated, xsi.ACDCallReordered, xsi.ACDCallPromoted, xsi.RoutePointCallUpdated:
 		w.tell(fsmpb.EventType_CALL_INFORMATION, w.device, "") // it stays, at another place or under another tracking ID
@@ -93,16 +113,31 @@ func (w *waiting) leaves(to *xsi.Redirect) {
 	w.tell(fsmpb.EventType_DIVERTED, w.device, redirectCause(to)).NewDestination = named(number(to.Address))
 }
 
-// policyFacts maps what happens to a call that a policy kept from entering: as far as
-// it was ever told of, it goes on elsewhere.
+// wasQueued reports whether clients may have the call at the queue. A policy can also take a call
+// that never entered it.
+func (w *waiting) wasQueued() bool {
+	v := w.of(w.device)
+	inState := func(p driver.Part) bool { return slices.Contains(p.Tracking, w.call.ExtTrackingID) }
+	return v.half(w.call.CallID) != nil || !v.whole && slices.ContainsFunc(w.o.State.Parts(w.device), inState)
+}
+
+// applyPolicy takes the call out of the queue, or keeps it there until its announcement has ended:
+// only then does BroadWorks report where it goes.
+func (w *waiting) applyPolicy(c change) {
+	switch {
+	case !c.treated:
+		w.leaves(c.to)
+	case w.wasQueued():
+		w.note()
+		w.h.treated = true
+	}
+}
+
+// policyFacts maps the forced forwarding, night and holiday policies, and the ends of their announcements.
 func (vs *views) policyFacts(queue string, e *xsi.PolicyEvent) []*fsmpb.Fact {
 	w := vs.waiting(queue, e.CallID, e.ExtTrackingID, e.RemoteParty, "")
-	switch e.Type {
-	case xsi.ACDCallForwarded, xsi.ACDHolidayPolicyApplied, xsi.ACDNightPolicyApplied,
-		xsi.RoutePointCallForwarded, xsi.RoutePointHolidayPolicyApplied, xsi.RoutePointNightPolicyApplied:
-		if e.Redirect != nil && !e.TreatmentStarted && vs.of(queue).half(e.CallID) != nil {
-			w.leaves(e.Redirect)
-		}
+	if e.Type != xsi.RoutePointNewCall && w.wasQueued() {
+		w.applyPolicy(change{to: e.Redirect, treated: e.TreatmentStarted})
 	}
 	return w.facts
 }
@@ -121,6 +156,11 @@ var completions = map[string]string{
 	"Error": "resourcesNotAvailable",
 }
 
+// connectorCompletions are the causes that differ with Settings.GenesysConnector.
+var connectorCompletions = map[string]string{
+	"NoMatch": "invalidNumberFormat", "EOF": "terminationCharacterReceived", "Stopped-OutOfQueue": "switchingFunctionTerminated", "Error": "reserved",
+}
+
 // treated tells that a treatment has ended. Digits that the caller dialled meanwhile
 // may be a secret, and stay out of the Raft log.
 func (w *waiting) treated(x *xsi.RoutePointEvent) []*fsmpb.Fact {
@@ -129,24 +169,46 @@ func (w *waiting) treated(x *xsi.RoutePointEvent) []*fsmpb.Fact {
 	if x.Result != nil && completions[x.Result.Completion] != "" {
 		e.Cause = completions[x.Result.Completion]
 	}
+	if x.Result != nil && w.o.GenesysConnector {
+		e.Cause = cmp.Or(connectorCompletions[x.Result.Completion], e.Cause)
+	}
 	if x.Result != nil && x.Result.Digits != "" && w.o.Keep != nil {
 		e.Collected = w.o.Keep([]byte(x.Result.Digits))
 	}
 	return w.facts
 }
 
-// entries maps all calls that wait in a queue or at a route point.
-func entries[T any](vs *views, queue string, all []T, read func(string, *T) *waiting) []*fsmpb.Fact {
+// entries maps all calls that wait in a queue or at a route point. A call that hears a policy's
+// announcement is no longer listed, but stays unless events were lost.
+func entries[T any](vs *views, queue string, typ xsi.EventType, all []T, read func(string, *T) *waiting) []*fsmpb.Fact {
 	s := &fsmpb.DeviceSnapshot{Device: queue}
-	delete(vs.byDevice, queue)
+	before, v := vs.of(queue), &view{whole: true, offers: make(map[string]*offer)}
+	vs.byDevice[queue] = v
+	list := func(tracking string, from *fsmpb.Party, withheld []string) {
+		s.Calls = append(s.Calls, &fsmpb.SnapshotCall{
+			Call: tracking, Linkage: tracking, State: fsmpb.ConnectionState_QUEUED_STATE, Far: from, Calling: from, Called: named(queue), Withheld: withheld,
+		})
+	}
 	for i := range all {
 		w := read(queue, &all[i])
 		w.note()
-		tracking, from := strings.Clone(w.call.ExtTrackingID), vs.party(w.call.RemoteParty)
-		s.Calls = append(s.Calls, &fsmpb.SnapshotCall{
-			Call: tracking, Linkage: tracking, State: fsmpb.ConnectionState_QUEUED_STATE, Far: from, Calling: from, Called: named(queue),
-			Withheld: vs.withheld(w.call),
-		})
+		if o := before.offers[w.h.id]; o != nil {
+			v.offers[w.h.id] = o
+		}
+		list(w.h.tracking, vs.party(w.call.RemoteParty), vs.withheld(w.call))
+	}
+	for _, h := range before.halves {
+		if h.treated && v.half(h.id) == nil && !resyncs(typ) {
+			v.halves = append(v.halves, h)
+			list(h.tracking, nil, nil)
+		}
 	}
 	return vs.subs.complete(s)
+}
+
+// noteGap is for a device whose events were lost: the end of an announcement may be among them.
+func (vs *views) noteGap(device string) {
+	for _, h := range vs.of(device).halves {
+		h.treated = false
+	}
 }

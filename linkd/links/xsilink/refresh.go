@@ -110,8 +110,7 @@ func (s *subscriptions) renewNow(ctx context.Context, device, id string) error {
 	case !s.is(device, id):
 		return errors.Join(err, errOther)
 	case err == nil:
-		x.SubscriptionID = id
-		s.put(device, x)
+		s.granted(device, x)
 	case refused(err):
 		s.log.Warn("a subscription is gone: making it anew", "device", device, "error", err)
 		s.InTurn(func() { s.ended(device) })
@@ -136,7 +135,11 @@ func (s *subscriptions) renew() {
 		s.mu.Unlock()
 		var timer <-chan time.Time
 		if ok && wait <= 0 {
-			s.refresh(device, func(bool) {})
+			if x, ok := extraOf(device); ok {
+				s.refreshPackage(x.device, x.event)
+			} else {
+				s.refresh(device, func(bool) {})
+			}
 			continue
 		} else if ok {
 			timer = time.After(wait)
@@ -163,14 +166,15 @@ func (s *subscriptions) auditNow() {
 	if s.single {
 		return
 	}
-	ours := s.All()
-	list, err := s.list("")
+	ours, ourExtras := s.All(), s.allExtras()
+	list, extras, err := s.list("")
 	if err != nil {
 		if s.Err() == nil {
 			s.log.Warn("can't list the subscriptions", "error", err)
 		}
 		return
 	}
+	defer s.auditExtras(ourExtras, extras)
 	for device, id := range ours {
 		if list[device].SubscriptionID == id || !s.is(device, id) {
 			continue // it is there, or was ended or replaced meanwhile

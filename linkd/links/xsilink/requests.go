@@ -40,6 +40,7 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 	if err != nil {
 		return nil, err
 	}
+	ctx = xsi.ForCallControl(ctx)
 	still := func() error {
 		_, err := order()
 		return err
@@ -55,6 +56,9 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 		}
 	}
 	err = q.took(time.Now(), act(r, ctx))
+	if no, ok := errors.AsType[*rejection](err); ok {
+		return no.outcome, no.err
+	}
 	switch status, answered := errors.AsType[*xsi.StatusError](err); {
 	case err == nil:
 		q.InTurn(func() { q.noteTap(o) })
@@ -78,6 +82,17 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 func refuse(category, value string) *fsmpb.Outcome {
 	return &fsmpb.Outcome{Result: fsmpb.OutcomeResult_REFUSED, Category: category, Value: value}
 }
+
+// rejection is the error of an action that has changed nothing at the switch. It has either the
+// request's outcome, or the reason why the request may no longer be sent.
+type rejection struct {
+	outcome *fsmpb.Outcome
+	err     error
+}
+
+func (e *rejection) Error() string { return fmt.Sprint("not sent: ", e.outcome.GetValue(), e.err) }
+
+func reject(category, value string) error { return &rejection{outcome: refuse(category, value)} }
 
 // refusal says in CSTA's words (ECMA-323, CSTAErrorCode) why BroadWorks refused.
 func (r *request) refusal(err error) (category, value string) {
@@ -196,8 +211,11 @@ func (r *request) action(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
 	if a, refusal = r.feature(); a != nil || refusal != nil {
 		return a, refusal
 	}
-	if a, refusal = r.atRoutePoint(ctx); a != nil || refusal != nil {
+	if a, refusal = r.atRoutePoint(); a != nil || refusal != nil {
 		return a, refusal
+	}
+	if a = r.atQueue(); a != nil {
+		return a, nil
 	}
 	service := r.Request.Service
 	switch service {
@@ -244,17 +262,12 @@ func (r *request) find(ctx context.Context, x *fsmpb.SwitchConn) (h *half, err e
 		return h, nil
 	}
 	r.looked = true
-	user := r.client.User(r.userID(x.Device))
-	list, err := user.Calls(ctx)
+	calls, err := r.callsOf(ctx, x.Device)
 	if err != nil {
 		return nil, err
 	}
-	for _, one := range list {
-		call, err := user.Call(ctx, one.CallID, false)
-		if errors.Is(err, xsi.ErrOverload) {
-			return nil, err
-		}
-		if err == nil && (call.ExtTrackingID == x.Call || len(list) == 1) {
+	for _, call := range calls {
+		if call.ExtTrackingID == x.Call || len(calls) == 1 {
 			return &half{id: call.CallID, tracking: call.ExtTrackingID, personality: call.Personality, state: call.State,
 				far: r.deviceOf(call.RemoteParty)}, nil
 		}
@@ -287,6 +300,11 @@ func (r *request) hold(ctx context.Context) error {
 }
 
 func (r *request) clear(ctx context.Context) error {
+	if r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && r.Request.First.GetDevice() == r.device {
+		if supervises, err := r.leaveSupervision(ctx); supervises {
+			return err
+		}
+	}
 	switch {
 	case r.meets && (r.Request.Service == fsmpb.Service_CLEAR_CALL || r.Request.First.GetDevice() == r.device):
 		return r.user.EndConference(ctx)
@@ -369,13 +387,14 @@ func (r *request) feature() (a act, refusal *fsmpb.Outcome) {
 		switch {
 		case !ok:
 			return nil, refuse("operation", "invalidAgentState")
-		case q.AgentId != "" && q.AgentId != q.Device:
-			if a := r.hotDesk(state); a != nil {
-				return a, nil
-			}
-			return nil, refuse("operation", "invalidAgentIdentifier") // an agent is the user
-		case q.Group != "":
+		case q.Group != "" && !r.o.GenesysConnector && (q.AgentId == "" || q.AgentId == q.Device):
 			return nil, refuse("operation", "invalidAgentGroup") // BroadWorks has one state for all queues
+		}
+		if a = r.hotDesk(state); a != nil {
+			return a, nil
+		}
+		if q.AgentId != "" && q.AgentId != r.agentID(q.Device) {
+			return nil, refuse("operation", "invalidAgentIdentifier") // an agent is the user
 		}
 		return func(r *request, ctx context.Context) error { return r.user.SetAgent(ctx, agentSetting(state, q)) }, nil
 	case fsmpb.Service_SET_DO_NOT_DISTURB:

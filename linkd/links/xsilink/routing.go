@@ -52,18 +52,18 @@ func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.
 		w.tell(fsmpb.EventType_PLAY, point, "normal").Message = starts[e.Type]
 		return w.facts
 	case e.Type == xsi.RoutePointCallAdded:
-		return append(w.happens(e.Type, 0, nil, false), vs.routeRequests(point, e.Entry)...)
+		return append(w.happens(change{typ: e.Type}), vs.routeRequests(point, e.Entry)...)
 	case e.Type == xsi.RoutePointCallAnsweredByAgent:
 		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(w.agent)})
 	case e.Type == xsi.RoutePointCallTransferred && e.Redirect != nil:
 		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(number(e.Redirect.Address))})
-	case e.Type == xsi.RoutePointCallBounced && e.Redirect == nil:
+	case e.Type == xsi.RoutePointCallBounced && e.Redirect == nil && !w.removed:
 		report(&fsmpb.RouteEnded{Reroute: true})
 	}
-	return w.happens(e.Type, 0, e.Redirect, e.TreatmentStarted)
+	return w.happens(change{typ: e.Type, to: e.Redirect, treated: e.TreatmentStarted})
 }
 
-// routeRequests asks for routes for the incoming calls that are not offered to an agent.
+// routeRequests asks for routes for the incoming calls. A call that already has a dialogue keeps it.
 func (vs *views) routeRequests(point string, entries ...xsi.RoutePointEntry) (facts []*fsmpb.Fact) {
 	for _, x := range entries {
 		if x.AnsweringUser == "" && !x.Outgoing && driver.Routes(vs.o.State) {
@@ -78,14 +78,14 @@ func (vs *views) routeRequests(point string, entries ...xsi.RoutePointEntry) (fa
 
 // atRoutePoint finds the action for a request about a call at a route point. Both are nil for any
 // other request.
-func (r *request) atRoutePoint(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
+func (r *request) atRoutePoint() (a act, refusal *fsmpb.Outcome) {
 	q, device := r.Request, r.First.GetDevice()
 	gone := refuse("operation", "invalidConnectionID")
 	var action xsi.Document
 	switch q.Service {
 	case fsmpb.Service_ROUTE_SELECT, fsmpb.Service_ROUTE_END:
 		device, gone = q.Device, refuse("operation", fsm.LeftRoutePoint)
-	case fsmpb.Service_DEFLECT_CALL:
+	case fsmpb.Service_DEFLECT_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER:
 		if r.o.kind(device) != routePoint {
 			return nil, nil
 		}
@@ -103,29 +103,64 @@ func (r *request) atRoutePoint(ctx context.Context) (a act, refusal *fsmpb.Outco
 	if r.o.kind(device) != routePoint {
 		return nil, gone
 	}
-	point := r.client.RoutePoint(r.userID(device))
-	entry, err := r.queued(ctx, point)
-	switch {
-	case errors.Is(err, xsi.ErrNotFound), err == nil && entry.AnsweringUser != "":
-		return nil, gone // a selection that is sent again ends here
-	case err != nil:
-		return nil, refuse("systemResourceAvailibility", "resourceBusy")
-	}
 	return func(r *request, ctx context.Context) error {
-		switch {
-		case action != nil:
-			return point.Act(ctx, entry.CallID, action)
-		case q.Service == fsmpb.Service_ROUTE_END:
-			return point.Fail(ctx, entry.CallID)
-		}
-		return r.distribute(ctx, point, entry.CallID)
+		return r.whileWaiting(ctx, device, action == nil, gone, func(point xsi.RoutePoint, entry xsi.RoutePointEntry, o *offer) error {
+			switch {
+			case action != nil:
+				return point.Act(ctx, entry.CallID, action)
+			case q.Service == fsmpb.Service_ROUTE_END:
+				return point.Fail(ctx, entry.CallID)
+			}
+			return r.distribute(ctx, point, entry, o, gone)
+		})
 	}, nil
 }
 
-// queued asks the server for the request's call. A new leader's view may not have it yet, or may
-// lack an offer that its predecessor made.
+// whileWaiting runs an action on the request's call, if that waits at a route point and is not
+// offered to an agent. Otherwise the outcome is gone; a selection that is sent again ends here.
+// Actions that move the call run one at a time.
+func (r *request) whileWaiting(ctx context.Context, device string, moves bool, gone *fsmpb.Outcome, do func(xsi.RoutePoint, xsi.RoutePointEntry, *offer) error) error {
+	point := r.client.RoutePoint(r.userID(device))
+	entry, err := r.queued(ctx, point)
+	if err != nil {
+		return lookupFailed(err, gone)
+	}
+	var o *offer
+	r.InTurn(func() { o = r.views.of(device).offer(entry.CallID) })
+	if moves {
+		o.moving <- struct{}{} // its holder is bounded by the request timeout
+		defer func() { <-o.moving }()
+	}
+	if err := r.stillWaits(ctx, entry, o, gone); err != nil {
+		return err
+	}
+	return do(point, entry, o)
+}
+
+// stillWaits fails if a call is offered, or the request has expired meanwhile.
+func (r *request) stillWaits(ctx context.Context, entry xsi.RoutePointEntry, o *offer, gone *fsmpb.Outcome) error {
+	switch is, err := r.isOffered(ctx, entry, o); {
+	case err != nil:
+		return lookupFailed(err, gone)
+	case is:
+		return &rejection{outcome: gone}
+	}
+	if err := r.still(); err != nil {
+		return &rejection{err: err}
+	}
+	return nil
+}
+
+// lookupFailed is the rejection of a request whose call could not be looked up.
+func lookupFailed(err error, gone *fsmpb.Outcome) error {
+	if errors.Is(err, xsi.ErrNotFound) {
+		return &rejection{outcome: gone}
+	}
+	return reject("systemResourceAvailibility", "resourceBusy")
+}
+
+// queued asks the server for the request's call. A new leader's view may not have it yet.
 func (r *request) queued(ctx context.Context, point xsi.RoutePoint) (xsi.RoutePointEntry, error) {
-	r.looked = true
 	all, err := point.Queue(ctx)
 	if err != nil {
 		return xsi.RoutePointEntry{}, err
@@ -139,20 +174,41 @@ func (r *request) queued(ctx context.Context, point xsi.RoutePoint) (xsi.RoutePo
 	return all[i], nil
 }
 
+// station is the DN that a name means, if that is a station; otherwise it is empty.
+func (l *link) station(name string) string {
+	if dn := l.dn(name); dn != "" && l.o.kind(dn) == person {
+		return dn
+	}
+	return ""
+}
+
 // distribute offers a call to a station, so that it comes back if it is not answered. It transfers
 // a call to any other destination, and to a station that is not an agent of the route point.
-func (r *request) distribute(ctx context.Context, point xsi.RoutePoint, call string) error {
-	to := r.Request.Destination
-	if names, ok := r.o.State.(driver.Directory); ok && names.DN(to) != "" && r.o.kind(to) == person {
-		err := point.Act(ctx, call, &xsi.RoutePointDistribute{AgentID: r.userID(names.DN(to))})
+func (r *request) distribute(ctx context.Context, point xsi.RoutePoint, entry xsi.RoutePointEntry, o *offer, gone *fsmpb.Outcome) error {
+	if agent := r.station(r.Request.Destination); agent != "" {
+		var before offerState
+		r.InTurn(func() { before, o.state, o.agent = o.state, offerUnknown, agent })
+		err := point.Act(ctx, entry.CallID, &xsi.RoutePointDistribute{AgentID: r.userID(agent)})
+		r.InTurn(func() {
+			switch {
+			case o.state != offerUnknown: // an event has overtaken the response
+			case err == nil:
+				o.state, o.bounced = offered, entry.Bounced
+			case xsi.NotObeyed(err):
+				o.state, o.agent = before, ""
+			}
+		})
 		if !refused(err) {
 			return err
 		}
-		if entry, unknown := r.queued(ctx, point); unknown != nil || entry.AnsweringUser != "" || r.still() != nil {
+		if entry, err = r.queued(ctx, point); err != nil {
+			return lookupFailed(err, gone)
+		}
+		if err := r.stillWaits(ctx, entry, o, gone); err != nil {
 			return err
 		}
 	}
-	return point.Act(ctx, call, &xsi.RoutePointBlindTransfer{Address: xsi.Address{URI: to}})
+	return point.Act(ctx, entry.CallID, &xsi.RoutePointBlindTransfer{Address: xsi.Address{URI: r.Request.Destination}})
 }
 
 // play is the action for a treatment that collects some digits.

@@ -51,7 +51,7 @@ var said = &trace.Protocol{Read: func(message []byte) trace.Message {
 
 // namesIn are the parts of a path behind which somebody's name stands, and what that is.
 var namesIn = map[string]trace.Kind{
-	"user": trace.Device, "routepoint": trace.Device, "calls": trace.Part, "ConsultTransfer": trace.Part, "channel": trace.Ref, "channelset": trace.Ref,
+	"user": trace.Device, "routepoint": trace.Device, "callcenter": trace.Device, "calls": trace.Part, "ConsultTransfer": trace.Part, "channel": trace.Ref, "channelset": trace.Ref,
 	"subscription": trace.Monitor, "ApplicationController": trace.Plain,
 }
 
@@ -92,7 +92,7 @@ func readLine(line string) (name string, fields []trace.Field) {
 }
 
 var queries = trace.Elements{
-	"address": {Kind: trace.Device, Label: "to"}, "playdtmf": {Kind: trace.Digits, Label: "digits"}, "targetId": {Kind: trace.Device},
+	"address": {Kind: trace.Device, Label: "to"}, "phoneno": {Kind: trace.Device, Label: "to"}, "playdtmf": {Kind: trace.Digits, Label: "digits"}, "targetId": {Kind: trace.Device},
 	"decline": {Kind: trace.Plain}, "declineReason": {Kind: trace.Plain, Label: "reason"}, "allowDetached": {Kind: trace.Plain}, "event": {Kind: trace.Plain},
 	"extAppId": {Kind: trace.Plain},
 }

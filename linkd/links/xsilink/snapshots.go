@@ -1,6 +1,9 @@
 package xsilink
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -9,10 +12,11 @@ import (
 func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact {
 	s := &fsmpb.DeviceSnapshot{Device: device}
 	before := vs.of(device)
-	v := &view{agent: before.agent, agentKnown: before.agentKnown, whole: true, left: before.left}
+	v := &view{agent: before.agent, agentKnown: before.agentKnown, queues: before.queues, expected: before.expected, whole: true, left: before.left}
 	vs.byDevice[device] = v
 	if e.Conference != nil && e.Conference.State != xsi.ConferenceOver {
 		v.conference = &conference{members: members(e.Conference), held: e.Conference.State == xsi.ConferenceHeld}
+		v.conference.supervised = e.Conference.Type != "" || before.conference != nil && before.conference.supervised && before.known(v.conference) != nil
 	}
 	for i := range e.Calls {
 		call := &e.Calls[i]
@@ -22,16 +26,18 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 			h.old, h.noControl = was.old, was.noControl || lostControl(was, h)
 		}
 		h.old = h.old || resyncs(e.Type)
-		if own(h) == fsmpb.ConnectionState_NULL || v.conference.has(h.id) {
-			continue
+		switch {
+		case own(h) == fsmpb.ConnectionState_NULL:
+		case v.conference.has(h.id):
+		case h.supervises == "" || v.legs(h.supervises)[0] == h && h.joined: // a supervisor's legs are one connection
+			s.Calls = append(s.Calls, vs.snapshotCall(device, before.half(h.id), h, call))
 		}
-		s.Calls = append(s.Calls, vs.snapshotCall(device, h, call))
 	}
 	if call := vs.snapshotConference(device, v); call != nil {
 		s.Calls = append(s.Calls, call)
 	}
 	if s.AgentsKnown = v.agentKnown; v.agent != nil {
-		s.Agents = []*fsmpb.Agent{v.agent}
+		s.Agents = v.agents()
 	}
 	return vs.subs.complete(s)
 }
@@ -42,16 +48,26 @@ func lostControl(was, is *half) bool {
 	return was.old && was.state == is.state && (was.allowAnswer && !is.allowAnswer || was.allowTalk && !is.allowTalk)
 }
 
-// snapshotCall is a call in which a user has one part.
-func (vs *views) snapshotCall(device string, h *half, call *xsi.Call) *fsmpb.SnapshotCall {
+// snapshotCall is a call in which a user has one part. was is that part before; nil if it is new.
+func (vs *views) snapshotCall(device string, was, h *half, call *xsi.Call) *fsmpb.SnapshotCall {
 	s := &fsmpb.SnapshotCall{Call: h.tracking, Linkage: h.tracking, State: own(h), Far: vs.party(call.RemoteParty), NoControl: h.noControl}
 	s.Calling, s.Called, _ = vs.ends(device, call)
 	s.Withheld = vs.withheld(call)
+	renamed := was != nil && was.tracking != h.tracking && len(vs.o.liveCall(h.tracking).Parties) == 0
+	if renamed && (was.far == h.far || vs.subs.tells(was.far)) { // the event was lost; no party that only this user reports has left
+		s.Joined = []string{was.tracking}
+	}
 	if call.Personality == xsi.ClickToDial && call.State == xsi.CallAlerting && call.Endpoint != nil {
 		s.State = fsmpb.ConnectionState_CONNECTED // the user's own phone is off the hook
 	}
 	return s
 }
+
+// The values of recordingState of a recording that has started.
+const (
+	recordingStarted = "Started"
+	recordingPaused  = "Paused"
+)
 
 // snapshotConference is the one call that a conference is; nil if there is none.
 func (vs *views) snapshotConference(device string, v *view) *fsmpb.SnapshotCall {
@@ -79,5 +95,33 @@ func (vs *views) snapshotConference(device string, v *view) *fsmpb.SnapshotCall 
 			s.Parties = append(s.Parties, far)
 		}
 	}
+	if s != nil && v.conference.supervised {
+		vs.snapshotSupervision(device, v, s)
+	}
 	return s
+}
+
+// snapshotSupervision completes the snapshot of a supervisor's conference. The call is the agent's
+// and not the one that the supervisor made, and it may have parties that are on no leg.
+func (vs *views) snapshotSupervision(device string, v *view, s *fsmpb.SnapshotCall) {
+	all := append([]string{s.Call}, s.Joined...)
+	s.Parties = slices.DeleteFunc(s.Parties, func(p *fsmpb.SnapshotParty) bool { return strings.ContainsAny(p.Device[:1], "*#") }) // a feature access code
+	named := false
+	for i, tracking := range all {
+		call := vs.o.liveCall(tracking)
+		if len(call.Parties) == 0 || call.Calling == device {
+			continue
+		}
+		if !named {
+			s.Call, s.Linkage, s.Joined, named = tracking, tracking, slices.Delete(slices.Clone(all), i, i+1), true
+		}
+		for _, p := range call.Parties {
+			s.Parties = append(s.Parties, &fsmpb.SnapshotParty{Device: p.Device, State: fsmpb.ConnectionState_STATE_UNKNOWN})
+		}
+	}
+	for _, h := range v.halves {
+		if v.conference.has(h.id) {
+			h.supervises, h.joined = s.Call, true
+		}
+	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// subscriptions are the link's: one a device.
+// subscriptions are the link's. A device has one that brings its calls, and may have further ones (packages.go).
 type subscriptions struct {
 	*link
 	*driver.Monitors
@@ -22,8 +22,10 @@ type subscriptions struct {
 	mu       sync.Mutex
 	listed   map[string]xsi.Subscription // those that the server has and nobody wanted yet, by device
 	single   bool                        // the server's list is too long: ask for each device
-	renewals xsi.Renewals
-	changed  chan struct{} // one slot: the renewals did
+	combined map[string]bool             // devices whose subscription has a list of packages
+	extras   map[extra]string            // IDs; empty: the server refuses that package
+	renewals xsi.Renewals                // by device, or by extra.key
+	changed  chan struct{}               // one slot: the renewals did
 
 	asked   map[string][]*ask    // snapshots that are awaited, by device
 	askedAt map[string]time.Time // when one was last asked for
@@ -32,6 +34,7 @@ type subscriptions struct {
 func newSubscriptions(l *link) *subscriptions {
 	return &subscriptions{
 		link: l, Monitors: driver.NewMonitors(), learnt: make(chan struct{}), listed: make(map[string]xsi.Subscription),
+		combined: make(map[string]bool), extras: make(map[extra]string),
 		changed: make(chan struct{}, 1), asked: make(map[string][]*ask), askedAt: make(map[string]time.Time),
 	}
 }
@@ -42,13 +45,22 @@ func (s *subscriptions) is(device, id string) bool {
 	return ok && now == id
 }
 
-// put notes a device's subscription, and when it has to be renewed.
+// put notes a device's subscription, and subscribes to the packages that it lacks.
 func (s *subscriptions) put(device string, x *xsi.Subscription) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.Put(x.SubscriptionID, device)
+	s.combined[device] = len(x.Packages) > 1
+	s.mu.Unlock()
+	s.granted(device, x)
+	s.subscribeExtras(device)
+}
+
+// granted notes when a subscription has to be renewed.
+func (s *subscriptions) granted(key string, x *xsi.Subscription) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if x.Expires != nil {
-		s.renewals.Granted(device, *x.Expires, time.Now())
+		s.renewals.Granted(key, *x.Expires, time.Now())
 	}
 	select {
 	case s.changed <- struct{}{}:
@@ -61,6 +73,7 @@ func (s *subscriptions) drop(device string) {
 	defer s.mu.Unlock()
 	id, _ := s.Name(device)
 	s.Drop(id)
+	delete(s.combined, device)
 	s.renewals.Forget(device)
 }
 
@@ -85,12 +98,15 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		return up, true
 	}
 	x, ok := s.adopt(device)
-	users := s.candidates(device)
+	users := s.targets(device)
+	if len(users) == 0 {
+		return notMonitored(device), true
+	}
 	for _, user := range users {
 		if ok || !s.single {
 			break
 		}
-		list, err := s.list(user)
+		list, extras, err := s.list(user)
 		if refused(err) {
 			continue // there is no such user
 		}
@@ -98,8 +114,9 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 			return nil, false
 		}
 		x, ok = list[device]
+		s.adoptExtras(extras)
 	}
-	if ok && s.device(x.TargetID) == device { // its user_id may have changed since
+	if ok && s.device(x.TargetID) == device && s.brings(device, x) { // its user_id may have changed since
 		s.put(device, &x)
 		return up, true
 	}
@@ -108,7 +125,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	var err error
 	for _, user := range users {
 		if made, err = s.subscribeTo(ctx, device, user); err == nil {
-			s.users.Store(device, user)
+			s.accept(device, user)
 		}
 		if !refused(err) {
 			break
@@ -120,10 +137,14 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		return up, true
 	case refused(err):
 		s.log.Warn("subscription refused", "device", device, "error", err)
-		return driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Category: "operation", Value: "invalidMonitorObject"}), true
+		return notMonitored(device), true
 	}
 	s.log.Warn("can't subscribe", "device", device, "error", err)
 	return nil, false
+}
+
+func notMonitored(device string) *fsmpb.Fact {
+	return driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Category: "operation", Value: "invalidMonitorObject"})
 }
 
 // subscribeTo subscribes to a device under one user ID.
@@ -131,8 +152,7 @@ func (s *subscriptions) subscribeTo(ctx context.Context, device, user string) (*
 	packages := s.packages(device)
 	made, err := s.post(ctx, user, packages)
 	if refused(err) && len(packages) > 1 {
-		// The user may lack one of the services: calls matter most.
-		s.log.Info("subscription refused: trying calls alone", "device", device, "user", user, "error", err)
+		s.log.Debug("event package list refused: subscribing to each package", "device", device, "user", user, "error", err)
 		return s.post(ctx, user, packages[:1])
 	}
 	return made, err
@@ -158,6 +178,9 @@ func (s *subscriptions) post(ctx context.Context, user string, packages []xsi.Pa
 	}
 	began := time.Now()
 	x, err := s.client.Subscribe(ctx, xsi.UserTarget(user), wanted)
+	if err == nil {
+		x.Packages = wanted.Packages
+	}
 	return x, s.took(began, err)
 }
 
@@ -168,16 +191,25 @@ func refused(err error) bool {
 		status.Status != http.StatusTooManyRequests && !errors.Is(err, xsi.ErrChannelSetGone)
 }
 
-// end ends the subscription to a device, if there is one.
+// end ends the subscriptions to a device.
 func (s *subscriptions) end(ctx context.Context, device string) {
 	id, ok := s.Name(device)
 	if !ok {
 		return
 	}
+	s.unsubscribe(ctx, device, id)
+	s.drop(device)
+	for _, p := range s.o.Packages {
+		if id := s.dropExtra(extra{device, p}); id != "" {
+			s.unsubscribe(ctx, device, id)
+		}
+	}
+}
+
+func (s *subscriptions) unsubscribe(ctx context.Context, device, id string) {
 	if err := s.took(time.Now(), s.client.Unsubscribe(ctx, id)); err != nil && ctx.Err() == nil {
 		s.log.Info("can't end a subscription: the next audit will", "device", device, "error", err)
 	}
-	s.drop(device)
 }
 
 // ended notes that the server has no subscription to a device any more: it has to
@@ -206,8 +238,9 @@ func (s *subscriptions) tells(device string) bool {
 // connection is over.
 func (s *subscriptions) learn() bool {
 	for {
-		list, err := s.list("")
+		list, extras, err := s.list("")
 		if err == nil || tooLong(err) {
+			s.adoptExtras(extras)
 			s.mu.Lock()
 			s.listed, s.single = list, err != nil
 			s.mu.Unlock()
@@ -236,12 +269,12 @@ func tooLong(err error) bool {
 
 // list asks for our subscriptions to a user, or to all if it is empty, by device. One that
 // doesn't bring what is wanted is ended, so that it is made anew.
-func (s *subscriptions) list(user string) (map[string]xsi.Subscription, error) {
+func (s *subscriptions) list(user string) (list map[string]xsi.Subscription, extras map[extra]xsi.Subscription, err error) {
 	all, err := s.client.Subscriptions(s.Context(), xsi.SubscriptionQuery{ApplicationID: s.o.ApplicationID, TargetID: user})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	list := make(map[string]xsi.Subscription)
+	list, extras = make(map[string]xsi.Subscription), make(map[extra]xsi.Subscription)
 	for _, x := range all {
 		device := s.device(x.TargetID)
 		if x.ApplicationID != s.o.ApplicationID || x.TargetIDType != "" && x.TargetIDType != xsi.TargetUser {
@@ -249,22 +282,28 @@ func (s *subscriptions) list(user string) (map[string]xsi.Subscription, error) {
 		}
 		if x.ChannelSetID == s.o.SetID && s.brings(device, x) {
 			list[device] = x
-			s.users.Store(device, x.TargetID)
+			s.accept(device, x.TargetID)
+			continue
+		}
+		if x.ChannelSetID == s.o.SetID && s.isTarget(device, x.TargetID) && slices.Contains(s.packages(device)[1:], x.Event) {
+			extras[extra{device, x.Event}] = x
 			continue
 		}
 		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil {
 			s.log.Warn("can't end a subscription that is not as it is wanted", "device", device, "error", err)
 		}
 	}
-	return list, nil
+	return list, extras, nil
 }
 
-// brings tells whether a subscription brings a device's calls: of a user who lacks
-// a service there is nothing more to be had.
+// isTarget is false for a host's own user while it has a guest.
+func (s *subscriptions) isTarget(device, user string) bool {
+	g, hosts := s.desks.guestAt(device)
+	return !hosts || s.qualified(user) == g.user
+}
+
+// brings reports whether a subscription brings a device's calls.
 func (s *subscriptions) brings(device string, x xsi.Subscription) bool {
 	packages := s.packages(device)
-	if x.Event != "" {
-		return x.Event == packages[0]
-	}
-	return slices.Equal(x.Packages, packages)
+	return s.isTarget(device, x.TargetID) && (x.Event == packages[0] || x.Event == "" && slices.Equal(x.Packages, packages))
 }

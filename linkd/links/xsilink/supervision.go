@@ -1,14 +1,15 @@
 package xsilink
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
-// Recording, listening in, and agents at other users' phones.
+// Requests to record and to listen in.
 
 func (r *request) record(ctx context.Context) error {
 	r.result.Option = r.first.id // as its events name the recording
@@ -24,8 +25,51 @@ func (r *request) listen(ctx context.Context) error {
 		begin = joins.SilentMonitor
 	}
 	r.result.Connection = &fsmpb.SwitchConn{Call: r.first.tracking, Device: r.Request.Destination}
-	_, err := begin(ctx, r.device)
+	r.InTurn(func() { r.views.of(r.device).expected = cmp.Or(r.dn(r.Request.Destination), r.Request.Destination) })
+	_, err := begin(ctx, r.agentID(r.device))
+	if xsi.NotObeyed(err) {
+		r.InTurn(func() { r.views.of(r.device).expected = "" })
+	}
 	return err
+}
+
+// leaveSupervision takes the request's device out of a call that it supervises, and reports whether
+// there is one. A supervisor controls a conference of the other parties. Ending it would release
+// them all, and releasing one of its calls would release that party (§3.5.4.32), so the two calls
+// are transferred to each other. If BroadWorks refuses that, nothing else is tried.
+func (r *request) leaveSupervision(ctx context.Context) (supervises bool, err error) {
+	var legs []string
+	known := false
+	r.InTurn(func() {
+		v := r.views.of(r.device)
+		if known = v.whole; r.meets && v.conference.supervised {
+			legs = slices.Clone(v.conference.members)
+			return
+		}
+		for _, h := range v.legs(r.first.supervises) {
+			legs = append(legs, h.id)
+		}
+	})
+	if len(legs) < 2 && !known && len(r.o.liveCall(r.First.Call).Parties) > 2 { // a new leader, or a user that is not monitored
+		switch x, err := r.user.Conference(ctx); {
+		case err == nil && slices.Contains(members(x), r.first.id):
+			if r.meets = true; x.Type != "" {
+				legs = members(x)
+			}
+		case err != nil && !refused(err):
+			return true, reject("systemResourceAvailibility", "resourceBusy")
+		}
+	}
+	switch {
+	case len(legs) < 2:
+		return false, nil
+	case len(legs) > 2:
+		return true, reject("operation", "requestIncompatibleWithConnection")
+	}
+	if err = r.user.ConsultTransfer(ctx, legs[0], legs[1]); err == nil && !r.views.subs.tells(r.device) {
+		r.InTurn(func() { r.Tell(clearedFact(r.First.Call, r.device, r.device)) })
+	}
+	return true, err
 }
 
 // mayListen refuses a SingleStepConferenceCall that BroadWorks would misunderstand.
@@ -38,38 +82,4 @@ func (r *request) mayListen() *fsmpb.Outcome {
 		return refuse("stateIncompatibility", "noActiveCall")
 	}
 	return nil
-}
-
-// hotDesk logs an agent on or off at another user's phone. It is nil unless the agent is a DN.
-func (r *request) hotDesk(state xsi.AgentState) act {
-	q := r.Request
-	names, ok := r.o.State.(driver.Directory)
-	if !ok || names.DN(q.AgentId) == "" || !r.o.Hoteling || q.Group != "" {
-		return nil
-	}
-	guest := r.client.User(r.userID(names.DN(q.AgentId)))
-	return func(r *request, ctx context.Context) error {
-		if state == xsi.AgentSignIn {
-			if err := guest.SetHotelingHost(ctx, r.userID(q.Device)); err != nil {
-				return err
-			}
-		}
-		err := guest.SetAgent(ctx, agentSetting(state, q))
-		switch {
-		case state == xsi.AgentSignOut && err == nil:
-			return guest.SetHotelingHost(ctx, "")
-		case state == xsi.AgentSignIn && refused(err):
-			if back := guest.SetHotelingHost(xsi.Unthrottled(ctx), ""); back != nil {
-				r.log.Warn("hoteling guest stays at its host although its sign-in was refused", "device", q.Device, "error", back)
-			}
-		}
-		return err
-	}
-}
-
-func agentSetting(state xsi.AgentState, q *fsmpb.Request) xsi.CallCenter {
-	if state != xsi.AgentUnavailable {
-		return xsi.CallCenter{State: state}
-	}
-	return xsi.CallCenter{State: state, UnavailableCode: q.Reason}
 }

@@ -16,11 +16,14 @@ type views struct {
 	byDevice map[string]*view
 	services map[serviceOf]bool // an event told of it
 	moves    moves
-	merging  map[string]bool // devices to check after a transfer: true once they differed
+	merging  map[string]bool  // devices to check after a transfer: true once they differed
+	barged   map[string]barge // by the new tracking ID, until the supervisor's own event arrives
+
+	guestSignedOut func(host string)
 }
 
 func newViews(l *link, s *subscriptions) *views {
-	return &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool)}
+	return &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
 }
 
 // of finds what is known of a device; there is a view of it from here on.
@@ -76,15 +79,15 @@ func (vs *views) facts(device string, e *xsi.SubscriptionEvent) []*fsmpb.Fact {
 	case *xsi.CallSnapshot:
 		return vs.callSnapshot(device, d)
 	case *xsi.QueueEvent:
-		return vs.entry(device, &d.Entry).happens(d.Type, d.Position, d.Redirect, d.TreatmentStarted)
+		return vs.entry(device, &d.Entry).happens(change{d.Type, d.Position, d.Redirect, d.TreatmentStarted})
 	case *xsi.PolicyEvent:
 		return vs.policyFacts(device, d)
 	case *xsi.QueueSnapshot:
-		return entries(vs, device, d.Entries, vs.entry)
+		return entries(vs, device, d.Type, d.Entries, vs.entry)
 	case *xsi.RoutePointEvent:
 		return vs.routePointFacts(device, d)
 	case *xsi.RoutePointSnapshot:
-		return append(entries(vs, device, d.Entries, vs.point), vs.routeRequests(device, d.Entries...)...)
+		return slices.Concat(entries(vs, device, d.Type, d.Entries, vs.point), vs.routeRequests(device, d.Entries...), vs.missedBounces(device, d.Entries))
 	case *xsi.RoutePointFailedEvent:
 		return []*fsmpb.Fact{feature(device, &fsmpb.FeatureEvent{Type: fsmpb.EventType_OUT_OF_SERVICE})}
 	case *xsi.RoutePointRecoveredEvent:
@@ -92,13 +95,15 @@ func (vs *views) facts(device string, e *xsi.SubscriptionEvent) []*fsmpb.Fact {
 	case *xsi.AgentStateEvent:
 		return vs.agentFacts(device, &d.Info)
 	case *xsi.AgentSubscriptionEvent:
-		return vs.agentFacts(device, d.State)
+		return vs.agentSnapshotFacts(device, d)
+	case *xsi.AgentJoinEvent:
+		return vs.joinFacts(device, d.Info)
 	case *xsi.ServiceEvent:
 		vs.services[serviceOf{device, d.Type}] = true
-		if f := serviceFact(device, d); f != nil {
+		if f := vs.serviceFact(device, d); f != nil {
 			return []*fsmpb.Fact{f}
 		}
-	case *xsi.HookStatusEvent, *xsi.AgentJoinEvent, *xsi.DispositionCodeEvent: // CSTA has no event for them
+	case *xsi.HookStatusEvent, *xsi.DispositionCodeEvent: // CSTA has no event for them
 	case *xsi.SubscriptionTerminatedEvent:
 		if vs.subs.is(device, e.SubscriptionID) {
 			vs.subs.ended(device)
@@ -148,9 +153,9 @@ func (vs *views) anyPart(x *fsmpb.SwitchConn) *fsmpb.SwitchConn {
 	}
 	found := ""
 	for device, v := range vs.byDevice {
-		for _, h := range v.of(x.Call) {
+		for _, h := range v.live() {
 			switch {
-			case vs.o.kind(device) != person || h.detached:
+			case !h.goesBy(x.Call) || vs.o.kind(device) != person:
 			case v.conference.has(h.id):
 				return &fsmpb.SwitchConn{Call: x.Call, Device: device}
 			case found == "" || device < found:
@@ -189,6 +194,11 @@ type view struct {
 
 	agent      *fsmpb.Agent // nil: signed out
 	agentKnown bool
+	queues     []string // that the agent has joined, with Settings.GenesysConnector
+
+	offers map[string]*offer // of a queue's or route point's calls, by callId
+
+	expected string // the supervisor whom a request has last asked to join the user's call
 
 	whole bool    // a snapshot brought it: what isn't here isn't there
 	left  []*half // the last ones that ended
@@ -214,14 +224,31 @@ type half struct {
 	detached    bool // it was redirected: its end is told already
 	allowAnswer bool
 	allowTalk   bool
-	old         bool // from before an Application Server's failover
-	noControl   bool // the Application Server takes no requests on it
+	old         bool   // from before an Application Server's failover
+	noControl   bool   // the Application Server takes no requests on it
+	recording   string // recordingState
+	lasting
+}
+
+// lasting is what only the sequence of a half's events shows. A snapshot leaves it unchanged.
+type lasting struct {
+	treated bool // the call has left its queue, and hears a policy's announcement
+
+	// A supervisor's half.
+	supervises string // a tracking ID of the supervised call
+	joined     bool   // the state has the supervisor in that call
+
+	// A supervised agent's half.
+	supervisors []string
+	barged      bool
+	peer        string // far, before the first supervisor joined
 }
 
 // conference is one that the device controls: it joins some of its halves.
 type conference struct {
-	members []string // callIds
-	held    bool
+	members    []string // callIds
+	held       bool
+	supervised bool // the device has joined the call as a supervisor
 }
 
 // copy copies a view; nil is one of which nothing is known.
@@ -232,7 +259,12 @@ func (v *view) copy() *view {
 	n := *v
 	n.halves, n.left = slices.Clone(v.halves), slices.Clone(v.left)
 	if v.conference != nil {
-		n.conference = &conference{members: slices.Clone(v.conference.members), held: v.conference.held}
+		n.conference = new(*v.conference)
+		n.conference.members = slices.Clone(v.conference.members)
+	}
+	n.offers = make(map[string]*offer)
+	for id, o := range v.offers {
+		n.offers[id] = new(*o)
 	}
 	return &n
 }
@@ -299,6 +331,7 @@ func (v *view) note(l *link, call *xsi.Call) (was, is *half) {
 	is = &half{
 		id: strings.Clone(call.CallID), tracking: strings.Clone(call.ExtTrackingID), personality: call.Personality, state: call.State,
 		far: l.deviceOf(call.RemoteParty), answered: call.AnswerTime != 0, allowAnswer: call.AllowAnswer, allowTalk: call.AllowRetrieve,
+		recording: strings.Clone(call.RecordingState),
 	}
 	if was != nil {
 		is.answered = is.answered || was.answered
@@ -317,9 +350,9 @@ func (v *view) note(l *link, call *xsi.Call) (was, is *half) {
 	return was, is
 }
 
-// follows notes the tracking IDs that a half had before.
+// follows notes the tracking IDs that a half had before, and keeps what lasts.
 func (h *half) follows(was *half) {
-	h.formerly = was.formerly
+	h.formerly, h.lasting = was.formerly, was.lasting
 	if was.tracking != h.tracking {
 		h.formerly = append(slices.Clone(h.formerly[max(0, len(h.formerly)+1-maxFormerly):]), was.tracking)
 	}

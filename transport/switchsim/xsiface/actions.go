@@ -204,6 +204,9 @@ func (q *request) order(u *user, held, active *model.Call) (*model.Call, *model.
 }
 
 func serveConsultTransfer(q *request, u *user) error {
+	if u.conference != nil && u.conference.kind != "" {
+		return q.leaveSupervision(u)
+	}
 	held, active, err := q.twoCalls(u, q.path[3], q.path[5])
 	if err != nil {
 		return err

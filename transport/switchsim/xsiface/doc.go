@@ -21,6 +21,7 @@
 // # Where to look
 //
 //	events.go, merge.go, queue.go   what a user is told of an event
+//	supervision.go                  the same for a supervisor's call
 //	write.go                        how it is spelt
 //	subscription.go                 who is told
 //	channel.go, message.go          how it gets there

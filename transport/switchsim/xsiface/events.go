@@ -178,6 +178,7 @@ func (b *book) established(ev *model.Event) {
 		if e.agent == nil {
 			e.agent = by
 		}
+		e.answered = e.agent != nil
 		q.removeEntry(e, ev.At)
 		b.tellEntry(q, q.queueEvent("AnsweredByAgent"), e, nil)
 	}
@@ -255,6 +256,9 @@ func (b *book) cleared(ev *model.Event) {
 		if u.device.Kind != model.Station {
 			b.leftQueue(u, ev)
 			return
+		}
+		if u.supervised == c {
+			defer b.supervisorLeft(u, ev)
 		}
 		if u.controls(c) {
 			b.endConference(u)

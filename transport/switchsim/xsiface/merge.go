@@ -75,6 +75,10 @@ func (b *book) conferenced(u *user, ev *model.Event) {
 	if u.device.Kind != model.Station {
 		return
 	}
+	if to := b.at[ev.To]; to != nil && to.joinsAs != "" {
+		b.supervised(u, ev)
+		return
+	}
 	if ev.Cause == "singleStepConference" {
 		b.joined(u, ev)
 		return

@@ -48,6 +48,8 @@ type Options struct {
 	OneByOne bool
 	// ListsLeading has a set's list name only the channels of the first priority. What BroadWorks lists isn't known.
 	ListsLeading bool
+	// Release is the major release. Before 23 a subscription has one event package. Default 24.
+	Release int
 	// Cut says how events are cut into chunks. Default host.CutWhole.
 	Cut host.Cut
 }
@@ -60,7 +62,9 @@ func (o *Options) SetDefaults() error {
 	o.Hold, o.Cut = cmp.Or(o.Hold, 30*time.Second), cmp.Or(o.Cut, host.CutWhole)
 	o.ChannelExpires, o.SubscriptionExpires = cmp.Or(o.ChannelExpires, 86400), cmp.Or(o.SubscriptionExpires, 86400)
 	o.MaxChannels, o.MaxSubscriptions = cmp.Or(o.MaxChannels, 8), cmp.Or(o.MaxSubscriptions, 20000)
+	o.Release = cmp.Or(o.Release, 24)
 	return errors.Join(
+		model.BadIf(o.Release < 0, "xsi release is %d, want a major release such as 22", o.Release),
 		model.BadIf(o.Rate < 0, "xsi rate is %g, want 0 or more requests per second", o.Rate),
 		model.BadIf(!o.Cut.Valid(), "cut is %q, want whole or anywhere", o.Cut),
 	)

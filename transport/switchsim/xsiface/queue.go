@@ -85,11 +85,18 @@ func (b *book) sentOn(u *user, e *entry, ev *model.Event) {
 	b.tellEntry(u, u.queueEvent("Transferred"), e, func(w *writer) { redirect(w, ev.NewDestination, reason, ev.At) })
 }
 
-// leftQueue: the caller gave up.
+// leftQueue: the caller gave up, or a request released the call.
 func (b *book) leftQueue(u *user, ev *model.Event) {
 	if e := u.entry(ev.Conn.Call); e != nil {
 		u.removeEntry(e, ev.At)
-		b.tellEntry(u, u.queueEvent("Abandoned"), e, nil)
+		switch {
+		case !e.released:
+			b.tellEntry(u, u.queueEvent("Abandoned"), e, nil)
+		case u.device.Kind == model.RoutePoint:
+			b.tellEntry(u, u.queueEvent("Released"), e, func(w *writer) { w.text("releaseReason", "CallReleaseRequested") })
+		default:
+			b.tellEntry(u, u.queueEvent("Released"), e, nil)
+		}
 	}
 }
 

@@ -88,6 +88,10 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 	q.log = &host.Request{Link: x.Number, Service: q.service}
 	if rule := host.Pick(f.ruled, q.log, q.m.Now, f.rng); rule != nil {
 		f.counts.Injected++
+		if rule.Execute && serve != nil { // only the response is lost
+			f.s.Record(q.log, true)
+			f.s.Settle(q.log, serve(q))
+		}
 		return ruled(rule, r)
 	}
 	if !f.lets(r) {

@@ -1,6 +1,7 @@
 package xsiface
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -42,35 +43,31 @@ func (f *Face) awaitAction(u *user, e *entry) {
 	})
 }
 
-func (q *request) routePoint() *user {
-	if u := q.f.book.named(q.path[1]); u != nil && u.device.Kind == model.RoutePoint {
+// queue is the route point or call center that the path names, or nil.
+func (q *request) queue() *user {
+	kind := map[string]model.DeviceKind{"routepoint": model.RoutePoint, "callcenter": model.Queue}[q.path[0]]
+	if u := q.f.book.named(q.path[1]); u != nil && u.device.Kind == kind {
 		q.log.Devices = []string{u.device.ID}
 		return u
 	}
 	return nil
 }
 
-func serveRoutePointQueue(q *request) error {
-	u := q.routePoint()
+func serveQueue(q *request) error {
+	u := q.queue()
 	if u == nil {
 		return errNoUser
 	}
-	q.say("RoutePointQueue", func(w *writer) {
-		if len(u.entries) > 0 {
-			w.within("queueEntries", func() {
-				for _, e := range u.entries {
-					q.f.book.entry(w, u, e)
-				}
-			})
-		}
-	})
+	q.say(map[string]string{"routepoint": "RoutePointQueue", "callcenter": "ACDQueue"}[q.path[0]], func(w *writer) { q.f.book.everything(w, u) })
 	return nil
 }
 
-// withEntry makes a service of an action on a call that waits at a route point and is not offered.
-func withEntry(do func(q *request, u *user, e *entry, c *model.Call) error) service {
+type entryService func(q *request, u *user, e *entry, c *model.Call) error
+
+// withEntry makes a service of an action on a queued call, which may be ringing at an agent.
+func withEntry(do entryService) service {
 	return func(q *request) error {
-		u := q.routePoint()
+		u := q.queue()
 		if u == nil {
 			return errNoUser
 		}
@@ -79,11 +76,24 @@ func withEntry(do func(q *request, u *user, e *entry, c *model.Call) error) serv
 		if i < 0 || q.m.Calls.Live(u.entries[i].call) == nil {
 			return errNoCall
 		}
-		if u.entries[i].agent != nil {
-			return errWrongState
-		}
 		return do(q, u, u.entries[i], q.m.Calls.Live(u.entries[i].call))
 	}
+}
+
+// withWaitingEntry is withEntry for an action that is refused while the call rings at an agent.
+func withWaitingEntry(do entryService) service {
+	return withEntry(func(q *request, u *user, e *entry, c *model.Call) error {
+		if e.agent != nil {
+			return errWrongState
+		}
+		return do(q, u, e, c)
+	})
+}
+
+func serveReleaseEntry(q *request, u *user, e *entry, c *model.Call) error {
+	e.released = true
+	q.m.Calls.ClearAll(c, u.device.ID, "normalClearing")
+	return nil
 }
 
 func serveDistribute(q *request, u *user, e *entry, c *model.Call) error {
@@ -100,13 +110,29 @@ func serveDistribute(q *request, u *user, e *entry, c *model.Call) error {
 	return nil
 }
 
-func serveRouteTransfer(q *request, u *user, _ *entry, c *model.Call) error {
+func serveRouteTransfer(q *request, u *user, e *entry, c *model.Call) error {
 	n, err := q.document("RoutePointBlindTransfer")
 	if err != nil {
 		return err
 	}
-	if q.m.Phones.Deflect(c, u.device.ID, q.f.book.dialled(n.Value("address")), model.Data{}) != nil {
+	return q.transferEntry(u, e, c, n.Value("address"))
+}
+
+func serveQueueTransfer(q *request, u *user, e *entry, c *model.Call) error {
+	if !q.query.Has("phoneno") {
+		return q.bad("BlindTransfer at a call center needs phoneno", "The number is missing.")
+	}
+	return q.transferEntry(u, e, c, q.query.Get("phoneno"))
+}
+
+// transferEntry sends a queued call on, and takes it from an agent at whom it rings.
+func (q *request) transferEntry(u *user, e *entry, c *model.Call, address string) error {
+	from, to := cmp.Or(e.agent, u), q.f.book.dialled(address)
+	if q.m.Phones.Deflect(c, from.device.ID, to, model.Data{}) != nil {
 		return forbidden("The address can't be dialled.")
+	}
+	if from != u {
+		q.f.book.sentOn(u, e, &model.Event{At: q.m.Now, NewDestination: to})
 	}
 	return nil
 }
@@ -170,22 +196,6 @@ func (b *book) pressed(ev *model.Event) {
 			}
 		}
 	}
-}
-
-// serveListen takes a supervisor into an agent's active call.
-func serveListen(q *request, u *user) error {
-	agent := q.f.book.dialled(q.query.Get("address"))
-	c := q.m.Calls.Active(agent)
-	if c == nil || c.State(agent) != model.Connected || q.m.Phones.Join(c, agent, u.device.ID, model.Data{}) != nil {
-		return forbidden("There is no call to join.")
-	}
-	q.f.s.Tell()
-	h := u.in(c.ID)[0]
-	q.say("CallStartInfo", func(w *writer) {
-		w.text("callId", h.id)
-		w.text("externalTrackingId", h.tracking)
-	})
-	return nil
 }
 
 // serveHotelingGuest associates a user with a host's phone, which takes one guest.

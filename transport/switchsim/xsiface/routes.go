@@ -44,13 +44,16 @@ var routes = []struct {
 
 	{actions, "PUT", "user/*/services/HotelingGuest", "", withUser(serveHotelingGuest)},
 
-	{actions, "GET", "routepoint/*/calls", "routepointcalls", serveRoutePointQueue},
-	{actions, "PUT", "routepoint/*/calls/*/Distribute", "", withEntry(serveDistribute)},
+	{actions, "GET", "routepoint/*/calls", "routepointcalls", serveQueue},
+	{actions, "PUT", "routepoint/*/calls/*/Distribute", "", withWaitingEntry(serveDistribute)},
 	{actions, "PUT", "routepoint/*/calls/*/BlindTransfer", "", withEntry(serveRouteTransfer)},
-	{actions, "PUT", "routepoint/*/calls/*/Fail", "", withEntry(serveFail)},
-	{actions, "PUT", "routepoint/*/calls/*/PlayBusy|PlayMusicOnHold|PlayRingback|PlaySilence|PlayTreatment", "", withEntry(servePlay)},
+	{actions, "PUT", "routepoint/*/calls/*/Fail", "", withWaitingEntry(serveFail)},
+	{actions, "PUT", "routepoint/*/calls/*/PlayBusy|PlayMusicOnHold|PlayRingback|PlaySilence|PlayTreatment", "", withWaitingEntry(servePlay)},
+	{actions, "DELETE", "routepoint|callcenter/*/calls/*", "release", withEntry(serveReleaseEntry)},
+	{actions, "GET", "callcenter/*/calls", "callcentercalls", serveQueue},
+	{actions, "PUT", "callcenter/*/calls/*/BlindTransfer", "", withEntry(serveQueueTransfer)},
 
-	{actions, "POST", "user/*/calls/SilentMonitor|DirectedCallPickupBargeIn", "", withUser(serveListen)},
+	{actions, "POST", "user/*/calls/SilentMonitor|DirectedCallPickupBargeIn|CoachAgent", "", withUser(serveListen)},
 	{actions, "POST", "user/*/calls/Conference", "", serveConfer},
 	{actions, "GET", "user/*/calls/Conference", "conference", withConference(serveConference)},
 	{actions, "DELETE", "user/*/calls/Conference", "endconference", withConference(serveEndConference)},
@@ -74,7 +77,7 @@ var routes = []struct {
 	{actions, "PUT", "user/*/calls/*/BlindTransfer|MuteTransfer", "", withCall(serveBlindTransfer)},
 	{actions, "PUT", "user/*/calls/*/TransmitDTMF", "", withCall(serveDTMF)},
 	{actions, "PUT", "user/*/calls/*/Record|PauseRecording|ResumeRecording|StopRecording", "", withCall(serveRecording)},
-	{actions, "PUT", "user/*/calls/*/VmTransfer|Park|GroupCallPark|CoachAgent", "", serveNotSimulated},
+	{actions, "PUT", "user/*/calls/*/VmTransfer|Park|GroupCallPark", "", serveNotSimulated},
 }
 
 const features = "DoNotDisturb|CallForwardingAlways|CallForwardingBusy|CallForwardingNoAnswer"

@@ -120,6 +120,9 @@ func serveSubscribe(q *request) error {
 	if e := n.Value("event"); e != "" {
 		s.packages = []string{e}
 	} else if list := n.Get("eventPackageList"); list != nil {
+		if q.f.opt.Release < 23 {
+			return badRequest("The element eventPackageList is not known.")
+		}
 		for _, e := range list.Children {
 			s.packages = append(s.packages, e.Value())
 		}

@@ -47,6 +47,7 @@ const (
 	basicCallEvents = `CallOriginatingEvent CallOriginatedEvent CallCollectingEvent CallReceivedEvent CallAnsweredEvent
 		CallReleasedEvent CallReleasingEvent CallSubscriptionEvent CallSubscriptionResyncEvent HookStatusEvent `
 	standardCallEvents = basicCallEvents + `CallHeldEvent CallRetrievedEvent CallTransferredEvent CallForwardedEvent CallUpdatedEvent
+		CallBargedInEvent CallMonitoredEvent
 		CallRecordingStartingEvent CallRecordingStartedEvent CallRecordingPausedEvent CallRecordingResumedEvent CallRecordingStoppedEvent
 		ConferenceStartedEvent ConferenceHeldEvent ConferenceRetrievedEvent ConferenceUpdatedEvent ConferenceReleasedEvent
 		ConferenceMutedEvent ConferenceUnmutedEvent `

@@ -10,8 +10,10 @@ import (
 
 // A user is a device as BroadWorks sees it: a user, or the virtual user that is a queue or a route point.
 type user struct {
-	host       *user  // at whose phone it is a hoteling guest
-	code       string // why its agent is unavailable
+	host       *user        // at whose phone it is a hoteling guest
+	joinsAs    string       // conferenceType of its pending request to supervise
+	supervised model.CallID // the last call that it has joined as a supervisor
+	code       string       // why its agent is unavailable
 	device     *model.Device
 	server     int // of the application servers, from 0
 	halves     []*half
@@ -86,6 +88,7 @@ type conference struct {
 	call  model.CallID
 	state string
 	muted bool
+	kind  string // conferenceType of a supervisor's conference
 }
 
 // An entry is a call in a queue or at a route point.
@@ -98,6 +101,8 @@ type entry struct {
 	bounced      bool
 	agent        *user // to whom it is offered
 	agentCall    string
+	answered     bool // by that agent
+	released     bool // by a request
 
 	// At a route point.
 	playing    *treatment

@@ -183,6 +183,7 @@ func (x *users) calls(w *writer, u *user, halves []*half) {
 func conferenceOf(w *writer, u *user) {
 	w.text("state", u.conference.state)
 	w.flag("muted", u.conference.muted)
+	w.text("conferenceType", u.conference.kind)
 	if halves := u.in(u.conference.call); len(halves) > 0 {
 		w.within("conferenceParticipantList", func() {
 			for _, h := range halves {
@@ -210,7 +211,7 @@ func (x *users) entry(w *writer, u *user, e *entry) {
 			w.text("acdPriority", "0-Highest")
 			w.moment("addTimeInPriorityBucket", e.added)
 		}
-		if e.agent != nil {
+		if e.answered { // an offer leaves no trace in the entry (§4.7.2.2)
 			w.text("answeringUserId", x.id(e.agent.device.ID))
 			w.text("answeringCallId", e.agentCall)
 		}

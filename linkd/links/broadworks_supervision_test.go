@@ -1,0 +1,103 @@
+package links
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/switchsim"
+)
+
+// eventsOf lists the events of a call since the last records were read.
+func (r *router) eventsOf(call uint64) string {
+	var all []string
+	for _, rec := range r.news() {
+		if k := rec.GetCall(); k.GetCall() == call && k.Type != fsmpb.EventType_CALL_INFORMATION {
+			all = append(all, k.Type.String()+" "+k.Device)
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+// Xsi §4.7.1.1.14 and §3.5.4.32: the agent's call keeps its ID and its parties, whoever reports first.
+func TestBroadWorksSupervisorJoinsAndLeaves(t *testing.T) {
+	for _, c := range []struct {
+		customer, mode       string
+		agentFirst, renumber float64
+		leaves               string
+	}{
+		{"+19005550001", "active", 0, 0, "request"}, {"+19005550001", "silent", 100, 0, "request"},
+		{"+19005550001", "silent", 0, 100, "phone"}, {"+19005550001", "active", 100, 100, "request"},
+		{"+19005550001", "active", 0, 100, "after failover"},
+		{"1905", "active", 0, 0, "phone"}, {"1905", "silent", 100, 100, "request"},
+		{"+19005550001", "active", 0, 0, "unmonitored"}, {"+19005550001", "active", 0, 100, "unmonitored"},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			onSwitch(t, "broadworks", func(t *testing.T, r *router) {
+				r.fault(switchsim.Fault{Kind: "farfirst", Percent: c.agentFirst})
+				r.fault(switchsim.Fault{Kind: "renumber", Percent: c.renumber})
+				if c.leaves == "unmonitored" {
+					r.unmonitor("1901")
+				}
+				both, all := "+19005550001 connected, 1900 connected", "+19005550001 connected, 1900 connected, 1901 connected"
+				if c.customer == "1905" {
+					both, all = "1900 connected, 1905 connected", "1900 connected, 1901 connected, 1905 connected"
+					r.do(switchsim.Move{Action: "dial", Device: c.customer, To: "1900"})
+				} else {
+					r.do(switchsim.Move{Action: "inbound", Device: c.customer, To: "1900"})
+				}
+				r.do(switchsim.Move{Action: "answer", Device: "1900"})
+				time.Sleep(time.Second)
+				call := r.callAt("1900", "connected")
+				r.news()
+				done := r.asks("", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, First: &fsmpb.Conn{Call: call, Device: "1900"}, Destination: "1901", Option: c.mode})
+				time.Sleep(40 * time.Second) // beyond an audit
+				if r.want(call, all); done.Connection.Call != call || r.state().CallCount() != 1 {
+					t.Errorf("the response names call %d, want %d; %d calls", done.Connection.Call, call, r.state().CallCount())
+				}
+				if c.leaves == "after failover" {
+					r.failover("n1", "n2")
+				}
+				if c.leaves == "phone" {
+					r.do(switchsim.Move{Action: "clear", Device: "1901"})
+				} else {
+					r.asks("", &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Call: call, Device: "1901"}})
+				}
+				time.Sleep(40 * time.Second)
+				r.want(call, both)
+				if got, want := r.eventsOf(call), "CONFERENCED 1900, CONNECTION_CLEARED 1901"; got != want {
+					t.Errorf("events: %s\nwant:   %s", got, want)
+				}
+				if k, _ := r.state().Call(call); k.GetCalling().GetId() != c.customer || k.Called.GetId() != "1900" || len(r.sim.Truth().Calls) != 1 {
+					t.Errorf("call from %v to %v; the switch has %v", k.GetCalling(), k.GetCalled(), r.sim.Truth().Calls)
+				}
+				if n := r.state().Counters(); n.Unsynced != 0 {
+					t.Errorf("%d corrections", n.Unsynced)
+				}
+				r.do(switchsim.Move{Action: "clear", Device: c.customer})
+				time.Sleep(time.Second)
+				r.want(call, "")
+			})
+		})
+	}
+}
+
+// A supervisor that BroadWorks does not let leave stays: every other request would release a party.
+func TestBroadWorksSupervisorNeverReleasesAParty(t *testing.T) {
+	onSwitch(t, "broadworks", func(t *testing.T, r *router) {
+		r.do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1900"})
+		r.do(switchsim.Move{Action: "answer", Device: "1900"})
+		time.Sleep(time.Second)
+		call := r.callAt("1900", "connected")
+		r.asks("", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, First: &fsmpb.Conn{Call: call, Device: "1900"}, Destination: "1901"})
+		time.Sleep(time.Second)
+		r.fault(switchsim.Fault{Kind: "answer", Services: []string{"ConsultTransfer"}, HTTPStatus: 403})
+		r.asks("noConnectionToClear", &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Call: call, Device: "1901"}})
+		r.sent(map[string]int{"endconference": 0, "release": 0})
+		r.asks("", &fsmpb.Request{Service: fsmpb.Service_CLEAR_CALL, First: &fsmpb.Conn{Call: call}})
+		time.Sleep(time.Second)
+		r.want(call, "")
+	})
+}
