@@ -28,7 +28,25 @@ func (s *scene) agent(k *fsmpb.AgentChange) {
 	if !s.wants.current {
 		s.wants.replayed[k.Device] = true
 	}
+	if a := s.remainingGroup(k); a != nil {
+		k, state = &fsmpb.AgentChange{Device: k.Device, AgentId: a.AgentId, Pending: a.Pending, Reason: a.Reason}, stateOf(a)
+	}
 	s.agentState(k, state)
+}
+
+// remainingGroup is an agent's entry for another group, if k logs the agent off from one group
+// only. The protocol has one state per agent, which is then not LOGOUT.
+func (s *scene) remainingGroup(k *fsmpb.AgentChange) *fsmpb.Agent {
+	if k.Type != fsmpb.EventType_AGENT_LOGGED_OFF || k.Group == "" {
+		return nil
+	}
+	d, _ := s.c.View().Device(s.c.o.Switch, k.Device)
+	for _, a := range d.GetAgents() {
+		if a.LoggedOn && a.AgentId == k.AgentId && a.Group != "" && a.Group != k.Group {
+			return a
+		}
+	}
+	return nil
 }
 
 // agentsAt reports the agents that are logged on at a device, to a session that has just opened.
