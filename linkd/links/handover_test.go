@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/placement"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -160,4 +161,32 @@ func (r *rig) done(ids []uint64) {
 	if asked, did := r.asked("SetDoNotDisturb"); asked != len(ids) || did != asked {
 		r.t.Errorf("the switch was asked %d times, and did it %d times; there were %d requests", asked, did, len(ids))
 	}
+}
+
+// A leader gets the switch's only monitors, and loses leadership before its claim.
+func TestMonitorsOfAnUnclaimedLinkAreReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *switchsim.Options) { o.CSTA.MaxDeviceMonitors = 1 }, "a", "b", "c")
+		defer r.close()
+		a, b := r.nodes["a"], r.nodes["b"]
+		r.begin("a")
+		time.Sleep(time.Second)
+		b.links.released.add(&placement.Release{Switch: "sw", All: true})
+		time.Sleep(time.Second)
+		a.Mute(true) // its end is not known, so the next leader starts its monitors first
+		a.net.Kill("node:a")
+		a.resign()
+		a.stop()
+		epoch := r.epoch()
+		b.lead()
+		time.Sleep(handoverWait / 2)
+		b.resign()
+		if r.epoch() != epoch {
+			t.Fatal("the link was claimed")
+		}
+		r.nodes["c"].lead()
+		r.await(10*time.Second, "all monitors on the next leader's link", func(v *fsm.State) bool {
+			return r.nodes["c"].link("l1").Monitors == len(r.sim.Truth().Devices)
+		})
+	})
 }

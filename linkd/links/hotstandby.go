@@ -75,10 +75,15 @@ func (a *activeLink) standByAgain() bool {
 		return false
 	}
 	h.work.Wait()
+	a.runPosted()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.conn != a.conn || a.conn.Err() != nil {
+	if l.conn != a.conn || a.conn.Err() != nil || a.monitors.underWay > 0 {
 		return false
+	}
+	for device := range a.monitors.jobs { // started for the claim; the standby must be able to release them
+		h.setUp(h.jobs.of(device), a.conn.Watches(device))
+		h.lookAgain(time.Now())
 	}
 	a.conn.Resume() // it was halted when leadership ended
 	l.standby, l.driven = h, false
