@@ -220,7 +220,10 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 		return -1
 	}
 	passedOn := state.IsDevice(e.LastRedirection) && wasInCall(c, e.LastRedirection.Id)
+	beyondNetwork := x.GetState() == fsmpb.ConnectionState_CONNECTED && !c.Answered && e.Type == fsmpb.EventType_DELIVERED
 	switch {
+	case beyondNetwork && sure && src.TracksGaps() && !src.Watched(src.Switch, dev):
+		return 1
 	case x != nil && x.State != fsmpb.ConnectionState_ALERTING && x.State != fsmpb.ConnectionState_QUEUED_STATE:
 		return -1
 	case (x != nil || passedOn) && sure:

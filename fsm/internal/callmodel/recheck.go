@@ -139,7 +139,7 @@ func (r *resync) lastingDifferences(list []*fsmpb.SnapshotCall) (own, others boo
 // gap, its last events may be about to come under an ID that is not known yet. The call stays
 // unidentified for them; if none comes, the device has a gap after all.
 func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
-	if d := r.current(); !r.StillVerified(d) || d.EventsLost || r.Relayed(r.Switch) || !isUnidentified(r.Source, c) {
+	if d := r.current(); !r.StillVerified(d) || d.EventsLost || !isUnidentified(r.Source, c) {
 		return true
 	}
 	x := state.ConnOf(c, r.device)

@@ -213,6 +213,22 @@ func TestSnapshotOvertakesTheEndOfACallWithoutAnID(t *testing.T) {
 	r.want("100: messagesLost")
 }
 
+func TestLaggingEventsFindTheirCallAfterASnapshotWithoutIt(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting linkage=L\n100: Established x/100 local=connected linkage=L")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+	r.Seen()
+	r.Snapshot("100", r.Ordinal).Copies("100: Held y/100 local=hold linkage=L")
+	r.want("100: held 1/100")
+}
+
+func TestOutboundCallRingsUnderAnotherIDAfterAGap(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Originated x/100 calling=100 called=+1\n100: NetworkReached x/+1 calling=100 called=+1")
+	r.reclaim(nil).Say("100: Delivered y/+1 calling=100 called=+1")
+	r.WantCalls("1 100=connected +1=alerting")
+}
+
 func TestExitFromALaterCallConfirmsNoOldID(t *testing.T) {
 	r := newGapRig(t, `300: Queued x/300 calling=+1 called=300 local=queued
 		300: Diverted x/300 local=null
