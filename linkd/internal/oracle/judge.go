@@ -80,7 +80,11 @@ type monitor struct {
 	received []receipt
 }
 
-type lifetime struct{ from, to time.Time }
+// lifetime is the last stay of a device in a call.
+type lifetime struct {
+	from, to time.Time
+	returned bool // after an earlier stay, whose end a client may receive late
+}
 
 // NewJudge returns a Judge for a client that monitors devices without calls.
 func NewJudge(devices []string, f Fidelity) *Judge {
@@ -143,7 +147,7 @@ func (m *monitor) send(e *message) {
 	}
 	for call := range m.truth.began {
 		if !slices.Contains(before, call) {
-			m.lives[call] = &lifetime{from: e.at}
+			m.lives[call] = &lifetime{from: e.at, returned: m.lives[call] != nil}
 		}
 		m.lives[call].to = time.Time{}
 	}

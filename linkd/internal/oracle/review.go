@@ -180,7 +180,7 @@ func (r *review) clearsLiveCall(e *message) bool {
 		return false
 	}
 	life, began := r.lives[r.paired[e.call]], r.view.began[e.call]
-	return life != nil && !life.from.After(began) && (life.to.IsZero() || life.to.After(e.at))
+	return life != nil && !life.returned && !life.from.After(began) && (life.to.IsZero() || life.to.After(e.at))
 }
 
 // partiesReplaced reports whether a call was transferred, or lost a party after a conference. If a gap

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -28,7 +29,8 @@ const (
 	hold      = "hold"
 	queued    = "queued"
 	fail      = "fail"
-	reached   = "reached" // connected at the network interface, beyond which Delivered is optional
+	reached   = "reached"  // connected at the network interface, beyond which Delivered is optional
+	unstated  = "unstated" // a merger brought the device in, and gave no state; connected unless Delivered follows
 )
 
 // transitions are the states of its subject connection in which an event may occur, and the state
@@ -80,6 +82,9 @@ func (v *view) apply(m *message) (illegal string) {
 func (v *view) change(m *message) (illegal string) {
 	t, subject := transitions[m.name], connection{m.call, m.subject}
 	was, known := v.connections[subject]
+	if was == unstated {
+		was = valueIf(m.name != "Delivered", connected)
+	}
 	switch inCall := v.own(m.call) != null; {
 	case !inCall && t.to == null:
 		return valueIf(v.cleared[m.call], "the call had ended") // the end of a call never seen may pass
@@ -130,7 +135,7 @@ func (v *view) merge(m *message) (illegal string) {
 		return ""
 	}
 	v.leave(into)
-	v.join(into, cmp.Or(m.local, was, connected), m.at)
+	v.join(into, cmp.Or(m.local, was, unstated), m.at)
 	return valueIf(was == null && m.merger.joins != v.device, "the device is in none of the old calls")
 }
 
@@ -166,7 +171,7 @@ func describe(views []*view) (all []string) {
 	calls := map[string][]string{}
 	for _, v := range views {
 		for call := range v.began {
-			calls[call] = append(calls[call], v.device+" "+v.own(call))
+			calls[call] = append(calls[call], v.device+" "+strings.Replace(v.own(call), unstated, connected, 1))
 		}
 		for setting, value := range v.settings {
 			all = append(all, fmt.Sprint(v.device, " ", setting, " ", value))

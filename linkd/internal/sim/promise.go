@@ -55,6 +55,8 @@ func (e Episode) replay() time.Duration {
 		switch f.Kind {
 		case SlowDisk:
 			d += 2 * diskDelay(f.Variant)
+		case Silence, OneWay, Partial: // a node may still receive entries, and deliver them
+			d += time.Duration(f.For) * time.Millisecond
 		case Latency:
 			d += kinds[f.Kind].gap / 2
 		}
