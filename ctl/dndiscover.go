@@ -26,6 +26,7 @@ func dnDiscoverCommand() *cli.Command {
 		ArgsUsage: "[FILE]",
 		Description: "Logs in to the Manager Interface itself, and needs no cluster. A numeric extension with a hint is a station,\n" +
 			"and its endpoints are aliases. So is an endpoint with a numeric name. A queue is an ACD device.\n" +
+			"If tenants have the same extensions, select one tenant's contexts with --context.\n" +
 			"Review the file, because a trunk may have a numeric name, and then run linkctl dn import.\n\n" +
 			examples("linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv"),
 		Flags: []cli.Flag{
@@ -33,6 +34,7 @@ func dnDiscoverCommand() *cli.Command {
 			&cli.StringFlag{Name: "ami", Usage: "`ADDRESS` of the Manager Interface"},
 			&cli.StringFlag{Name: "user", Usage: "user of manager.conf"},
 			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret"},
+			&cli.StringSliceFlag{Name: "context", Usage: "only the tenant whose hints are in these dialplan `CONTEXTS`, separated by commas"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "ami-tls", Usage: "connect with TLS"},
 			&cli.StringFlag{Name: "ami-ca-file", Usage: "`FILE` with the authorities for --ami-tls, instead of the system's"},
 		},
@@ -55,6 +57,9 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	rows, err := c.asteriskLists(ctx)
 	if err != nil {
 		return fmt.Errorf("read the lists of Asterisk at %s: %w", c.String("ami"), err)
+	}
+	if rows, err = ofTenant(rows, c.StringSlice("context")); err != nil {
+		return err
 	}
 	table := discovered(c.String("switch"), rows)
 	write := func(w io.Writer) error { return csv.NewWriter(w).WriteAll(table) }
@@ -112,27 +117,37 @@ func (c *cmd) asteriskLists(ctx context.Context) (rows []*ami.Message, err error
 	return rows, nil
 }
 
+func isExtension(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+
+// asteriskEndpoint returns the endpoint in a device name such as PJSIP/1001; empty if it has none.
+func asteriskEndpoint(device string) string {
+	if tech, name, _ := strings.Cut(strings.TrimSpace(device), "/"); slices.Contains([]string{"PJSIP", "SIP", "IAX2"}, strings.ToUpper(tech)) {
+		return name
+	}
+	return ""
+}
+
+// hintedEndpoints returns the endpoints of a row that is the hint of a numeric extension.
+func hintedEndpoints(m *ami.Message) []string {
+	if m.Event() != "ExtensionStatus" || !isExtension(m.Get("Exten")) {
+		return nil
+	}
+	devices, _, _ := strings.Cut(m.Get("Hint"), ",")
+	return slices.DeleteFunc(each(strings.Split(devices, "&"), asteriskEndpoint), func(name string) bool { return name == "" })
+}
+
 // discovered makes the CSV table of the rows, in which hints come first. An endpoint belongs to the
 // first DN that names it, and a hint for another DN's endpoint is only a lamp.
 func discovered(sw string, rows []*ami.Message) [][]string {
-	numeric := func(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
-	endpoint := func(device string) string {
-		if tech, name, _ := strings.Cut(strings.TrimSpace(device), "/"); slices.Contains([]string{"PJSIP", "SIP", "IAX2"}, strings.ToUpper(tech)) {
-			return name
-		}
-		return ""
-	}
 	kinds, aliases, taken := map[string]string{}, map[string][]string{}, map[string]bool{}
 	for _, ownName := range []bool{true, false} {
 		for _, m := range rows {
-			dn := m.Get("Exten")
-			devices, _, _ := strings.Cut(m.Get("Hint"), ",")
-			names := each(strings.Split(devices, "&"), endpoint)
-			if m.Event() != "ExtensionStatus" || !numeric(dn) || slices.Contains(names, dn) != ownName {
+			dn, names := m.Get("Exten"), hintedEndpoints(m)
+			if slices.Contains(names, dn) != ownName {
 				continue
 			}
 			for _, name := range names {
-				if name != "" && !taken[name] {
+				if !taken[name] {
 					if kinds[dn], taken[name], taken[dn] = "station", true, true; name != dn {
 						aliases[dn] = append(aliases[dn], name)
 					}
@@ -141,8 +156,8 @@ func discovered(sw string, rows []*ami.Message) [][]string {
 		}
 	}
 	for _, m := range rows {
-		switch name, queue := endpoint(m.Get("Device")), m.Get("Queue"); {
-		case m.Event() == "DeviceStateChange" && numeric(name) && !taken[name]:
+		switch name, queue := asteriskEndpoint(m.Get("Device")), m.Get("Queue"); {
+		case m.Event() == "DeviceStateChange" && isExtension(name) && !taken[name]:
 			kinds[name] = "station"
 		case m.Event() == "QueueParams" && kinds[queue] == "":
 			kinds[queue] = "acd"
