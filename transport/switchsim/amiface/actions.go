@@ -91,7 +91,14 @@ var actions = map[string]func(b *book, q map[string]string) error{
 			return nil
 		})
 	},
-	"QueueAdd":    func(b *book, q map[string]string) error { return b.agent(q, "loggedOn") },
+	"QueueAdd": func(b *book, q map[string]string) error {
+		b.addsReady = q["Paused"] != "true"
+		if err := b.agent(q, "loggedOn"); err != nil || q["Paused"] == "true" {
+			b.addsReady = false
+			return err
+		}
+		return b.agent(q, "ready")
+	},
 	"QueueRemove": func(b *book, q map[string]string) error { return b.agent(q, "loggedOff") },
 	"QueuePause": func(b *book, q map[string]string) error {
 		if q["Paused"] == "true" {

@@ -12,17 +12,18 @@ import (
 
 // A book keeps the channels that the calls of the model are. It goes by the events alone: the model may be further on already.
 type book struct {
-	f        *Face
-	m        *model.Model
-	calls    map[model.CallID]*call
-	last     int               // channel
-	bridges  int               // made so far
-	tracking map[string]string // Uniqueid → the call that it was in
-	versions map[string]uint64 // of agents' states, by device
-	ids      []string          // that clients gave for calls that are about to be made
-	late     []func()          // Hangup events that wait for the end of the batch
-	visits   int               // to route points so far
-	spy      string            // the channel ID of the supervisor who is about to listen
+	f         *Face
+	m         *model.Model
+	calls     map[model.CallID]*call
+	last      int               // channel
+	bridges   int               // made so far
+	tracking  map[string]string // Uniqueid → the call that it was in
+	versions  map[string]uint64 // of agents' states, by device
+	ids       []string          // that clients gave for calls that are about to be made
+	late      []func()          // Hangup events that wait for the end of the batch
+	visits    int               // to route points so far
+	spy       string            // the channel ID of the supervisor who is about to listen
+	addsReady bool              // the next member is added by a QueueAdd without Paused
 }
 
 // call is a call with its channels.

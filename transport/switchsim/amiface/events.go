@@ -39,6 +39,9 @@ func (b *book) hear(ev *model.Event) {
 		name := "QueueMemberPause"
 		if ev.Kind == model.EvAgentLoggedOn {
 			name, g.State = "QueueMemberAdded", model.AgentNotReady
+			if b.addsReady {
+				g.State, b.addsReady = model.AgentReady, false
+			}
 		}
 		b.f.tell(name, b.member(&model.Agent{ID: ev.AgentID}, ev.Device, g)...)
 	}
