@@ -240,6 +240,51 @@ func TestRealAsteriskControl(t *testing.T) {
 		d.next("<ConnectionClearedEvent", connection("droppedConnection", call, "1004"))
 		hears(t, "the agent", agent, map[float64]bool{callerTone: false, thirdTone: true})
 	})
+	for _, x := range []struct{ request, element, device string }{
+		{"ClearCall", "callToBeCleared", "1005"}, {"ClearConnection", "connectionToBeCleared", "1004"},
+	} {
+		run(x.request+" of a consultation", func(t *testing.T) {
+			call := talk()
+			second := consult(call)
+			d.do(x.request, connection(x.element, second, x.device))
+			d.next("<RetrievedEvent", connection("retrievedConnection", call, "1004"))
+			d.next("<ConnectionClearedEvent", connection("droppedConnection", second, "1005"))
+			hears(t, "the agent", agent, map[float64]bool{callerTone: true, thirdTone: false})
+		})
+	}
+	for name, alternates := range map[string]bool{"held": false, "alternated": true} {
+		run("ClearCall of the "+name+" customer", func(t *testing.T) {
+			call := talk()
+			second := consult(call)
+			if alternates {
+				d.do("AlternateCall", both(second, call))
+			}
+			d.do("ClearCall", connection("callToBeCleared", call, "1004"))
+			d.next("<ConnectionClearedEvent", connection("droppedConnection", call, "1004"))
+			hears(t, "the agent", agent, map[float64]bool{callerTone: false, thirdTone: true})
+		})
+	}
+	run("data of a consultation and a parked call", func(t *testing.T) {
+		call := talk()
+		d.do("AssociateData", connection("existingCall", call, "1004")+"<correlatorData><string>CAFE</string></correlatorData>"+private("variable", ` name="TICKET"`, "FIRST"))
+		second := first(d.do("ConsultationCall", connection("existingCall", call, "1004")+"<consultedDevice>1005</consultedDevice>"+
+			private("variable", ` name="TICKET"`, "SECOND")), "callID")
+		third.Rings().Take()
+		d.next("<EstablishedEvent", connection("establishedConnection", second, "1005"), `name="TICKET">SECOND<`)
+		d.do("ReconnectCall", both(second, call))
+		hears(t, "the agent", agent, map[float64]bool{callerTone: true, thirdTone: false})
+		d.do("SingleStepTransferCall", connection("activeCall", call, "1004")+"<transferredTo>700</transferredTo>")
+		d.next("<TransferedEvent", `name="TICKET">FIRST<`)
+		time.Sleep(time.Second)
+		third.Call("701")
+		d.next("<EstablishedEvent", "<answeringDevice>1005", "CAFE", `name="TICKET">FIRST<`)
+	})
+	run("barge-in to a conference", func(t *testing.T) {
+		call := talk()
+		d.do("ConferenceCall", both(consult(call), call))
+		d.refused("requestIncompatibleWithConnection", "SingleStepConferenceCall",
+			connection("activeCall", call, "1004")+"<deviceToJoin>1006</deviceToJoin><participationType>active</participationType>")
+	})
 	run("recording", func(t *testing.T) {
 		at := connection("connection", talk(), "1004")
 		name := first(d.do("RecordMessage", strings.ReplaceAll(at, "connection>", "callToBeRecorded>")), "resultingMessage")
@@ -305,6 +350,14 @@ func TestRealAsteriskControl(t *testing.T) {
 		d.refused("invalidAgentIdentifier", "SetAgentState", state("1007", "loggedOn", alice))
 		d.do("SetAgentState", state("1006", "notReady", private("reason", "", "lunch")))
 		d.next("<AgentNotReadyEvent", "<agentID>alice", ">lunch</reason>")
+		d.do("SetAgentState", state("1006", "loggedOn", "<group>7002</group>"))
+		d.do("SetAgentState", state("1006", "loggedOff", "<group>7001</group>"))
+		time.Sleep(300 * time.Millisecond)
+		if response := d.do("GetAgentState", "<device>1006</device>"); !strings.Contains(response, "agentNotReady") {
+			t.Errorf("in its second queue: %s", response)
+		}
+		d.do("SetAgentState", state("1006", "loggedOn", alice))
+		d.do("SetAgentState", state("1006", "loggedOff", "<group>7002</group>"))
 		d.do("SetAgentState", state("1006", "workingAfterCall", ""))
 		d.next("<AgentWorkingAfterCallEvent", "<agentID>alice")
 		d.do("SetAgentState", state("1006", "loggedOff", alice))

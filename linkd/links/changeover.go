@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/links/driver"
 )
 
 // changeoverGap is how often the links beside the driven one are looked at.
@@ -90,7 +92,7 @@ func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link,
 			}
 		case l.priority() > c.Priority:
 			open[l.name] = true
-			if aligned && back == nil && time.Since(since) >= c.settings.FailbackAfter {
+			if aligned && back == nil && time.Since(since) >= c.settings.FailbackAfter && !l.leadsElsewhere() {
 				back = l
 			}
 		case spares == 0:
@@ -113,6 +115,12 @@ func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link,
 		return back, fmt.Sprintf("its higher priority has worked for %v", c.settings.FailbackAfter)
 	}
 	return nil, ""
+}
+
+// leadsElsewhere reports whether a link's server is not that of another link. A failback to it would
+// clear all calls.
+func (l *link) leadsElsewhere() bool {
+	return strings.HasPrefix(l.status().LastError, driver.DifferentServers)
 }
 
 var errNewTLS = errors.New("its TLS settings have changed")

@@ -31,6 +31,21 @@ func (s driverState) DN(name string) string { return s.device(name).GetId() }
 // Routes is for driver.Routes.
 func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
+// KeepsNotes implements driver.Notebook.
+func (s driverState) KeepsNotes() bool { return s.view().Level() >= fsm.LevelNotes }
+
+// Note implements driver.Notebook.
+func (s driverState) Note(key string) string { return string(s.view().Note(s.sw, key)) }
+
+// Notes implements driver.Notebook.
+func (s driverState) Notes() map[string]string {
+	notes := make(map[string]string)
+	for n := range s.view().Notes(s.sw) {
+		notes[n.Key] = string(n.Value)
+	}
+	return notes
+}
+
 // Wanted implements driver.State.
 func (s driverState) Wanted(device string) bool {
 	v := s.view()

@@ -81,6 +81,7 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
+	own.Siblings = l.siblingConns
 	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)
@@ -105,6 +106,18 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 		return nil, fmt.Errorf("%w: %w", errNotReached, err)
 	}
 	return conn, err
+}
+
+// siblingConns returns the open connections of the switch's other links.
+func (l *link) siblingConns() (conns []driver.Conn) {
+	for _, o := range l.m.all() {
+		o.mu.Lock()
+		if o != l && o.conn != nil && l.sibling(o.name) {
+			conns = append(conns, o.conn)
+		}
+		o.mu.Unlock()
+	}
+	return conns
 }
 
 // dial connects to a switch. The connection ends with a reset, however this process

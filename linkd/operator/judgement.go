@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
@@ -255,12 +256,22 @@ func (j *judgement) switches() {
 		default:
 			j.say("", SwitchOutOfService.Finding(Unhealthy, s.Name, j.backToLinks(s.Name), "switch %s is %s%s", s.Name, status, because(s.Reason)))
 		}
+		if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && leadsElsewhere(l) }); i >= 0 {
+			j.say("", ServersDiffer.Finding(Degraded, s.Name, "configure each server as its own switch",
+				"switch %s has %s; a change between them clears all calls", s.Name, j.Links[i].LastError))
+		}
 		if len(s.Unheard) > 0 {
 			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl dn show "+s.Unheard[0], "switch %s doesn't report on %s: nobody knows what became of calls there", s.Name, strings.Join(s.Unheard, ", ")))
-		} else if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && l.State == "active" && l.LastError != "" }); i >= 0 {
+		} else if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool {
+			return l.Switch == s.Name && l.State == "active" && l.LastError != "" && !leadsElsewhere(l)
+		}); i >= 0 {
 			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl links restart "+j.Links[i].Name, "switch %s doesn't report all%s", s.Name, because(j.Links[i].LastError)))
 		}
 	}
+}
+
+func leadsElsewhere(l *apipb.LinkInfo) bool {
+	return strings.HasPrefix(l.LastError, driver.DifferentServers)
 }
 
 // backToLinks is what helps a switch that nobody drives.

@@ -133,6 +133,8 @@ func TestJudgement(t *testing.T) {
 		"hashes of different entries":  {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].HashIndex = "0000", 9 }, "ok", nil},
 		"a device isn't heard": {func(r *apipb.StatusResponse) { r.Switches[0].Unheard = []string{"1005", "1006"} }, "degraded",
 			[]string{"devices_unheard pbx: switch pbx doesn't report on 1005, 1006: nobody knows what became of calls there"}},
+		"links to different servers": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "different servers behind links a and b" }, "degraded",
+			[]string{"servers_differ pbx: switch pbx has different servers behind links a and b; a change between them clears all calls"}},
 		"the active link doesn't bring all": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "nothing of queues" }, "degraded",
 			[]string{"devices_unheard pbx: switch pbx doesn't report all: nothing of queues"}},
 		"a node knows something": {func(r *apipb.StatusResponse) {

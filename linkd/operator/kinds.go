@@ -52,6 +52,7 @@ const (
 	SettingsDiffer
 	SettingIgnored
 	SecretUnusable
+	ServersDiffer
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -96,6 +97,7 @@ var kinds = [...]struct{ name, cause string }{
 	SecretUnusable:     {"secret_unusable", "configurationOrCustomizationError"},
 	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
 	MonitorsRefused:    {"monitors_refused", "informationMissing"},
+	ServersDiffer:      {"servers_differ", "configurationOrCustomizationError"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 

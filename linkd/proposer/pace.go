@@ -18,6 +18,10 @@ const (
 // patient says whether a command can wait for others: a call's event, any relayed event, or tidying up.
 func patient(c *fsmpb.Command) bool {
 	switch c.GetFact().GetBody().(type) {
+	case nil:
+		if len(c.GetFact().GetNotes()) > 0 {
+			return true
+		}
 	case *fsmpb.Fact_Call:
 		return true
 	case *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private, *fsmpb.Fact_Other:

@@ -110,7 +110,7 @@ func NewSite(program string, site Site, fail func(format string, args ...any)) (
 	}
 	host, port, _ := net.SplitHostPort(a.AMI)
 	for name, text := range map[string]string{
-		"asterisk.conf": fmt.Sprintf("[directories]\nastetcdir => %[1]s\nastvarlibdir => %[1]s\nastdbdir => %[1]s\nastkeydir => %[1]s\nastspooldir => %[1]s\nastrundir => %[1]s\nastlogdir => %[1]s\n", dir),
+		"asterisk.conf": fmt.Sprintf("[directories]\nastetcdir => %[1]s\nastvarlibdir => %[1]s\nastdbdir => %[1]s\nastkeydir => %[1]s\nastspooldir => %[1]s\nastrundir => %[1]s\nastlogdir => %[1]s\n", dir) + installed(program),
 		"modules.conf":  "[modules]\nautoload=no\n" + load.String(),
 		"logger.conf":   "[general]\n[logfiles]\nmessages => notice,warning,error\nverbose => verbose(3)\n",
 		"manager.conf": fmt.Sprintf(`[general]
@@ -142,6 +142,19 @@ timestampevents = yes
 		}
 	}
 	return a, os.WriteFile(filepath.Join(dir, "tone.ulaw"), bytes.Repeat([]byte{0xff}, 160), 0o644)
+}
+
+// installed returns the lines of asterisk.conf for an Asterisk that is not where it was built to be:
+// ASTERISK_MODULES and ASTERISK_DATA name its directories, or its modules are beside its program.
+func installed(program string) (lines string) {
+	beside, _ := filepath.Glob(filepath.Join(filepath.Dir(program), "..", "lib", "asterisk", "modules"))
+	if modules := cmp.Or(append([]string{os.Getenv("ASTERISK_MODULES")}, beside...)...); modules != "" {
+		lines = "astmoddir => " + modules + "\n"
+	}
+	if data := os.Getenv("ASTERISK_DATA"); data != "" {
+		lines += "astdatadir => " + data + "\n"
+	}
+	return lines
 }
 
 // Start starts it, and waits until it has booted.

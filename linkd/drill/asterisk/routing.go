@@ -37,15 +37,11 @@ func (a *PBX) AddRouting(dialplan []byte) error {
 	for m := range strings.FieldsSeq(routingModules) {
 		fmt.Fprintf(&load, "load = %s.so\n", m)
 	}
-	directories := ""
-	if own, _ := filepath.Glob(filepath.Join(filepath.Dir(a.program), "..", "lib", "asterisk", "modules")); len(own) > 0 {
-		directories = "astmoddir => " + own[0] + "\n"
-	}
 	if err := os.Mkdir(filepath.Join(a.dir, "music"), 0o755); err != nil {
 		return err
 	}
 	for name, more := range map[string]string{
-		"holdline.conf": string(dialplan), "extensions.conf": routePoints, "modules.conf": load.String(), "asterisk.conf": directories,
+		"holdline.conf": string(dialplan), "extensions.conf": routePoints, "modules.conf": load.String(),
 		"musiconhold.conf": "[default]\nmode=files\ndirectory=" + filepath.Join(a.dir, "music") + "\n", "manager.conf": "",
 		"welcome.ulaw": string(ulawTone(PromptTone, time.Second)), "music/tone.ulaw": string(ulawTone(MusicTone, 5*time.Second)),
 	} {

@@ -16,8 +16,8 @@ import (
 // agent is a device that is a member of some queue.
 type agent struct {
 	members    []*member
-	state      fsmpb.AgentState  // as it was last told
-	busy       map[*channel]bool // by which queues gave it calls
+	state      fsmpb.AgentState // as it was last told
+	busy       map[string]bool  // IDs of the channels by which queues gave it calls
 	wrapsUp    int
 	id, reason string // as they were last reported
 }
@@ -52,14 +52,15 @@ func (a *agent) in(key memberKey) *member {
 // agent returns the agent at a device, and creates it if necessary.
 func (p *picture) agent(device string) *agent {
 	if p.agents[device] == nil {
-		p.agents[device] = &agent{state: fsmpb.AgentState_AGENT_NULL, busy: make(map[*channel]bool)}
+		p.agents[device] = &agent{state: fsmpb.AgentState_AGENT_NULL, busy: make(map[string]bool)}
 	}
 	return p.agents[device]
 }
 
 func (p *picture) memberTold(m *ami.Message) {
 	key := keyOf(m)
-	device := p.memberDevice(key.interf, m.Get("StateInterface"))
+	p.learnContexts(key, m.Get("StateInterface"))
+	device := p.memberDevice(key, m.Get("StateInterface"))
 	if was, ok := p.members[key]; ok && was != device {
 		p.memberGone(m)
 	}
@@ -91,7 +92,7 @@ func (p *picture) memberGone(m *ami.Message) {
 func (p *picture) agentAt(key memberKey) (string, *agent) {
 	device, ok := p.members[key]
 	if !ok {
-		device = p.memberDevice(key.interf, "")
+		device = p.memberDevice(key, "")
 	}
 	return device, p.agents[device]
 }
@@ -112,7 +113,8 @@ func (p *picture) agentConnects(m *ami.Message) {
 // serves notes that a channel is by which an agent has a queue's call.
 func (p *picture) serves(c *channel, device string) {
 	c.agent = device
-	p.agents[device].busy[c] = true
+	p.agents[device].busy[c.id] = true
+	p.changed.channel(c)
 	p.agentChanged(device)
 }
 
@@ -123,15 +125,11 @@ func (p *picture) agentCompletes(m *ami.Message) {
 		return
 	}
 	if x := a.in(keyOf(m)); x != nil && cmp.Or(x.wrapUp, p.wrapUp) > 0 {
-		a.wrapsUp++
-		p.later(cmp.Or(x.wrapUp, p.wrapUp), func() { // no event says that it is over
-			a.wrapsUp--
-			p.agentChanged(device)
-		})
+		p.later(cmp.Or(x.wrapUp, p.wrapUp), timer{kind: wrapUpTimer, device: device}) // no event reports its end
 	}
-	for x := range a.busy {
-		if x.call == nil || caller != nil && x.call == caller.call {
-			p.agentFree(x)
+	for id := range a.busy {
+		if x := p.channels[id]; x == nil || x.call == nil || caller != nil && x.call == caller.call {
+			p.agentFree(device, id)
 		}
 	}
 }
@@ -140,13 +138,24 @@ func (p *picture) agentCompletes(m *ami.Message) {
 // Local channel. It says whether the agent wraps up.
 const completeWait = 250 * time.Millisecond
 
-// agentFree is for a channel by which an agent had a call.
-func (p *picture) agentFree(c *channel) {
-	if a := p.agents[c.agent]; a != nil {
-		delete(a.busy, c)
-		p.agentChanged(c.agent)
+// agentLeaves frees the agent whose channel leaves a queue's call, unless AgentComplete does so first.
+func (p *picture) agentLeaves(c *channel) {
+	if c.agent != "" {
+		p.later(completeWait, timer{kind: freeTimer, subject: c.id, device: c.agent})
 	}
-	c.agent = ""
+}
+
+// agentFree is for a channel by which an agent had a call. The channel may have hung up.
+func (p *picture) agentFree(device, id string) {
+	p.cancel(freeTimer, device, id)
+	if c := p.channels[id]; c != nil {
+		c.agent = ""
+		p.changed.channel(c)
+	}
+	if a := p.agents[device]; a != nil {
+		delete(a.busy, id)
+		p.agentChanged(device)
+	}
 }
 
 // wrapUpReason is the pause reason that stands for work after a call.
@@ -160,9 +169,14 @@ func (p *picture) agentID(device string) string {
 	return device
 }
 
+// paused reports whether an agent is paused in all of its queues.
+func (a *agent) paused() bool {
+	return len(a.members) > 0 && !slices.ContainsFunc(a.members, func(x *member) bool { return !x.paused })
+}
+
 // now is an agent's state; null: the device is in no queue.
 func (a *agent) now() (state fsmpb.AgentState, reason string) {
-	paused := slices.IndexFunc(a.members, func(x *member) bool { return !x.paused }) < 0
+	paused := a.paused()
 	switch {
 	case len(a.members) == 0:
 		return fsmpb.AgentState_AGENT_NULL, ""
@@ -206,6 +220,7 @@ func (p *picture) agentChanged(device string) {
 	}
 	if a.state, a.reason = is, reason; is == fsmpb.AgentState_AGENT_NULL {
 		delete(p.agents, device)
+		p.cancel(wrapUpTimer, device, "")
 	}
 	if was == fsmpb.AgentState_AGENT_NULL {
 		p.tellAgent(fsmpb.EventType_AGENT_LOGGED_ON, device, a.id, "")

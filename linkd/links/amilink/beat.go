@@ -32,6 +32,7 @@ func (c *Conn) heartbeat(passed func(error)) error {
 		limit := quiet
 		if c.Sink == nil {
 			limit += silent
+			c.catchUp()
 		} else {
 			c.guardTaps()
 		}

@@ -2,6 +2,7 @@ package amilink
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -20,6 +21,7 @@ type call struct {
 	clicked   bool   // Asterisk calls its caller first
 	ending    bool   // a party hung up, and nobody was dialled since
 	requested bool   // a client asked for it, and called is the client's destination
+	guest     bool   // an external party is in it, or was
 	parked    string // where it waits to be taken back
 	via       string // the last device for which it was told
 
@@ -42,6 +44,7 @@ func (p *picture) newCall(name string) *call {
 	}
 	c := &call{name: name}
 	p.calls[name] = c
+	p.changed.call(c)
 	return c
 }
 
@@ -132,6 +135,7 @@ func (p *picture) update(c *call, device string, w why) {
 	if c == nil || device == "" {
 		return
 	}
+	p.changed.call(c)
 	was, is := fsmpb.ConnectionState_NULL, c.state(device)
 	x := c.part(device)
 	if x != nil {
@@ -147,7 +151,11 @@ func (p *picture) update(c *call, device string, w why) {
 		c.parts = append(c.parts, x)
 	}
 	x.state = is
-	if typ == fsmpb.EventType_ESTABLISHED && was == fsmpb.ConnectionState_NULL && p.wanted(device) && p.watched(c, device) == "" {
+	first := was == fsmpb.ConnectionState_NULL && p.wanted(device) && p.watched(c, device) == ""
+	if first && !p.asReleased() { // the state ignores variables that are set while no party is monitored
+		c.unsent = slices.Sorted(maps.Keys(c.variables))
+	}
+	if typ == fsmpb.EventType_ESTABLISHED && first {
 		// Nobody who listens knows of the call, so that it begins here for them.
 		p.tellCall(c, fsmpb.EventType_DELIVERED, device, why{last: w.last, more: func(e *fsmpb.CallEvent) { e.Local = fsmpb.ConnectionState_ALERTING }})
 	}
@@ -207,6 +215,7 @@ func (p *picture) tellCall(c *call, typ fsmpb.EventType, device string, w why) *
 		return nil
 	}
 	c.via = via
+	p.changed.call(c)
 	e := &fsmpb.CallEvent{
 		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.name, Device: device}, Device: party(cmp.Or(w.by, device)),
 		Linkage: c.name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.calling), Called: partyOr(c.called),
@@ -257,6 +266,7 @@ func partyOr(device string) *fsmpb.Party {
 
 // refresh updates all that have channels in a call: somebody came whom they waited for.
 func (p *picture) refresh(c *call, w why) {
+	c.guest = c.guest || c.find((*channel).isExternal) != nil
 	if x := c.caller(); x != nil && c.calling == "" {
 		c.calling, c.called = x.device, cmp.Or(c.called, x.exten)
 	}
@@ -267,6 +277,7 @@ func (p *picture) refresh(c *call, w why) {
 
 // enter puts a channel into a call; what anybody was told of it where it was is the caller's affair.
 func (p *picture) enter(x *channel, c *call) {
+	p.changed.channel(x)
 	if from := x.call; from != nil {
 		from.channels = slices.DeleteFunc(from.channels, func(y *channel) bool { return y == x })
 		p.endIfEmpty(from)
@@ -281,6 +292,7 @@ func (p *picture) absorb(into, from *call) {
 	into.called, into.clicked = cmp.Or(into.called, from.called), into.clicked || from.clicked
 	into.via = cmp.Or(into.via, from.via)
 	into.inherit(from)
+	p.changed.call(from)
 	from.parts = nil
 	for _, x := range slices.Clone(from.channels) {
 		p.enter(x, into)

@@ -25,33 +25,45 @@ type channel struct {
 	desc       string // Asterisk's state of it, as ChannelStateDesc
 	dialled    bool   // Asterisk called it
 	ringing    bool
-	caller     bool // it called, or Asterisk called it first to make a call for it
-	answered   bool // it was called, and took the call
-	held       bool // its phone holds the call
-	listed     bool // it was first seen in a list
-	runs       bool // the list showed it in an application that calls no other party
-	unsure     bool // only Asterisk's lists have told of it, and they don't know all who hold
-	double     bool // it is in another call, too, which it holds
-	hanging    bool // its end was asked for
-	request    int  // the place of its hangup request among all; 0: it made none
-	leftFirst  bool // it left its last bridge while the other party was still in it
-	abandoned  bool // its dial ended without an answer
-	overdue    bool // a list has lacked it before
-	released   bool // its connection was cleared ahead of its Hangup
+	caller     bool   // it called, or Asterisk called it first to make a call for it
+	answered   bool   // it was called, and took the call
+	held       bool   // its phone holds the call
+	resuming   bool   // it is back in a call that it held, and Unhold is still to come
+	heldPeer   string // the ID of the only other channel in its bridge when it began to hold
+	heldLine   string // its connected line number then
+	offHold    bool   // the list showed that no party holds it
+	listed     bool   // it was first seen in a list
+	runs       bool   // the list showed it in an application that calls no other party
+	unsure     bool   // only Asterisk's lists have told of it, and they don't know all who hold
+	double     bool   // it is in another call, too, which it holds
+	hanging    bool   // its end was asked for
+	request    int    // the place of its hangup request in its call; 0: it made none
+	leftFirst  bool   // it left its last bridge while the other party was still in it
+	abandoned  bool   // its dial ended without an answer
+	overdue    bool   // a list has lacked it before
+	released   bool   // its connection was cleared ahead of its Hangup
 	failed     string
 	bridge     string
+	place      int      // orders the channels of a bridge
+	room       bool     // its bridge is a ConfBridge room
+	host       bool     // it was in its room before the customer, who is the only external party there
+	idle       bool     // it waits in a room for the next party
 	pair       *channel // the other half of a Local pair
 	dialler    *channel // who called it, until one of the two leaves a bridge
 	successor  *channel // the transferee that took over its application
+	awaits     *channel // it has picked up, and this Local channel has not joined the caller yet
+	recalls    string   // the call that it transferred to a ringing party
+	recalled   bool     // it rings because that transfer failed
 	queue      string   // the device of the queue that it waits in
 	taken      bool     // a party that it dialled has answered since it joined the queue
 	app        string   // the device of the dialplan application that answered it
 	agent      string   // whose call from a queue it is
 	call       *call    // nil: it has left its call
 
-	visit             *visit // its stay at the route point in queue
-	swapped           bool   // it is double, and back in the call that it consulted from
-	listens           bool   // it is a supervisor's, and hears its call without a bridge
+	visit             *visit   // its stay at the route point in queue
+	swapped           bool     // it is double, and back in the call that it consulted from
+	private           []string // variables whose next value is not call data
+	listens           bool     // it is a supervisor's, and hears its call without a bridge
 	tap               tap
 	records, recorded *recording // that it makes, and that is made of it
 }
@@ -70,7 +82,9 @@ func (p *picture) seen(m *ami.Message, prefix string) *channel {
 		return nil
 	}
 	c := p.channels[id]
+	p.changed.channel(c)
 	if c != nil && c.successor != nil && p.channels[c.successor.id] != nil {
+		p.changed.channel(c.successor)
 		return c.successor // until the masquerade is complete, the application's events name c
 	}
 	if c == nil {
@@ -79,6 +93,7 @@ func (p *picture) seen(m *ami.Message, prefix string) *channel {
 		c.call = p.newCall(c.id)
 		c.call.channels = append(c.call.channels, c)
 		p.channels[c.id] = c
+		p.changed.channel(c)
 	} else if !c.wire() && !c.phone && !c.dialled && c.device == c.endpoint && c.call != nil && c.call.part(c.device) == nil {
 		c.device = p.external(c, m.Get(prefix+"CallerIDNum")) // the number may arrive after Newchannel
 	}
@@ -147,7 +162,7 @@ func (p *picture) connected(c *channel) []*channel {
 func (p *picture) leavesOthers(c *channel) bool {
 	var with map[*channel]bool
 	for _, x := range c.call.members() {
-		if x == c || x.wire() || x.bridge == "" || x.hanging {
+		if x == c || x.wire() || x.bridge == "" || x.hanging || x.awaits != nil {
 			continue
 		}
 		if with == nil {
@@ -164,6 +179,9 @@ func (p *picture) leavesOthers(c *channel) bool {
 func (p *picture) enterBridge(c *channel, bridge string) {
 	p.leaveBridge(c)
 	c.bridge = strings.Clone(bridge)
+	if members := p.bridges[c.bridge]; len(members) > 0 {
+		c.place = members[len(members)-1].place + 1
+	}
 	p.bridges[c.bridge] = append(p.bridges[c.bridge], c)
 }
 
@@ -175,7 +193,7 @@ func (p *picture) leaveBridge(c *channel) {
 	if p.bridges[c.bridge] = rest; len(rest) == 0 {
 		delete(p.bridges, c.bridge)
 	}
-	c.bridge, c.dialler = "", nil
+	c.bridge, c.place, c.room, c.host, c.dialler = "", 0, false, false, nil
 	for _, x := range c.call.members() {
 		if x.dialler == c && x.answered {
 			x.dialler = nil

@@ -19,20 +19,22 @@ var _ driver.Conn = (*Conn)(nil)
 // Conn is a link to one Asterisk.
 type Conn struct {
 	*driver.Line
-	monitors *driver.Monitors
-	o        *driver.Link
-	own      *Settings
-	log      hclog.Logger
-	client   *ami.Client
-	inbox    inbox
-	picture  *picture
-	facts    []*fsmpb.Fact // that the picture just told
-	kept     kept
-	deaf     deaf
-	missing  missingEvents
-	making   map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
-	names    directory
-	denied   atomic.Pointer[string] // the permissions that the user lacks
+	monitors   *driver.Monitors
+	o          *driver.Link
+	own        *Settings
+	log        hclog.Logger
+	client     *ami.Client
+	inbox      inbox
+	picture    *picture
+	facts      []*fsmpb.Fact // that the picture just told
+	kept       kept
+	notebook   driver.Notebook // nil: the state has none
+	checkpoint checkpoint
+	deaf       deaf
+	missing    missingEvents
+	making     map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
+	names      directory
+	denied     atomic.Pointer[string] // the permissions that the user lacks
 
 	turns    map[string]chan struct{} // by call: closed when its last script has ended
 	watchers []*watcher
@@ -40,6 +42,9 @@ type Conn struct {
 	enforced chan struct{} // closed when the last actions of enforce are written
 
 	guarded map[string]*guardedTap // by Uniqueid
+
+	probes      map[string]bool        // that other connections have set, and whether they have arrived
+	otherServer atomic.Pointer[string] // the report that another link leads elsewhere
 
 	reading, next *reading // of the lists: the one under way, and the one that waits for it
 	round         round
@@ -56,8 +61,9 @@ func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
 	c := &Conn{
 		Line: driver.NewLine(l.Limits), monitors: driver.NewMonitors(), o: l, own: own, log: l.Logger.With("link", l.Name), client: client,
 		making: make(map[string]func(bool)), turns: make(map[string]chan struct{}), names: newDirectory(l.State, own),
-		guarded: make(map[string]*guardedTap),
+		guarded: make(map[string]*guardedTap), probes: make(map[string]bool),
 	}
+	c.notebook, _ = l.State.(driver.Notebook)
 	if l.Relay != nil {
 		c.names.keep = l.Relay.Keep
 	}
@@ -69,13 +75,19 @@ func (c *Conn) told(f *fsmpb.Fact) { c.facts = append(c.facts, f) }
 
 // Lead implements driver.Conn: first comes what the log lacks.
 func (c *Conn) Lead(sink driver.Sink) {
+	if sink != nil {
+		c.awaitCheckpoint()
+	}
 	c.InTurn(func() {
 		if c.Sink = sink; sink != nil {
+			c.takeCheckpoint()
 			c.picture.holdsAs(c.o.State.Parts)
 			c.picture.adopt(c.o.State.Parts)
+			c.picture.changed = nil
 			for _, f := range c.kept.left(c.o.State) {
 				c.Tell(f)
 			}
+			c.checkpointSoon()
 			clear(c.guarded)
 			c.guardTaps()
 		}
@@ -104,6 +116,9 @@ func (c *Conn) start(ctx context.Context) error {
 	}
 	c.checkPermissions()
 	c.Go(c.beat)
+	if c.o.Siblings != nil {
+		c.Go(c.compareServers)
+	}
 	return nil
 }
 
@@ -139,26 +154,35 @@ func (c *Conn) event(m *ami.Message) {
 		if module := m.Get("Module"); !c.listed.IsZero() && (module == "All" || strings.HasPrefix(module, "app_queue")) {
 			c.lookAtMembers()
 		}
+	case "VarSet":
+		c.probed(m)
 	case "Shutdown":
 		c.End(errors.New("the PBX shuts down"))
 	}
 	if !c.listed.IsZero() {
 		c.missing.event(c.picture, m, c.heard)
 	}
-	c.facts = nil
-	c.picture.event(m)
-	numbered(c.facts, m)
+	facts := c.factsOf(m)
+	c.follow(m)
 	c.wake()
 	if c.Sink == nil {
-		c.kept.keep(c.facts, c.picture.now, c.o.State)
+		c.kept.keep(facts, c.picture.now, c.o.State)
+		c.catchUp()
 		return
 	}
-	for _, f := range c.facts {
-		c.Tell(f)
-	}
+	_, fence := ami.Tick(m)
+	c.commit(facts, fence)
 	c.guardTapsAfter(m)
 	c.guardTransfers(m)
 	c.watch()
+}
+
+// factsOf shows the picture an event, and returns its facts.
+func (c *Conn) factsOf(m *ami.Message) []*fsmpb.Fact {
+	c.facts = nil
+	c.picture.event(m)
+	numbered(c.facts, m)
+	return c.facts
 }
 
 // ask writes an action; answered runs in the place of the answer.
@@ -223,6 +247,9 @@ func (c *Conn) Info() driver.Info {
 	}
 	if missing := c.missing.report.Load(); missing != nil {
 		n.Lacks = *missing
+	}
+	if other := c.otherServer.Load(); other != nil {
+		n.Lacks = *other
 	}
 	return n
 }

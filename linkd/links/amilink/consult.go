@@ -52,9 +52,9 @@ func (r *request) consult() error {
 	if err := r.do(restrict...); err != nil {
 		return err
 	}
-	set, _ := r.assignments()
-	for _, v := range set {
-		if err := r.do(setvar(c.id, v.Key, v.Value)); err != nil {
+	if set, _ := r.assignments(); len(set) > 0 { // the consultation inherits them from the channel
+		defer r.InTurn(func() { r.resetPrivate(c, set, first) })
+		if err := r.do(setPrivate(c, set)...); err != nil {
 			return err
 		}
 	}
@@ -105,28 +105,15 @@ func (r *request) consulting() (c *channel, active, held *call, err error) {
 	return c, active, held, err
 }
 
-// reconnect ends the active call. After an AlternateCall that is the first call: CancelAtxfer would
-// drop the consulted party, and so would a hang-up in the first call unless the channel has left it.
+// reconnect ends the active call, which after an AlternateCall is the first one.
 func (r *request) reconnect() error {
-	c, active, held, err := r.consulting()
+	c, active, _, err := r.consulting()
 	if err != nil {
 		return err
 	}
-	var hangups []ami.Action
-	r.InTurn(func() {
-		for _, x := range active.channels {
-			if c.swapped && x != c && x.bridge == c.bridge {
-				hangups = append(hangups, ami.NewAction("Hangup", "Channel", x.id, "Cause", "16"))
-			}
-		}
-	})
-	if len(hangups) == 0 {
-		return r.do(ami.NewAction("CancelAtxfer", "Channel", c.id))
-	}
-	if err := r.feature(c, "atxferswap", r.await, func() bool { return c.call == held }); err != nil {
-		return err
-	}
-	return r.do(hangups...)
+	var swapped bool
+	r.InTurn(func() { swapped = c.swapped })
+	return r.leaveSide([]*channel{c}, active, swapped)
 }
 
 func (r *request) transfer() error {

@@ -43,7 +43,7 @@ func (p *picture) newState(m *ami.Message) {
 		c.ringing = true
 		p.update(c.call, c.device, c.call.delivered())
 	case "Up":
-		if m.Get("Linkedid") == c.id {
+		if m.Get("Linkedid") == c.id && !c.wire() {
 			p.originates(c, m)
 		}
 		p.maybeAnsweredByDialplan(c, m.Get("Exten"))
@@ -52,10 +52,13 @@ func (p *picture) newState(m *ami.Message) {
 
 // originates makes a channel its call's caller, unless it was dialled or already has a role.
 func (p *picture) originates(c *channel, m *ami.Message) {
-	if c.wire() || c.dialled || c.ringing || c.talks() {
+	if c.wire() && c.desc == "Up" && !c.answered && c.dialler != nil { // Dial has sent it on into the dialplan
+		p.answers(c)
+	}
+	if c.wire() || c.dialled && !c.idle || c.ringing || c.talks() {
 		return
 	}
-	c.caller, c.exten = true, cmp.Or(c.exten, address(m.Get("Exten")))
+	c.caller, c.idle, c.exten = true, false, cmp.Or(c.exten, address(m.Get("Exten")))
 	p.refresh(c.call, why{})
 }
 
@@ -78,6 +81,9 @@ func (c *call) delivered() why {
 	for _, x := range c.channels {
 		if x.queue != "" {
 			return why{cause: "distributed", last: x.queue}
+		}
+		if x.recalled && !x.answered && !x.abandoned {
+			return why{cause: "recall"}
 		}
 	}
 	return why{}
@@ -114,6 +120,9 @@ func (p *picture) dialBegin(m *ami.Message) {
 	p.identifyDialled(to, m.Get("DialString"), m.Get("DestCallerIDNum"))
 	if from == nil && m.Get("DestLinkedid") != to.id {
 		from = p.channels[m.Get("DestLinkedid")] // who pages several phones
+	}
+	if from == nil && p.recall(to, m) {
+		return
 	}
 	if from == nil { // Asterisk itself calls whom it makes a call for
 		if !to.call.requested && to.call.caller() == nil {
@@ -158,6 +167,9 @@ func (p *picture) dialEnd(m *ami.Message) {
 			}
 			from.taken = true
 			p.join(to, from)
+			if from.queue == "" && mayBeFollowMe(to, m) && !p.asReleased() {
+				return // FollowMe reports this before the confirmation: only the bridge counts
+			}
 		}
 		p.answers(to)
 	case forward != "" && !to.wire() && from != nil:
@@ -173,11 +185,18 @@ func (p *picture) dialEnd(m *ami.Message) {
 
 // answers is for who was called and took the call.
 func (p *picture) answers(c *channel) {
+	if !c.wire() && c.dialled && c.awaits == nil && !p.asReleased() {
+		c.awaits = c.screener()
+	}
+	if c.awaits != nil {
+		return
+	}
 	if c.call.clicked && c.call.alone(c) && !c.wire() {
 		c.caller = true // its call goes out from here
 		c.call.calling = c.device
 	}
-	c.answered, c.ringing = true, false
+	c.answered, c.ringing, c.idle = true, false, false
+	p.confirm(c)
 	for _, x := range c.call.channels {
 		if x.device == c.device && !c.wire() && !x.talks() && x.dialler == c.dialler {
 			x.released = true // the DN's other endpoints stop ringing, however late their Hangup comes

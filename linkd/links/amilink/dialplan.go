@@ -27,14 +27,16 @@ func (p *picture) maybeAnsweredByDialplan(c *channel, exten string) {
 	case dn != "":
 		device = dn
 	}
-	p.later(meetingWait, func() {
-		if p.inDialplan(c) {
-			c.app = device
-			c.call.reached(device, "")
-			p.update(c.call, device, why{})
-			p.forgetFailed(c.call, why{cause: "busy"})
-		}
-	})
+	p.later(meetingWait, timer{kind: answerTimer, subject: c.id, device: device})
+}
+
+func (p *picture) answeredByDialplan(c *channel, device string) {
+	if p.inDialplan(c) {
+		c.app = device
+		c.call.reached(device, "")
+		p.update(c.call, device, why{})
+		p.forgetFailed(c.call, why{cause: "busy"})
+	}
 }
 
 // inDialplan reports whether a channel runs the dialplan for a monitored caller who has reached no

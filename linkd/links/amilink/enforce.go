@@ -2,7 +2,6 @@ package amilink
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -20,7 +19,7 @@ func (c *Conn) enforce(failed func(error), actions ...ami.Action) {
 		}
 		for _, a := range actions {
 			_ = c.ask(a, func(_ ami.Answer, err error) { // a failed write ends the connection
-				if errors.Is(err, ami.ErrRefused) && !strings.Contains(err.Error(), "No such channel") {
+				if errors.Is(err, ami.ErrRefused) && !channelGone(err) {
 					failed(err)
 				}
 			})

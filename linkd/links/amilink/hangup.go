@@ -26,7 +26,7 @@ func (p *picture) hangupRequest(m *ami.Message) {
 	}
 	p.requestsHangup(c)
 	cause, called := failures[m.Int("Cause")], p.resolve(c.exten)
-	if c.call == nil || !c.caller || cause == "" || called == "" || len(c.call.parts) > 1 || m.Get("ChannelStateDesc") == "Up" {
+	if c.call == nil || !c.caller || c.ofOtherTenant() || cause == "" || called == "" || len(c.call.parts) > 1 || m.Get("ChannelStateDesc") == "Up" {
 		return
 	}
 	if c.call.part(called) == nil {
@@ -53,8 +53,11 @@ func (p *picture) softHangupRequest(m *ami.Message) {
 
 func (p *picture) requestsHangup(c *channel) {
 	if c.hanging = true; c.request == 0 {
-		p.requests++
-		c.request = p.requests
+		last := 0
+		for _, x := range c.call.members() {
+			last = max(last, x.request)
+		}
+		c.request = last + 1
 	}
 	if c.call != nil && c.talks() && !c.listens {
 		c.call.ending = true
@@ -98,12 +101,9 @@ func (p *picture) hangup(m *ami.Message) {
 	p.endRecording(c)
 	delete(p.channels, c.id)
 	delete(p.taps, c.id)
-	p.over[c.id] = true
-	p.forgetLater(overFor, func() { delete(p.over, c.id) })
+	p.later(overFor, timer{kind: overTimer, subject: c.id})
 	p.leaveBridge(c)
-	if c.agent != "" {
-		p.later(completeWait, func() { p.agentFree(c) })
-	}
+	p.agentLeaves(c)
 	if o := p.held(c); o != nil { // which waits in vain
 		o.part(c.device).kept = false
 		p.update(o, c.device, why{})
@@ -173,8 +173,6 @@ func (p *picture) agentWaits(c *channel) {
 		p.releaseBefore(c)
 		p.leaveCall(c, why{})
 	}
-	if c.agent != "" {
-		p.later(completeWait, func() { p.agentFree(c) })
-	}
+	p.agentLeaves(c)
 	c.caller, c.answered, c.held, c.released, c.exten = false, false, false, false, ""
 }

@@ -33,8 +33,9 @@ func (p *picture) bridgeEnter(m *ami.Message) {
 	}
 	p.leaveRoutePoint(c, partyOr(""))
 	p.enterBridge(c, m.Get("BridgeUniqueid"))
+	c.room = isRoom(m)
 	if m.Get("SwapUniqueid") != "" || p.merging[c.bridge] > 0 {
-		p.later(meetingWait, func() { p.meet(c) })
+		p.later(meetingWait, timer{kind: meetTimer, subject: c.id})
 		return
 	}
 	p.meet(c)
@@ -52,7 +53,10 @@ func (p *picture) bridgeLeave(m *ami.Message) {
 		return // a transfer has already moved it on
 	}
 	c.leftFirst = len(p.bridges[c.bridge]) == 2
-	p.leaveBridge(c)
+	bridge, room := c.bridge, c.room
+	if p.leaveBridge(c); room {
+		p.roomLeft(bridge)
+	}
 }
 
 // holds tells whether a bridge is one for those who are parked or wait: they don't hear each other.
@@ -62,13 +66,7 @@ func holds(bridge *ami.Message) bool { return bridge.Get("BridgeTechnology") == 
 const agentHold = "agent_hold"
 
 func (p *picture) bridgeMerge(m *ami.Message) {
-	bridge := strings.Clone(m.Get("ToBridgeUniqueid"))
-	p.merging[bridge]++
-	p.forgetLater(meetingWait, func() {
-		if p.merging[bridge]--; p.merging[bridge] == 0 {
-			delete(p.merging, bridge)
-		}
-	})
+	p.later(meetingWait, timer{kind: mergeTimer, subject: strings.Clone(m.Get("ToBridgeUniqueid"))})
 }
 
 // meet makes one call of those whom a channel meets in its bridge.
@@ -86,6 +84,7 @@ func (p *picture) meet(c *channel) {
 	} else if p.leavesOthers(c) {
 		p.depart(c, p.newCall(c.bridge))
 	}
+	p.makeRoom(c)
 	for _, x := range slices.Clone(p.bridges[c.bridge]) {
 		if x != c && x.call != nil {
 			p.join(c, x)
@@ -95,6 +94,7 @@ func (p *picture) meet(c *channel) {
 		p.answers(c)
 	}
 	p.refresh(c.call, why{})
+	p.wakeHosts(c.call)
 }
 
 // join makes one call of those of two channels that belong together.
@@ -111,6 +111,9 @@ func (p *picture) join(c, with *channel) {
 	case len(into.talking(c.device)) > 1 && len(from.parts) == 1:
 		p.confer(into, from, cmp.Or(p.watched(into, c.device), into.talking(c.device)[0]))
 	default: // c comes alone; whoever was with it says so for themselves
+		if c.room && len(from.parts) == 1 && !p.asReleased() {
+			into.inherit(from)
+		}
 		p.move(c, into, "")
 	}
 }
@@ -162,7 +165,7 @@ func (p *picture) comeBack(c *channel, first *call) {
 	if x := c.call.part(c.device); x != nil && c.held {
 		x.kept, c.double, c.held = true, true, false
 	}
-	c.swapped = c.double && !c.swapped
+	c.swapped, c.resuming = c.double && !c.swapped, true
 	p.take(c, first, "")
 	p.update(first, c.device, why{})
 }
@@ -208,15 +211,24 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 	if first == nil || second == nil || first == second {
 		return
 	}
+	if x := first.part(device); x != nil && m.Get("DestType") == "Threeway" {
+		x.kept = false
+	}
+	if one == two && one.swapped && !p.asReleased() { // the original call keeps its ID and its data
+		first, second = second, first
+	}
+	if one == two {
+		one.double, one.swapped = false, false
+	}
 	if m.Get("DestType") == "Threeway" {
-		if x := first.part(device); x != nil {
-			x.kept, one.double = false, false
-		}
 		p.confer(first, second, device)
 		return
 	}
 	if to := p.channels[m.Get("TransfereeUniqueid")]; to != nil && m.Get("DestType") == "App" {
 		p.succeed(to, two)
+	}
+	if one == two && len(second.talking(device)) == 0 {
+		one.recalls = first.name
 	}
 	p.leave(first, device)
 	p.leave(second, device)
@@ -311,6 +323,7 @@ func (p *picture) leave(c *call, device string) {
 	for _, x := range slices.Clone(c.channels) {
 		if x.device == device {
 			c.channels = slices.DeleteFunc(c.channels, func(y *channel) bool { return y == x })
+			p.changed.channel(x)
 			x.call = nil
 		}
 	}

@@ -41,12 +41,19 @@ func draw(l lists, names directory, known known) *picture {
 		p.deviceState(m)
 	}
 	l.channels = slices.DeleteFunc(slices.Clone(l.channels), func(m *ami.Message) bool { return m.Get("Uniqueid") == "" || unlisted(m.Get("Channel")) })
+	var inSubroutine []string
+	l.channels, inSubroutine = answeredInSubroutine(l.channels)
+	rooms := make(map[string]bool)
 	holding, agents := make(map[string]bool), make(map[string]bool)
 	for _, m := range l.bridges {
 		holding[m.Get("BridgeUniqueid")], agents[m.Get("BridgeUniqueid")] = holds(m), m.Get("BridgeType") == agentHold
+		rooms[m.Get("BridgeUniqueid")] = isRoom(m)
 	}
 	for _, m := range l.channels {
-		p.listed(m, holding)
+		p.listed(m, holding).room = rooms[m.Get("BridgeID")]
+	}
+	for _, m := range l.queues {
+		p.learnContexts(keyOf(m), m.Get("StateInterface"))
 	}
 	for _, m := range l.queues {
 		switch m.Event() {
@@ -64,6 +71,7 @@ func draw(l lists, names directory, known known) *picture {
 		}
 	}
 	p.connect(l.channels)
+	p.listedScreening(inSubroutine)
 	for _, m := range l.channels {
 		p.listedState(m)
 	}
@@ -136,7 +144,7 @@ func (p *picture) identifyListed(rows []*ami.Message) {
 }
 
 // listed takes one row of Status. It doesn't say which bridges hold their channels apart.
-func (p *picture) listed(m *ami.Message, holding map[string]bool) {
+func (p *picture) listed(m *ami.Message, holding map[string]bool) *channel {
 	c := p.seen(m, "")
 	p.learn(c)
 	outgoing := wasCalled(m)
@@ -150,18 +158,27 @@ func (p *picture) listed(m *ami.Message, holding map[string]bool) {
 	}
 	app := m.Get("Application")
 	c.dialled = strings.HasPrefix(app, "App") || outgoing && (c.ringing || c.answered)
-	c.listed, c.unsure, c.runs = true, true, !outgoing && app != "Dial" && app != "Queue"
+	c.listed, c.unsure, c.runs = true, true, !outgoing && !slices.Contains(callingApplications, app)
+	c.offHold = has(m, "CHANNEL(onhold)=0")
 	c.exten = address(m.Get("DNID"))
 	if bridge := m.Get("BridgeID"); !holding[bridge] && bridge != "" {
 		p.enterBridge(c, bridge)
 	}
+	return c
+}
+
+// callingApplications call other parties.
+var callingApplications = []string{"Dial", "Queue", "FollowMe"}
+
+// runsNothing reports whether a row's channel has no application.
+func runsNothing(m *ami.Message) bool {
+	return m.Get("Application") == "" || m.Get("Application") == "(null)"
 }
 
 // wasCalled tells whether a row's channel was called by another one. Its application is AppDial or
 // AppQueue then, and none if a phone sent the call on to it.
 func wasCalled(m *ami.Message) bool {
-	app := m.Get("Application")
-	return strings.HasPrefix(app, "App") || app == "" && m.Get("ChannelStateDesc") != "Ring"
+	return strings.HasPrefix(m.Get("Application"), "App") || runsNothing(m) && m.Get("ChannelStateDesc") != "Ring"
 }
 
 // connect joins the channels of the rows to calls. Nobody says who was called by whom until they meet
@@ -179,20 +196,20 @@ func (p *picture) connect(rows []*ami.Message) {
 		}
 		for _, x := range p.bridges[c.bridge] {
 			p.join(c, x)
-			if has(m, "CHANNEL(onhold)=1") && x != c && !x.wire() {
+			if isHeld(m) && x != c && !x.wire() {
 				x.held = true // it is the other end that holds
 			}
 		}
 	}
 	for _, m := range rows {
 		c := p.channels[m.Get("Uniqueid")]
-		if !wasCalled(m) || !p.waits(c) {
+		if !wasCalled(m) || !p.waits(c) || isHeld(m) {
 			continue
 		}
 		best := 0
 		for _, o := range rows {
 			x := p.channels[o.Get("Uniqueid")]
-			if x.call == c.call || !p.waits(x) { // those whom c leads to didn't call it
+			if x.call == c.call || !p.waits(x) || isHeld(o) { // those whom c leads to didn't call it
 				continue
 			}
 			if fits := called(o, m); fits > best {
@@ -211,22 +228,35 @@ func (p *picture) connect(rows []*ami.Message) {
 		}
 	}
 	for _, m := range rows {
-		if c := p.channels[m.Get("Uniqueid")]; has(m, "CHANNEL(onhold)=1") && c.bridge != "" && p.waits(c) {
-			p.consults(rows, m, c.call)
+		if c := p.channels[m.Get("Uniqueid")]; isHeld(m) && c.bridge != "" && p.waits(c) {
+			p.consults(rows, m)
 		}
 	}
 }
 
-// consults finds who holds a call with one channel and talks in another one: a phone that consults by feature
-// code has but one channel.
-func (p *picture) consults(rows []*ami.Message, held *ami.Message, first *call) {
+// consults finds the channel that holds the call of a row while it talks in another one: a phone that
+// consults by feature code has only one channel. Asterisk names it on the consultation's Local channel;
+// without that, the held party's connected line does.
+func (p *picture) consults(rows []*ami.Message, held *ami.Message) {
+	waiting := p.channels[held.Get("Uniqueid")]
+	var found *channel
 	for _, m := range rows {
 		x := p.channels[m.Get("Uniqueid")]
-		if x.call != first && !x.wire() && x.bridge != "" && m.Get("Linkedid") == held.Get("Linkedid") && m.Get("CallerIDNum") == held.Get("ConnectedLineNum") {
-			first.parts = append(first.parts, &part{device: x.device, state: fsmpb.ConnectionState_HOLD, kept: true})
-			x.caller, x.double = true, true
-			return
+		if x.call == waiting.call || x.wire() || x.bridge == "" || x.double || m.Get("Linkedid") != held.Get("Linkedid") {
+			continue
 		}
+		if slices.ContainsFunc(rows, func(o *ami.Message) bool { return variable(o, transfererVariable) == x.name }) {
+			found = x
+			break
+		}
+		if found == nil && m.Get("CallerIDNum") == held.Get("ConnectedLineNum") {
+			found = x
+		}
+	}
+	if found != nil {
+		waiting.call.parts = append(waiting.call.parts, &part{device: found.device, state: fsmpb.ConnectionState_HOLD, kept: true})
+		found.double, found.swapped = true, waiting.wire() && runsNothing(held)
+		found.caller = found.caller || !found.swapped
 	}
 }
 
@@ -235,7 +265,7 @@ func (p *picture) consults(rows []*ami.Message, held *ami.Message, first *call) 
 // of a group the caller names none, but Dial's data do.
 func called(caller, other *ami.Message) (fits int) {
 	app := caller.Get("Application")
-	if app != "Dial" && app != "Queue" || strings.HasPrefix(other.Get("Application"), "App") && other.Get("Application") != "App"+app {
+	if !slices.Contains(callingApplications, app) || strings.HasPrefix(other.Get("Application"), "App") && other.Get("Application") != "App"+app {
 		return 0
 	}
 	if caller.Get("Linkedid") == other.Get("Linkedid") {
@@ -266,6 +296,9 @@ func dials(data, to string) string {
 // waits tells whether a channel is in no bridge with another one.
 func (p *picture) waits(c *channel) bool { return len(p.bridges[c.bridge]) < 2 }
 
+// isHeld reports whether another party holds the channel of a row.
+func isHeld(m *ami.Message) bool { return has(m, "CHANNEL(onhold)=1") }
+
 func has(m *ami.Message, variable string) bool {
 	return slices.ContainsFunc(m.Headers, func(h ami.Header) bool { return h.Key == "Variable" && h.Value == variable })
 }
@@ -282,7 +315,7 @@ func (p *picture) name(rows []*ami.Message, known known) {
 	for _, c := range calls {
 		p.rename(c, c.oldest(func(x *channel) string { return x.id }))
 	}
-	named := make(map[*call]bool)
+	named := p.nameConsultations(known)
 	for _, of := range []func(*channel) []string{
 		func(x *channel) []string { return []string{x.id, x.bridge} },
 		func(x *channel) []string { return []string{linked[x.id]} },
@@ -311,6 +344,39 @@ func (p *picture) name(rows []*ami.Message, known known) {
 			p.rename(c, c.oldest(func(x *channel) string { return linked[x.id] }))
 		}
 	}
+}
+
+// nameConsultations names the second call of each consulting channel, and returns those calls. Such a
+// call is named after its bridge. The channel's ID and Linkedid belong to the first call.
+func (p *picture) nameConsultations(known known) map[*call]bool {
+	named := make(map[*call]bool)
+	for _, x := range p.channels {
+		c := x.call
+		if x.swapped {
+			c = p.held(x)
+		}
+		if !x.double || c == nil {
+			continue
+		}
+		bridge := x.bridge
+		for _, y := range c.channels {
+			if x.swapped && y.bridge != "" && p.waits(y) {
+				bridge = y.bridge
+			}
+		}
+		named[c], c.calling = true, x.device
+		part := c.partIn(known, func(y *channel) []string {
+			if y == x {
+				return []string{bridge}
+			}
+			return []string{y.id, y.bridge}
+		})
+		if part != nil {
+			bridge, c.called = part.Tracking[0], part.Called
+		}
+		p.rename(c, bridge)
+	}
+	return named
 }
 
 // onlyCall finds the state's call for a phone that shares no ID with it, as when the others have left
@@ -351,8 +417,15 @@ func (c *call) partIn(known known, of func(*channel) []string) *driver.Part {
 	for _, x := range c.channels {
 		ids = append(ids, of(x)...)
 	}
+	var devices []string
 	for _, x := range c.channels {
-		for _, part := range slices.Concat(known(x.device), known(x.queue)) {
+		devices = append(devices, x.device, x.queue)
+	}
+	for _, x := range c.parts { // a consulting device has no channel in the call that it holds
+		devices = append(devices, x.device)
+	}
+	for _, device := range devices {
+		for _, part := range known(device) {
 			if slices.ContainsFunc(part.Tracking, func(id string) bool {
 				return id != "" && (slices.Contains(ids, id) || slices.Contains(ids, strings.TrimRight(id, "'"))) // see newCall
 			}) {

@@ -94,6 +94,9 @@ func (c *Conn) looked(l lists, err error) {
 		err = errSpan
 	}
 	if err == nil {
+		if c.listed.IsZero() && c.notebook != nil {
+			c.checkpoint.origin = newOrigin(l)
+		}
 		c.compare(draw(l, c.picture.directory, c.o.State.Parts), r.whole)
 	}
 	for _, done := range r.waiting {
@@ -102,7 +105,8 @@ func (c *Conn) looked(l lists, err error) {
 	c.startReading()
 }
 
-// compare keeps the picture if one drawn from lists confirms it, and otherwise replaces it.
+// compare keeps the picture if one drawn from lists confirms it, and otherwise replaces the calls
+// that differ.
 func (c *Conn) compare(drawn *picture, whole bool) {
 	first := c.listed.IsZero()
 	c.listed = time.Now()
@@ -120,9 +124,13 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 	for id, x := range drawn.channels { // the lists lack a caller that came while they were read
 		x.withheld = x.withheld || c.picture.channels[id] != nil && c.picture.channels[id].withheld
 	}
+	if !first {
+		drawn.takeCalls(c.picture, drawn.confirmed(c.picture))
+	}
 	drawn.tell = c.told
 	c.picture = drawn
 	c.wake()
+	c.checkpointSoon()
 	if !first {
 		c.odd("lists")
 		c.log.Warn("Asterisk's lists say otherwise than its events did: everything is compared anew")

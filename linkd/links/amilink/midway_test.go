@@ -29,7 +29,7 @@ func (r *rows) event(m *ami.Message) {
 			r.ids = append(r.ids, id)
 			r.of[id] = map[string]string{"Uniqueid": id, "DNID": m.Get(prefix + "Exten")}
 		}
-		for _, key := range []string{"Channel", "ChannelStateDesc", "CallerIDNum", "ConnectedLineNum", "Linkedid"} {
+		for _, key := range []string{"Channel", "ChannelStateDesc", "CallerIDNum", "CallerIDName", "ConnectedLineNum", "Linkedid"} {
 			r.of[id][key] = m.Get(prefix + key)
 		}
 	}

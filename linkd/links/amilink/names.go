@@ -23,6 +23,7 @@ type directory struct {
 
 	variables []string                             // that are attached data
 	agentIDs  bool                                 // members' names are agent IDs
+	released  func() bool                          // the cluster is below level 12; nil: it is not
 	routes    func() bool                          // the cluster takes route requests
 	keep      func(secret []byte) *fsmpb.SecretRef // stores collected digits outside the Raft log; nil: they are dropped
 }
@@ -30,6 +31,9 @@ type directory struct {
 func newDirectory(state driver.State, own *Settings) directory {
 	d := directory{wanted: state.Wanted, aliases: state.Aliases, kind: state.Kind, context: own.Context, variables: own.Variables.Items(), agentIDs: own.AgentIDs}
 	d.routes = func() bool { return driver.Routes(state) }
+	if notebook, ok := state.(driver.Notebook); ok {
+		d.released = func() bool { return !notebook.KeepsNotes() }
+	}
 	if names, ok := state.(driver.Directory); ok {
 		d.dn = names.DN
 		return d
@@ -42,6 +46,10 @@ func newDirectory(state driver.State, own *Settings) directory {
 	}
 	return d
 }
+
+// asReleased reports whether nodes of an earlier release may stand by. They must derive the same calls
+// from the same events, so rooms, recalls and screening are then interpreted as they do it.
+func (d directory) asReleased() bool { return d.released != nil && d.released() }
 
 // resolve returns the DN for a name, or the name itself if it is not a DN or an alias.
 func (d directory) resolve(name string) string { return cmp.Or(d.dn(name), name) }
@@ -192,12 +200,14 @@ func (p *picture) claim(dn string) {
 		if c.device != dn && slices.Contains(names, c.endpoint) {
 			c.phone = true
 			c.setDevice(dn)
+			p.changed.channel(c)
 		}
 		if c.queue != dn && slices.Contains(names, c.queue) {
 			if x := c.call.part(c.queue); x != nil && c.call.part(dn) == nil {
 				x.device = dn
 			}
 			c.queue = dn
+			p.changed.channel(c)
 		}
 	}
 	for _, alias := range names[1:] {
@@ -207,9 +217,17 @@ func (p *picture) claim(dn string) {
 			for _, x := range a.members {
 				p.members[x.memberKey] = dn
 			}
-			for c := range a.busy {
-				c.agent = dn
+			for id := range a.busy {
+				if c := p.channels[id]; c != nil {
+					c.agent = dn
+				}
 			}
+			for i, t := range p.due {
+				if t.device == alias {
+					p.due[i].device = dn
+				}
+			}
+			p.changed = nil
 		}
 	}
 }
@@ -252,25 +270,6 @@ func (p *picture) queueName(group string) string {
 		}
 	}
 	return group
-}
-
-// memberDevice returns the device of a queue member. The state interface names the phone behind a
-// Local channel, unless it is a custom hint and the interface itself names a DN.
-func (p *picture) memberDevice(interf, stateInterface string) string {
-	own, state := interfaceDevice(interf), interfaceDevice(stateInterface)
-	return strings.Clone(cmp.Or(p.dn(state), p.dn(own), state, own))
-}
-
-// interfaceDevice is the name in a member's interface: PJSIP/1001, Local/1001@from-queue/n, or
-// hint:1001@ext-local.
-func interfaceDevice(interf string) string {
-	_, name, ok := strings.Cut(interf, "/")
-	if !ok {
-		_, name, _ = strings.Cut(interf, ":")
-	}
-	name, _, _ = strings.Cut(name, "/")
-	name, _, _ = strings.Cut(name, "@")
-	return name
 }
 
 // placeholder stands for the DN in the settings member_interface and member_state_interface.

@@ -174,6 +174,11 @@ func (r *request) listen() error {
 	if mode != "active" && mode != "silent" {
 		return refused("operation", "invalidParticipationType")
 	}
+	var conference bool
+	if r.InTurn(func() { conference = c.room || len(r.picture.bridges[c.bridge]) > 2 }); conference && mode == "active" {
+		r.log.Warn("barge-in refused: in a conference only one party would hear the supervisor; use participationType silent", "intent", r.intent)
+		return errNoFeature // ChanSpy reaches its target and, in a bridge of two, the other party
+	}
 	if err := r.inDialplan(c.id, listenContext, mode, errNoDialplan); err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package amilink
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -22,13 +24,14 @@ type picture struct {
 	agents   map[string]*agent    // by device
 	members  map[memberKey]string // the device of each queue member
 	queues   map[string]bool      // by Asterisk's names
+	contexts map[string]bool      // in which the queues that are DNs have members
 	dial     map[string]string    // endpoint → its dial string
 	away     map[string]bool      // endpoints that aren't registered
 	wrapUp   time.Duration        // of queue members who have none of their own
-	requests int                  // hangup requests so far
 	now      time.Time            // of the last event
 	due      timers
 	stale    timers
+	changed  *changes
 }
 
 func newPicture(names directory, tell func(*fsmpb.Fact)) *picture {
@@ -36,6 +39,7 @@ func newPicture(names directory, tell func(*fsmpb.Fact)) *picture {
 		directory: names, tell: tell, channels: make(map[string]*channel), bridges: make(map[string][]*channel), calls: make(map[string]*call),
 		over: make(map[string]bool), merging: make(map[string]int), agents: make(map[string]*agent), members: make(map[memberKey]string),
 		queues: make(map[string]bool), dial: make(map[string]string), away: make(map[string]bool), taps: make(map[string]*channel),
+		contexts: make(map[string]bool),
 	}
 }
 
@@ -44,9 +48,10 @@ func (p *picture) event(m *ami.Message) {
 	if t := m.Time(); !t.IsZero() {
 		p.goTo(t)
 	}
-	p.stale.run(p.now)
-	p.due.run(p.now)
+	p.runTimers(&p.stale)
+	p.runTimers(&p.due)
 	if f := handlers[m.Event()]; f != nil {
+		p.changed.channel(p.channels[m.Get("Uniqueid")])
 		f(p, m)
 	}
 }
@@ -86,7 +91,13 @@ var handlers = map[string]func(*picture, *ami.Message){
 
 func (p *picture) hold(m *ami.Message, held bool) {
 	if c := p.seen(m, ""); c != nil && c.call != nil {
-		c.held, c.unsure = held, false
+		c.held, c.unsure, c.resuming, c.heldPeer = held, false, false, ""
+		if members := p.bridges[c.bridge]; held && len(members) == 2 && !c.room {
+			c.heldPeer = members[1-slices.Index(members, c)].id
+		}
+		if held && !c.double {
+			c.heldLine = strings.Clone(m.Get("ConnectedLineNum"))
+		}
 		p.update(c.call, c.device, why{})
 	}
 }

@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -47,7 +46,7 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 	a := new(arrival)
 	c.inbox.waiting = append(c.inbox.waiting, a)
 	answered := func(answer ami.Answer, err error) {
-		gone := errors.Is(err, ami.ErrRefused) && strings.Contains(err.Error(), "No such channel")
+		gone := channelGone(err)
 		a.handle = func() {
 			if x := c.picture.channels[id]; x != nil { // an external caller that has hung up may have withheld it
 				x.withheld = x.withheld || err == nil && prohibited(answer.Response.Get("Value")) || gone && !x.phone

@@ -1,6 +1,7 @@
 package amilink
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,15 +11,15 @@ import (
 )
 
 // Asterisk's lists hold less than its events did: no dial strings of finished dials, no early media,
-// no transfer under way. A resync therefore replaces the picture only if the lists contradict it, and
-// a picture that starts from the lists takes what they lack from the replicated state.
+// no transfer under way. A resync therefore replaces only the calls that the lists contradict. Where
+// a call has no valid checkpoint, it takes what the lists lack from the state's calls.
 
 // same reports whether the picture that was drawn from lists, o, confirms p. A loaded Asterisk sends
 // Hangup well after the channel has left its lists, so a channel that is ending may be absent once.
 func (p *picture) same(o *picture) bool {
 	for id, c := range p.channels {
 		switch d := o.channels[id]; {
-		case unlisted(c.name):
+		case p.mayBeUnlisted(c):
 		case d == nil && !c.overdue && (c.hanging || c.abandoned || c.call == nil || c.call.ending):
 			c.overdue = true
 		case d == nil || !c.confirmedBy(d):
@@ -35,12 +36,18 @@ func (p *picture) same(o *picture) bool {
 
 // confirmedBy accepts a connection state that the lists derive differently from the same raw state.
 func (c *channel) confirmedBy(d *channel) bool {
-	return c.bridge == d.bridge && c.queue == d.queue && (c.shown() == d.shown() || c.desc == d.desc && (c.held == d.held || c.double))
+	return c.bridge == d.bridge && c.queue == d.queue && (c.shown() == d.shown() || c.desc == d.desc && (c.held == d.held || c.double || c.resuming))
 }
 
 // unlisted reports whether a channel is one of Asterisk's helpers, such as a conference announcer,
 // which may appear in lists without events or the other way round.
 func unlisted(name string) bool { return endpointOf(name) == "" && !strings.HasPrefix(name, "Local/") }
+
+// mayBeUnlisted also covers a transferer that may be recalled: it has left the lists, and its Hangup
+// comes only when the transfer is settled.
+func (p *picture) mayBeUnlisted(c *channel) bool {
+	return unlisted(c.name) || p.calls[c.recalls] != nil
+}
 
 // shown is state, also of a channel that has left its call.
 func (c *channel) shown() fsmpb.ConnectionState {
@@ -53,7 +60,7 @@ func (c *channel) shown() fsmpb.ConnectionState {
 // takeMembers takes the queues and members of a picture drawn from lists, and reports the agents
 // that change. A reload adds and removes members without events.
 func (p *picture) takeMembers(drawn *picture) {
-	p.queues, p.members = drawn.queues, drawn.members
+	p.queues, p.members, p.contexts = drawn.queues, drawn.members, drawn.contexts
 	for device := range drawn.agents {
 		p.agent(device)
 	}
@@ -69,7 +76,7 @@ func (p *picture) takeMembers(drawn *picture) {
 // holdsAs has those hold who do so in the state, if neither the lists nor an event since have said it.
 func (p *picture) holdsAs(known known) {
 	for _, c := range p.channels {
-		if !c.unsure || c.call == nil {
+		if !c.unsure || c.call == nil || c.double {
 			continue
 		}
 		for _, part := range known(c.device) {
@@ -85,7 +92,7 @@ func (p *picture) holdsAs(known known) {
 // alone.
 func (p *picture) keepHolds(old *picture) {
 	for id, c := range p.channels {
-		if o := old.channels[id]; o != nil && c.call != nil {
+		if o := old.channels[id]; o != nil && c.call != nil && !c.double {
 			c.held, c.unsure = c.held || o.held, c.unsure && o.unsure
 			p.update(c.call, c.device, why{})
 		}
@@ -95,15 +102,13 @@ func (p *picture) keepHolds(old *picture) {
 // adopt completes the calls that came from lists with the parties that the state has for them. It
 // produces no facts, because the state has these parties already.
 func (p *picture) adopt(known known) {
-	tell := p.tell
-	p.tell = func(*fsmpb.Fact) {}
-	defer func() { p.tell = tell }()
 	for _, c := range p.calls {
 		if !slices.ContainsFunc(c.channels, func(x *channel) bool { return x.listed }) {
 			continue
 		}
 		if part := c.partIn(known, func(*channel) []string { return []string{c.name} }); part != nil {
-			p.adoptParties(c, part.Parties)
+			p.silently(func() { p.adoptParties(c, part.Parties) })
+			c.calling, c.called = cmp.Or(c.calling, part.Calling), cmp.Or(c.called, part.Called)
 		}
 	}
 }

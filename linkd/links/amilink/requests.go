@@ -147,7 +147,7 @@ const digitTakes = 200 * time.Millisecond
 // answered takes the answer to one of a request's actions. A late one counts as well.
 func (r *request) answered(err error, limit driver.Timer) {
 	switch {
-	case errors.Is(err, ami.ErrRefused) && r.clears() && strings.Contains(err.Error(), "No such channel"): // it ended with another one
+	case channelGone(err) && r.clears(): // it ended with another one
 	case errors.Is(err, ami.ErrRefused):
 		r.result = r.refusedWith(err)
 	case err != nil: // the connection is over
@@ -317,13 +317,12 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 		case len(members) > 0: // under another interface Asterisk would add it again, and call the phone twice
 			return nil, refuse("operation", "invalidAgentState")
 		}
-		interf, state := p.newMember(device, r.own)
-		return []ami.Action{ami.NewAction("QueueAdd", "Queue", p.queueName(q.Group), "Interface", interf, "StateInterface", state, "MemberName", id)}, nil
+		return r.logOn(device, id), nil
 	}
 	var asked []memberKey
 	for _, x := range members {
 		key := x.memberKey
-		if q.Group == "" {
+		if q.Group == "" && !p.sharesInterface(device, x.interf) {
 			key.queue = "" // one action pauses an interface in all queues
 		}
 		switch {
@@ -340,10 +339,28 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 	return list, nil
 }
 
+// logOn returns the actions that add a device to the request's queue. An agent that is not ready stays
+// so. QueueAdd takes a reason only in recent versions, so QueuePause sets it.
+func (r *request) logOn(device, id string) []ami.Action {
+	p := r.picture
+	queue := p.queueName(r.Request.Group)
+	interf, state := p.newMember(device, r.own)
+	add := []string{"Queue", queue, "Interface", interf, "StateInterface", state, "MemberName", id}
+	a := p.agents[device]
+	if a == nil || !a.paused() {
+		return []ami.Action{ami.NewAction("QueueAdd", add...)}
+	}
+	list := []ami.Action{ami.NewAction("QueueAdd", append(add, "Paused", "true")...)}
+	if reason := a.members[0].reason; reason != "" {
+		list = append(list, ami.NewAction("QueuePause", "Queue", queue, "Interface", interf, "Paused", "true", "Reason", reason))
+	}
+	return list
+}
+
 // deskIsFree reports whether an agent may log on at a device: it has no other, and the agent is at no other.
 func (p *picture) deskIsFree(device, id string) bool {
-	for _, a := range p.agents {
-		if a.id == id {
+	for desk, a := range p.agents {
+		if a.id == id && p.dn(desk) != "" {
 			return false
 		}
 	}

@@ -26,6 +26,11 @@ type visit struct {
 	steps   int    // counts the dialplan's reports
 }
 
+// same reports whether two visits are at the same step. Either may be nil.
+func (v *visit) same(o *visit) bool {
+	return v == o || v != nil && o != nil && v.id == o.id && v.playing == o.playing
+}
+
 // step is a value of stateVariable.
 type step struct {
 	state, point, visit, detail string

@@ -56,6 +56,9 @@ func (r *request) script() (s script, earlier <-chan struct{}, release func()) {
 	if c != nil && r.Request.Service == fsmpb.Service_DEFLECT_CALL {
 		s = (*request).routeSelect
 	}
+	if len(r.clearsConsulters()) > 0 {
+		s = (*request).clearConsulting
+	}
 	key := r.First.GetCall()
 	if c != nil {
 		key = c.call.name
@@ -199,6 +202,11 @@ func (c *Conn) watch() {
 		w.seen <- nil
 		return true
 	})
+}
+
+// channelGone reports whether Asterisk refused an action because its channel has hung up.
+func channelGone(err error) bool {
+	return errors.Is(err, ami.ErrRefused) && strings.Contains(err.Error(), "No such channel")
 }
 
 // refusedWith is the outcome of a request that Asterisk refused.

@@ -13,9 +13,16 @@ import (
 // Channel variables: those that the shipped dialplan reports with, and those of the setting
 // variables, which are a call's attached data.
 
+const (
+	// privateVariable lists variables whose next value is for a consultation, not for the channel's call.
+	privateVariable = "HOLDLINE_PRIVATE"
+	// transfererVariable is Asterisk's. On the Local channel of a consultation it names the consulting one.
+	transfererVariable = "TRANSFERERNAME"
+)
+
 // listedVariables are read with the channel list.
 func listedVariables(own *Settings) string {
-	reports := []string{"CHANNEL(onhold)", presentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable}
+	reports := []string{"CHANNEL(onhold)", presentationVariable, stateVariable, transferVariable, recordingVariable, listeningVariable, transfererVariable}
 	return strings.Join(slices.Concat(reports, tapVariables, own.Variables.Items()), ",")
 }
 
@@ -51,10 +58,21 @@ func (p *picture) varSet(m *ami.Message) {
 		p.recorderStep(c, value)
 	case listeningVariable:
 		p.listens(c, value)
+	case privateVariable:
+		c.private = strings.Fields(strings.Clone(value))
 	default:
-		if i := slices.Index(p.variables, strings.TrimLeft(name, "_")); i >= 0 && c.call.setVariable(p.variables[i], value) && len(c.call.parts) > 0 && c.call.via != "" {
-			p.tellCall(c.call, fsmpb.EventType_CALL_INFORMATION, c.call.parts[0].device, why{})
+		if i := slices.Index(p.variables, strings.TrimLeft(name, "_")); i >= 0 {
+			p.dataSet(c, p.variables[i], value)
 		}
+	}
+}
+
+// dataSet takes a value of a variable that is attached data.
+func (p *picture) dataSet(c *channel, name, value string) {
+	if i := slices.Index(c.private, name); i >= 0 {
+		c.private = slices.Delete(c.private, i, i+1)
+	} else if c.call.setVariable(name, value) && len(c.call.parts) > 0 && c.call.via != "" {
+		p.tellCall(c.call, fsmpb.EventType_CALL_INFORMATION, c.call.parts[0].device, why{})
 	}
 }
 
@@ -74,7 +92,7 @@ func (p *picture) listedState(m *ami.Message) {
 		p.join(c, target)
 	}
 	for _, name := range p.variables {
-		if value := variable(m, name); value != "" {
+		if value := variable(m, name); value != "" && (c.call.variables[name] == "" || c.caller && !c.wire() && !c.double) {
 			c.call.setVariable(name, value)
 		}
 	}
@@ -155,12 +173,36 @@ func (r *request) setVariables(c *call) (list []ami.Action) {
 	set, _ := r.assignments()
 	for _, x := range c.members() {
 		for _, v := range set {
-			if !x.hanging && (x.talks() || x.visit != nil) {
+			if !x.hanging && r.picture.held(x) == nil && (x.talks() || x.visit != nil) {
 				list = append(list, setvar(x.id, v.Key, v.Value))
 			}
 		}
 	}
 	return list
+}
+
+// setPrivate returns the actions that set variables on a channel without changing its call's data.
+func setPrivate(c *channel, variables []ami.Header) (list []ami.Action) {
+	if len(variables) == 0 {
+		return nil
+	}
+	var names []string
+	for _, v := range variables {
+		names, list = append(names, strings.TrimLeft(v.Key, "_")), append(list, setvar(c.id, v.Key, v.Value))
+	}
+	return slices.Insert(list, 0, setvar(c.id, privateVariable, strings.Join(names, " ")))
+}
+
+// resetPrivate gives a channel the values of a call again, for the channels that it creates later. It
+// must be called in turn.
+func (c *Conn) resetPrivate(x *channel, variables []ami.Header, of *call) {
+	variables = slices.Clone(variables)
+	for i, v := range variables {
+		variables[i].Value = of.variables[strings.TrimLeft(v.Key, "_")]
+	}
+	c.enforce(func(err error) {
+		c.log.Warn("variables not reset after a consultation", "channel", x.id, "error", err)
+	}, setPrivate(x, variables)...)
 }
 
 func setvar(channel, name, value string) ami.Action {

@@ -146,6 +146,10 @@ type Info struct {
 	Silent      time.Duration // the switch was asked, and has said nothing for so long; 0: it answers
 }
 
+// DifferentServers begins Info.Lacks if another link of the switch leads to a server that has other
+// calls. Nodes compare it: it never changes.
+const DifferentServers = "different servers"
+
 // Order is a request of a client's as the switch is to hear it.
 type Order struct {
 	Request *fsmpb.Request

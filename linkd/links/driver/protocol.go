@@ -118,6 +118,8 @@ type Link struct {
 	// Overheard lists the obeyed requests to record or listen to live calls, for a switch that cannot
 	// store their clients.
 	Overheard func() []*Order
+	// Siblings returns this node's open connections of the switch's other links. May be nil.
+	Siblings func() []Conn
 	// Relay is for a driver that relays messages. Nil: it relays none.
 	Relay Relay
 }
@@ -172,6 +174,16 @@ type State interface {
 type Directory interface {
 	// DN returns the device that has a name as its ID or as an alias; empty if there is none.
 	DN(name string) string
+}
+
+// Notebook is implemented by a State that stores the notes of a switch's facts.
+type Notebook interface {
+	// KeepsNotes reports whether the cluster's feature level permits notes.
+	KeepsNotes() bool
+	// Note returns one note; empty if there is none.
+	Note(key string) string
+	// Notes returns a copy of all notes, as of one Raft log entry.
+	Notes() map[string]string
 }
 
 // Routes reports whether the cluster's feature level has durable routing dialogues. Below it, a

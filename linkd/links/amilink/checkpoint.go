@@ -1,0 +1,229 @@
+package amilink
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/ami"
+)
+
+// Asterisk's lists hold less than its events did, so the active link keeps a checkpoint of its picture
+// in the replicated state: the notes (notes.go), and the ID of the last event that they include.
+//
+// A new connection starts from the lists, and keeps them and the events since. As soon as the
+// checkpoint is at one of these events, it takes the checkpoint and replays the rest, and from then on
+// has the same picture as the leader. If it must lead before that, events may be missing between the
+// checkpoint and the lists, and it takes only those calls that the lists confirm.
+
+// positionKey is the key of the note with the event's ID. It is absent while the notes are incomplete.
+const positionKey = "position"
+
+const (
+	// checkpointDelay is how long changes wait for a fact that can carry them.
+	checkpointDelay = 25 * time.Millisecond
+	// checkpointBytes is the size at which a checkpoint is continued in another fact.
+	checkpointBytes = 64 << 10
+	// maxOrigin bounds the events that a connection keeps until it has taken a checkpoint.
+	maxOrigin = 1 << 14
+)
+
+// checkpoint is a connection's side of it.
+type checkpoint struct {
+	origin  *origin // nil: the checkpoint was taken, or too many events came first
+	taken   bool
+	last    *ami.Message      // the last event that has the same place in every connection's stream
+	written map[string]string // the state's notes once this link's facts are applied; nil: not read yet
+	pending bool              // checkpointDelay is running
+}
+
+// origin is all that a connection has received.
+type origin struct {
+	lists    lists
+	events   []*ami.Message // starting with the span of the lists
+	index    map[string]int // by event ID
+	withheld map[string]bool
+}
+
+func newOrigin(l lists) *origin {
+	o := &origin{lists: l, index: make(map[string]int), withheld: make(map[string]bool)}
+	for _, m := range l.span {
+		o.add(m)
+	}
+	return o
+}
+
+func (o *origin) add(m *ami.Message) {
+	o.index[eventID(m)] = len(o.events)
+	o.events = append(o.events, m)
+}
+
+// follow notes an event that the picture has taken. It must be called in turn.
+func (c *Conn) follow(m *ami.Message) {
+	if handlers[m.Event()] != nil {
+		c.checkpoint.last = m
+	}
+	o := c.checkpoint.origin
+	if o == nil {
+		return
+	}
+	if x := c.picture.channels[m.Get("Uniqueid")]; x != nil && x.withheld {
+		o.withheld[x.id] = true
+	}
+	if o.add(m); len(o.events) > maxOrigin {
+		c.checkpoint.origin = nil
+	}
+}
+
+// catchUp takes the checkpoint if it is at an event of this connection. It must be called in turn.
+func (c *Conn) catchUp() {
+	if o := c.checkpoint.origin; o != nil {
+		if _, ok := o.index[c.notebook.Note(positionKey)]; ok {
+			c.takeCheckpoint()
+		}
+	}
+}
+
+// awaitCheckpoint lets a connection that is about to lead receive the checkpoint's event, if that is
+// still on its way.
+func (c *Conn) awaitCheckpoint() {
+	needed := false
+	c.InTurn(func() {
+		c.catchUp()
+		needed = c.checkpoint.origin != nil && c.notebook.Note(positionKey) != ""
+	})
+	passed := make(chan struct{})
+	if needed && c.fence(func(error) { close(passed) }) == nil {
+		select {
+		case <-passed:
+		case <-c.Done():
+		}
+	}
+}
+
+// takeCheckpoint completes the picture with the state's notes, once. It must be called in turn.
+func (c *Conn) takeCheckpoint() {
+	if c.checkpoint.taken || c.notebook == nil {
+		return
+	}
+	o, own, notes := c.checkpoint.origin, c.picture, c.notebook.Notes()
+	c.checkpoint.origin, c.checkpoint.taken = nil, true
+	if notes[positionKey] == "" {
+		return
+	}
+	known := restore(notes, own.directory)
+	if known == nil {
+		c.log.Warn("replicated call details are incomplete: calls are taken from Asterisk's lists")
+		return
+	}
+	known.takeUnreplicated(own)
+	if o == nil {
+		own.takeCalls(known, own.confirmed(known))
+		return
+	}
+	l := o.lists
+	at, exact := o.index[notes[positionKey]]
+	if exact {
+		l.span = o.events[:at+1]
+	}
+	p := draw(l, own.directory, c.o.State.Parts)
+	if exact {
+		p.takeCalls(known, func(string) bool { return true })
+	} else {
+		p.takeRetrievals(known)
+		p.keepHolds(known)
+		p.takeCalls(known, p.confirmed(known))
+	}
+	p.tell, c.picture, c.kept.facts = c.told, p, nil
+	for _, m := range o.events[len(l.span):] {
+		if x := p.channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.id] {
+			x.withheld = true
+		}
+		c.kept.keep(c.factsOf(m), p.now, c.o.State)
+	}
+	p.takeUnreplicated(own)
+	p.silently(func() { p.takeMembers(own) }) // they may have been listed again since
+}
+
+// takeUnreplicated completes the channels with what another picture has of them outside the notes.
+func (p *picture) takeUnreplicated(from *picture) {
+	for id, c := range p.channels {
+		o := from.channels[id]
+		if o == nil {
+			continue
+		}
+		c.withheld = c.withheld || o.withheld
+		c.noteName(o.callerName)
+		if c.visit != nil && o.visit != nil && c.visit.playing != "" {
+			c.visit.digits = o.visit.digits
+		}
+	}
+}
+
+// commit hands on the facts of an event. The last one carries the checkpoint, so that the state never
+// has one without the other. A fence moves the checkpoint for the connection that has just set it.
+// It must be called in turn, on the active link.
+func (c *Conn) commit(facts []*fsmpb.Fact, fence bool) {
+	if len(facts) == 0 && !fence {
+		c.checkpointSoon()
+		return
+	}
+	for i, notes := range c.nextCheckpoint(true) {
+		if i > 0 || len(facts) == 0 {
+			facts = append(facts, new(fsmpb.Fact))
+		}
+		facts[len(facts)-1].Notes = notes
+	}
+	for _, f := range facts {
+		c.Tell(f)
+	}
+}
+
+// checkpointSoon writes the picture's changes, unless a fact carries them first.
+func (c *Conn) checkpointSoon() {
+	if c.checkpoint.pending || c.Sink == nil || !c.picture.changed.any() || c.notebook == nil || !c.notebook.KeepsNotes() {
+		return
+	}
+	c.checkpoint.pending = true
+	c.After(checkpointDelay, func() {
+		c.InTurn(func() {
+			if c.checkpoint.pending = false; c.Sink != nil {
+				for _, notes := range c.nextCheckpoint(false) {
+					c.Tell(&fsmpb.Fact{Notes: notes})
+				}
+			}
+		})
+	})
+}
+
+// nextCheckpoint returns the notes that bring the state up to the picture, divided among facts. If
+// only the position would change, it does so on request.
+func (c *Conn) nextCheckpoint(move bool) (batches [][]*fsmpb.Note) {
+	k := &c.checkpoint
+	if c.notebook == nil || k.last == nil || !c.notebook.KeepsNotes() {
+		return nil
+	}
+	if k.written == nil {
+		k.written = c.notebook.Notes()
+	}
+	notes := c.picture.takeNotes(k.written)
+	if len(notes) == 0 && !move {
+		return nil
+	}
+	var batch []*fsmpb.Note
+	size := 0
+	for _, key := range slices.Sorted(maps.Keys(notes)) {
+		note := notes[key]
+		if k.written[key] = note; note == "" || len(note) > fsm.MaxNoteBytes {
+			note = ""
+			delete(k.written, key)
+		}
+		batch = append(batch, &fsmpb.Note{Key: key, Value: []byte(note)})
+		if size += len(key) + len(note); size >= checkpointBytes {
+			batches, batch, size = append(batches, append(batch, &fsmpb.Note{Key: positionKey})), nil, 0
+		}
+	}
+	return append(batches, append(batch, &fsmpb.Note{Key: positionKey, Value: []byte(eventID(k.last))}))
+}

@@ -1,0 +1,104 @@
+package amilink
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Tenants of one Asterisk have the same extension numbers in different contexts. A number in a queue
+// member's interface is therefore a DN only if nothing shows that it is another tenant's.
+
+// memberDevice returns the device of a queue member. The state interface names the phone behind a
+// Local channel, unless it is a custom hint and the interface itself names a DN. Another tenant's
+// member gets a name that is no DN.
+func (p *picture) memberDevice(key memberKey, stateInterface string) string {
+	own, state := interfaceDevice(key.interf), interfaceDevice(stateInterface)
+	dn := cmp.Or(p.dn(state), p.dn(own))
+	switch endpoint := interfaceEndpoint(cmp.Or(stateInterface, key.interf)); {
+	case dn == "" || p.dn(endpoint) != "" || p.dn(interfaceEndpoint(key.interf)) != "":
+	case endpoint != "" && p.hasEndpoint(dn):
+		return strings.Clone(endpoint)
+	case endpoint == "" && p.otherTenants(dn, key, stateInterface):
+		return strings.Clone(key.interf)
+	}
+	return strings.Clone(cmp.Or(dn, state, own))
+}
+
+func (p *picture) hasEndpoint(dn string) bool { return len(p.aliases(dn)) > 0 || p.dial[dn] != "" }
+
+// otherTenants reports whether a member that names a DN's number, and no endpoint, is another tenant's:
+// neither its queue nor its contexts are this switch's, and there is a sign that tenants exist.
+func (p *picture) otherTenants(dn string, key memberKey, stateInterface string) bool {
+	contexts := memberContexts(key.interf, stateInterface)
+	isOwn := func(context string) bool { return context == p.context || p.contexts[context] }
+	if p.dn(key.queue) != "" || len(contexts) == 0 || slices.ContainsFunc(contexts, isOwn) {
+		return false
+	}
+	return len(p.aliases(dn)) > 0 && len(p.contexts) > 0 || p.hasNamesake(dn)
+}
+
+// hasNamesake reports whether an endpoint that is no DN is named after a DN's number, as beta-100 is.
+func (p *picture) hasNamesake(dn string) bool {
+	for endpoint := range p.dial {
+		if strings.Contains(endpoint, dn) && p.dn(endpoint) == "" &&
+			slices.Contains(strings.FieldsFunc(endpoint, func(r rune) bool { return r < '0' || r > '9' }), dn) {
+			return true
+		}
+	}
+	return false
+}
+
+// learnContexts records the contexts of a member as this switch's, if its queue is a DN.
+func (p *picture) learnContexts(key memberKey, stateInterface string) {
+	if p.dn(key.queue) != "" {
+		for _, context := range memberContexts(key.interf, stateInterface) {
+			p.contexts[strings.Clone(context)] = true
+		}
+	}
+}
+
+// memberContexts returns the contexts in interfaces such as Local/100@acme/n and hint:100@acme.
+func memberContexts(interfaces ...string) (contexts []string) {
+	for _, interf := range interfaces {
+		if _, rest, ok := strings.Cut(interf, "@"); ok && interfaceEndpoint(interf) == "" {
+			context, _, _ := strings.Cut(rest, "/")
+			contexts = append(contexts, context)
+		}
+	}
+	return contexts
+}
+
+// interfaceDevice is the name in a member's interface: PJSIP/1001, Local/1001@from-queue/n, or
+// hint:1001@ext-local.
+func interfaceDevice(interf string) string {
+	_, name, ok := strings.Cut(interf, "/")
+	if !ok {
+		_, name, _ = strings.Cut(interf, ":")
+	}
+	name, _, _ = strings.Cut(name, "/")
+	name, _, _ = strings.Cut(name, "@")
+	return name
+}
+
+// interfaceEndpoint is interfaceDevice for an interface that names a phone or a trunk; else empty.
+func interfaceEndpoint(interf string) string {
+	if tech, _, ok := strings.Cut(interf, "/"); !ok || strings.EqualFold(tech, "Local") || strings.Contains(tech, ":") {
+		return ""
+	}
+	return interfaceDevice(interf)
+}
+
+// ofOtherTenant reports whether a caller is another tenant's phone: it is no DN, and yet it presents
+// an internal number, which external replaces by the endpoint's name.
+func (c *channel) ofOtherTenant() bool { return c.isExternal() && c.preset && c.device == c.endpoint }
+
+// sharesInterface reports whether another device is a queue member with the same interface.
+func (p *picture) sharesInterface(device, interf string) bool {
+	for key, other := range p.members {
+		if key.interf == interf && other != device {
+			return true
+		}
+	}
+	return false
+}
