@@ -20,6 +20,7 @@ const (
 	LevelInheritance  = state.LevelInheritance  // a hot standby keeps monitors and call IDs with one fact
 	LevelConfirmed    = state.LevelConfirmed    // a returning client resumes from the position that it confirmed
 	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
+	LevelOfferedCalls = state.LevelOfferedCalls // a routing dialogue is suspended while its call rings at an agent
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
 	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
 )

@@ -56,6 +56,14 @@ func (s *State) Seeding() bool { return s.data().Seeding }
 // Generation counts the cluster's recoveries from a single node.
 func (s *State) Generation() uint64 { return s.data().Generation }
 
+// CallByLinkage returns the switch's only live call that has, or once had, a linkage ID.
+func (s *State) CallByLinkage(sw, linkage string) (*Call, bool) {
+	if ids := s.data().CallsWithTrait(state.LinkageTrait(sw, linkage)); len(ids) == 1 {
+		return s.Call(ids[0])
+	}
+	return nil, false
+}
+
 // Level is the committed feature level.
 func (s *State) Level() uint32 { return s.data().Level }
 

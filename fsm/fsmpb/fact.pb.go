@@ -2298,21 +2298,23 @@ func (x *DeviceSnapshot) GetUnknownDevice() bool {
 }
 
 type SnapshotCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`                                         // the switch's call ID
-	State         ConnectionState        `protobuf:"varint,2,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // the snapshotted device's own
-	Far           *Party                 `protobuf:"bytes,3,opt,name=far,proto3" json:"far,omitempty"`                                           // endpointDevice
-	Linkage       string                 `protobuf:"bytes,4,opt,name=linkage,proto3" json:"linkage,omitempty"`
-	Detailed      bool                   `protobuf:"varint,5,opt,name=detailed,proto3" json:"detailed,omitempty"` // SnapshotCall was asked too: parties is complete
-	Parties       []*SnapshotParty       `protobuf:"bytes,6,rep,name=parties,proto3" json:"parties,omitempty"`
-	Calling       *Party                 `protobuf:"bytes,7,opt,name=calling,proto3" json:"calling,omitempty"`
-	Called        *Party                 `protobuf:"bytes,8,opt,name=called,proto3" json:"called,omitempty"`
-	Data          *CallData              `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
-	NoControl     bool                   `protobuf:"varint,20,opt,name=no_control,json=noControl,proto3" json:"no_control,omitempty"` // level 2: the switch takes no requests on it, since it lost what it knew of it
-	Withheld      []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                     // level 12: see CallEvent
-	Joined        []string               `protobuf:"bytes,21,rep,name=joined,proto3" json:"joined,omitempty"`                         // level 2: linkage IDs of the calls that went into it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Call            string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`                                         // the switch's call ID
+	State           ConnectionState        `protobuf:"varint,2,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"` // the snapshotted device's own
+	Far             *Party                 `protobuf:"bytes,3,opt,name=far,proto3" json:"far,omitempty"`                                           // endpointDevice
+	Linkage         string                 `protobuf:"bytes,4,opt,name=linkage,proto3" json:"linkage,omitempty"`
+	Detailed        bool                   `protobuf:"varint,5,opt,name=detailed,proto3" json:"detailed,omitempty"` // SnapshotCall was asked too: parties is complete
+	Parties         []*SnapshotParty       `protobuf:"bytes,6,rep,name=parties,proto3" json:"parties,omitempty"`
+	Calling         *Party                 `protobuf:"bytes,7,opt,name=calling,proto3" json:"calling,omitempty"`
+	Called          *Party                 `protobuf:"bytes,8,opt,name=called,proto3" json:"called,omitempty"`
+	Data            *CallData              `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
+	NoControl       bool                   `protobuf:"varint,20,opt,name=no_control,json=noControl,proto3" json:"no_control,omitempty"`                   // level 2: the switch takes no requests on it, since it lost what it knew of it
+	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                       // level 12: see CallEvent
+	Joined          []string               `protobuf:"bytes,21,rep,name=joined,proto3" json:"joined,omitempty"`                                           // level 2: linkage IDs of the calls that went into it
+	RecordingsKnown bool                   `protobuf:"varint,60,opt,name=recordings_known,json=recordingsKnown,proto3" json:"recordings_known,omitempty"` // level 12: recordings is complete
+	Recordings      []*Recording           `protobuf:"bytes,61,rep,name=recordings,proto3" json:"recordings,omitempty"`                                   // of the device's connection; a conference's controller can have several
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SnapshotCall) Reset() {
@@ -2429,6 +2431,81 @@ func (x *SnapshotCall) GetJoined() []string {
 	return nil
 }
 
+func (x *SnapshotCall) GetRecordingsKnown() bool {
+	if x != nil {
+		return x.RecordingsKnown
+	}
+	return false
+}
+
+func (x *SnapshotCall) GetRecordings() []*Recording {
+	if x != nil {
+		return x.Recordings
+	}
+	return nil
+}
+
+// Recording is a recording of a device's connection.
+type Recording struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"` // as its events name it
+	Paused        bool                   `protobuf:"varint,3,opt,name=paused,proto3" json:"paused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recording) Reset() {
+	*x = Recording{}
+	mi := &file_fact_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recording) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recording) ProtoMessage() {}
+
+func (x *Recording) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recording.ProtoReflect.Descriptor instead.
+func (*Recording) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Recording) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Recording) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Recording) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
 type SnapshotParty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -2440,7 +2517,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2452,7 +2529,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2465,7 +2542,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -2511,7 +2588,7 @@ type UpstreamMonitor struct {
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2600,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2613,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -2633,7 +2710,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2645,7 +2722,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2658,7 +2735,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -2691,7 +2768,7 @@ type Inheritance struct {
 
 func (x *Inheritance) Reset() {
 	*x = Inheritance{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2703,7 +2780,7 @@ func (x *Inheritance) String() string {
 func (*Inheritance) ProtoMessage() {}
 
 func (x *Inheritance) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,7 +2793,7 @@ func (x *Inheritance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
 func (*Inheritance) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Inheritance) GetMonitorEpoch() uint64 {
@@ -2763,7 +2840,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2852,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2865,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -2810,7 +2887,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +2899,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +2912,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -2870,7 +2947,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +2959,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +2972,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Probe) GetRound() uint64 {
@@ -2924,7 +3001,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3013,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3026,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -3039,7 +3116,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3128,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3141,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -3133,13 +3210,14 @@ type RouteEnded struct {
 	IsUsed         bool                   `protobuf:"varint,4,opt,name=is_used,json=isUsed,proto3" json:"is_used,omitempty"`
 	Reroute        bool                   `protobuf:"varint,5,opt,name=reroute,proto3" json:"reroute,omitempty"`
 	ReplyTimeoutMs int32                  `protobuf:"varint,6,opt,name=reply_timeout_ms,json=replyTimeoutMs,proto3" json:"reply_timeout_ms,omitempty"` // for another route; 0: not told
+	Offered        bool                   `protobuf:"varint,7,opt,name=offered,proto3" json:"offered,omitempty"`                                       // level 12: the call rings at an agent and stays queued; reroute follows if it bounces
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3229,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3242,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3209,6 +3287,13 @@ func (x *RouteEnded) GetReplyTimeoutMs() int32 {
 	return 0
 }
 
+func (x *RouteEnded) GetOffered() bool {
+	if x != nil {
+		return x.Offered
+	}
+	return false
+}
+
 type RouterUp struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Device             string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -3222,7 +3307,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3319,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3247,7 +3332,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{30}
+	return file_fact_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3302,7 +3387,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3399,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3412,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{31}
+	return file_fact_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3567,7 +3652,7 @@ const file_fact_proto_rawDesc = "" +
 	" \x03(\v2\x18.holdline.fsm.v1.ForwardR\n" +
 	"forwarding\x12\x14\n" +
 	"\x05error\x18\v \x01(\tR\x05error\x12%\n" +
-	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xd8\x03\n" +
+	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xbf\x04\n" +
 	"\fSnapshotCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12(\n" +
@@ -3581,7 +3666,15 @@ const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"no_control\x18\x14 \x01(\bR\tnoControl\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x12\x16\n" +
-	"\x06joined\x18\x15 \x03(\tR\x06joined\"\x7f\n" +
+	"\x06joined\x18\x15 \x03(\tR\x06joined\x12)\n" +
+	"\x10recordings_known\x18< \x01(\bR\x0frecordingsKnown\x12:\n" +
+	"\n" +
+	"recordings\x18= \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
+	"recordings\"U\n" +
+	"\tRecording\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
+	"\x06paused\x18\x03 \x01(\bR\x06paused\"\x7f\n" +
 	"\rSnapshotParty\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1e\n" +
@@ -3650,7 +3743,7 @@ const file_fact_proto_rawDesc = "" +
 	"\acurrent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.PartyR\acurrent\x12(\n" +
 	"\x10reply_timeout_ms\x18\x06 \x01(\x05R\x0ereplyTimeoutMs\x12-\n" +
 	"\x04data\x18\a \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12\x18\n" +
-	"\adurable\x18\b \x01(\bR\adurable\"\xd0\x01\n" +
+	"\adurable\x18\b \x01(\bR\adurable\"\xea\x01\n" +
 	"\n" +
 	"RouteEnded\x12!\n" +
 	"\fswitch_route\x18\x01 \x01(\tR\vswitchRoute\x12\x16\n" +
@@ -3658,7 +3751,8 @@ const file_fact_proto_rawDesc = "" +
 	"\x04used\x18\x03 \x01(\v2\x16.holdline.fsm.v1.PartyR\x04used\x12\x17\n" +
 	"\ais_used\x18\x04 \x01(\bR\x06isUsed\x12\x18\n" +
 	"\areroute\x18\x05 \x01(\bR\areroute\x12(\n" +
-	"\x10reply_timeout_ms\x18\x06 \x01(\x05R\x0ereplyTimeoutMs\"\x95\x01\n" +
+	"\x10reply_timeout_ms\x18\x06 \x01(\x05R\x0ereplyTimeoutMs\x12\x18\n" +
+	"\aoffered\x18\a \x01(\bR\aoffered\"\x95\x01\n" +
 	"\bRouterUp\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02up\x18\x02 \x01(\bR\x02up\x12/\n" +
@@ -3756,7 +3850,7 @@ func file_fact_proto_rawDescGZIP() []byte {
 }
 
 var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -3783,18 +3877,19 @@ var file_fact_proto_goTypes = []any{
 	(*PrivateEvent)(nil),    // 22: holdline.fsm.v1.PrivateEvent
 	(*DeviceSnapshot)(nil),  // 23: holdline.fsm.v1.DeviceSnapshot
 	(*SnapshotCall)(nil),    // 24: holdline.fsm.v1.SnapshotCall
-	(*SnapshotParty)(nil),   // 25: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 26: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 27: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 28: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 29: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 30: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 31: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 32: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 33: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 34: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 35: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 36: holdline.fsm.v1.Agent
+	(*Recording)(nil),       // 25: holdline.fsm.v1.Recording
+	(*SnapshotParty)(nil),   // 26: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 27: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 28: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 29: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 30: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 31: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 32: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 33: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 34: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 35: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 36: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 37: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
 	16, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
@@ -3802,17 +3897,17 @@ var file_fact_proto_depIdxs = []int32{
 	20, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
 	22, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
 	23, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	26, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	29, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	32, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	33, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	34, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	35, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	30, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	27, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	30, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	33, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	34, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	35, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	36, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	31, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
 	9,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
 	10, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	28, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	31, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	29, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	32, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
 	7,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	6,  // 17: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
 	8,  // 18: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
@@ -3848,34 +3943,35 @@ var file_fact_proto_depIdxs = []int32{
 	0,  // 48: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
 	21, // 49: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
 	24, // 50: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	36, // 51: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	37, // 51: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
 	21, // 52: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
 	1,  // 53: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
 	11, // 54: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	25, // 55: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	26, // 55: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
 	11, // 56: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
 	11, // 57: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
 	13, // 58: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	1,  // 59: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	27, // 60: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	27, // 61: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	27, // 62: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 63: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	12, // 64: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	18, // 65: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	23, // 66: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	12, // 67: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 68: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	11, // 69: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	13, // 70: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	11, // 71: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 72: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 73: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	74, // [74:74] is the sub-list for method output_type
-	74, // [74:74] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	25, // 59: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 60: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	28, // 61: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	28, // 62: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	28, // 63: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	3,  // 64: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	12, // 65: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	18, // 66: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	23, // 67: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	12, // 68: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	11, // 69: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	11, // 70: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	13, // 71: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	11, // 72: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	2,  // 73: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	2,  // 74: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	75, // [75:75] is the sub-list for method output_type
+	75, // [75:75] is the sub-list for method input_type
+	75, // [75:75] is the sub-list for extension type_name
+	75, // [75:75] is the sub-list for extension extendee
+	0,  // [0:75] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -3908,7 +4004,7 @@ func file_fact_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

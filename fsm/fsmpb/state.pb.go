@@ -2576,6 +2576,7 @@ type Call struct {
 	Withheld        bool                   `protobuf:"varint,33,opt,name=withheld,proto3" json:"withheld,omitempty"`                                     // level 11: the switch reported the calling party as restricted
 	WithheldParties []string               `protobuf:"bytes,40,rep,name=withheld_parties,json=withheldParties,proto3" json:"withheld_parties,omitempty"` // level 12: identified parties that withhold their numbers
 	Deferred        []*CallChange          `protobuf:"bytes,41,rep,name=deferred,proto3" json:"deferred,omitempty"`                                      // level 12: records of the caller's copies that wait for the called party's copy
+	Recordings      []*Recording           `protobuf:"bytes,60,rep,name=recordings,proto3" json:"recordings,omitempty"`                                  // level 12: on a switch whose snapshots report them
 	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                         // level 4: it came out of a transfer or conference, so that switches name one caller or another
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2789,6 +2790,13 @@ func (x *Call) GetWithheldParties() []string {
 func (x *Call) GetDeferred() []*CallChange {
 	if x != nil {
 		return x.Deferred
+	}
+	return nil
+}
+
+func (x *Call) GetRecordings() []*Recording {
+	if x != nil {
+		return x.Recordings
 	}
 	return nil
 }
@@ -4609,6 +4617,7 @@ type Route struct {
 	Selection     *Request `protobuf:"bytes,19,opt,name=selection,proto3" json:"selection,omitempty"`          // kept so that it can be sent again
 	Intent        uint64   `protobuf:"varint,20,opt,name=intent,proto3" json:"intent,omitempty"`               // that carries the selection; 0: none is pending
 	Used          bool     `protobuf:"varint,21,opt,name=used,proto3" json:"used,omitempty"`                   // the switch has reported the destination
+	Offered       bool     `protobuf:"varint,22,opt,name=offered,proto3" json:"offered,omitempty"`             // level 12: the call rings at an agent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4786,6 +4795,13 @@ func (x *Route) GetIntent() uint64 {
 func (x *Route) GetUsed() bool {
 	if x != nil {
 		return x.Used
+	}
+	return false
+}
+
+func (x *Route) GetOffered() bool {
+	if x != nil {
+		return x.Offered
 	}
 	return false
 }
@@ -8573,7 +8589,7 @@ const file_state_proto_rawDesc = "" +
 	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\a\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\x8f\b\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -8603,7 +8619,10 @@ const file_state_proto_rawDesc = "" +
 	"\x05sites\x18  \x03(\tR\x05sites\x12\x1a\n" +
 	"\bwithheld\x18! \x01(\bR\bwithheld\x12)\n" +
 	"\x10withheld_parties\x18( \x03(\tR\x0fwithheldParties\x127\n" +
-	"\bdeferred\x18) \x03(\v2\x1b.holdline.fsm.v1.CallChangeR\bdeferred\x12\x16\n" +
+	"\bdeferred\x18) \x03(\v2\x1b.holdline.fsm.v1.CallChangeR\bdeferred\x12:\n" +
+	"\n" +
+	"recordings\x18< \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
+	"recordings\x12\x16\n" +
 	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xac\x02\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -8797,7 +8816,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06invoke\x18\a \x01(\rR\x06invoke\x12\x1e\n" +
 	"\n" +
 	"attachment\x18\b \x01(\x04R\n" +
-	"attachment\"\xb5\x05\n" +
+	"attachment\"\xcf\x05\n" +
 	"\x05Route\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x16\n" +
@@ -8821,7 +8840,8 @@ const file_state_proto_rawDesc = "" +
 	"\await_ms\x18\x12 \x01(\x03R\x06waitMs\x126\n" +
 	"\tselection\x18\x13 \x01(\v2\x18.holdline.fsm.v1.RequestR\tselection\x12\x16\n" +
 	"\x06intent\x18\x14 \x01(\x04R\x06intent\x12\x12\n" +
-	"\x04used\x18\x15 \x01(\bR\x04used\"s\n" +
+	"\x04used\x18\x15 \x01(\bR\x04used\x12\x18\n" +
+	"\aoffered\x18\x16 \x01(\bR\aoffered\"s\n" +
 	"\x05Heard\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x14\n" +
@@ -9341,16 +9361,17 @@ var file_state_proto_goTypes = []any{
 	(*Fact)(nil),              // 71: holdline.fsm.v1.Fact
 	(*Party)(nil),             // 72: holdline.fsm.v1.Party
 	(*CallData)(nil),          // 73: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 74: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 75: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 76: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 77: holdline.fsm.v1.Note
-	(*PrivateEvent)(nil),      // 78: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 79: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 80: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 81: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 82: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 83: holdline.fsm.v1.OutcomeResult
+	(*Recording)(nil),         // 74: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 75: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 76: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 77: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 78: holdline.fsm.v1.Note
+	(*PrivateEvent)(nil),      // 79: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 80: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 81: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 82: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 83: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 84: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9382,134 +9403,135 @@ var file_state_proto_depIdxs = []int32{
 	30,  // 26: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	29,  // 27: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
 	51,  // 28: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	28,  // 29: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	27,  // 30: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	51,  // 31: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	74,  // 32: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 33: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	75,  // 34: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 35: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 36: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	28,  // 37: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	29,  // 38: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	73,  // 39: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 40: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 41: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 42: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 43: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 44: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 45: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 46: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 47: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	35,  // 48: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	35,  // 49: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	73,  // 50: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 51: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	36,  // 52: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	72,  // 53: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 54: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	73,  // 55: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	76,  // 56: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	36,  // 57: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 58: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 59: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	44,  // 60: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 61: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 62: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 63: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 64: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 65: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 66: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 67: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	31,  // 68: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	32,  // 69: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	33,  // 70: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	38,  // 71: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	39,  // 72: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	40,  // 73: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	42,  // 74: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	48,  // 75: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	47,  // 76: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	41,  // 77: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 78: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 79: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 80: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 81: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 82: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	43,  // 83: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 84: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 85: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 86: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	34,  // 87: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	77,  // 88: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	8,   // 89: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	51,  // 90: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	54,  // 91: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	55,  // 92: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	78,  // 93: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	56,  // 94: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	58,  // 95: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	63,  // 96: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	64,  // 97: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	65,  // 98: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	66,  // 99: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	67,  // 100: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	68,  // 101: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	57,  // 102: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	49,  // 103: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	50,  // 104: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	75,  // 105: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	76,  // 106: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	51,  // 107: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	54,  // 108: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	79,  // 109: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	76,  // 110: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	75,  // 111: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 112: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 113: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	72,  // 114: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	72,  // 115: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 116: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	72,  // 117: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	72,  // 118: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	72,  // 119: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	53,  // 120: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	73,  // 121: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	72,  // 122: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	72,  // 123: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	72,  // 124: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	80,  // 125: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	28,  // 126: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	81,  // 127: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	74,  // 128: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 129: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	74,  // 130: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 131: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 132: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	75,  // 133: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	70,  // 134: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	59,  // 135: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	61,  // 136: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	62,  // 137: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	60,  // 138: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 139: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	33,  // 140: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 141: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	83,  // 142: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	35,  // 143: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	53,  // 144: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	76,  // 145: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 146: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	40,  // 147: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	72,  // 148: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	76,  // 149: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	74,  // 150: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 151: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	152, // [152:152] is the sub-list for method output_type
-	152, // [152:152] is the sub-list for method input_type
-	152, // [152:152] is the sub-list for extension type_name
-	152, // [152:152] is the sub-list for extension extendee
-	0,   // [0:152] is the sub-list for field type_name
+	74,  // 29: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	28,  // 30: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	27,  // 31: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	51,  // 32: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	75,  // 33: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 34: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	76,  // 35: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	75,  // 36: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	76,  // 37: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	28,  // 38: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	29,  // 39: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	73,  // 40: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 41: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 42: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 43: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 44: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 45: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 46: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 47: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 48: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	35,  // 49: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	35,  // 50: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	73,  // 51: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	37,  // 52: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	36,  // 53: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	72,  // 54: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 55: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	73,  // 56: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	77,  // 57: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	36,  // 58: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 59: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 60: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	44,  // 61: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 62: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 63: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 64: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 65: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 66: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 67: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 68: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	31,  // 69: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	32,  // 70: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	33,  // 71: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	38,  // 72: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	39,  // 73: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	40,  // 74: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	42,  // 75: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	48,  // 76: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	47,  // 77: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	41,  // 78: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 79: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 80: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 81: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 82: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 83: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	43,  // 84: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 85: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 86: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 87: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	34,  // 88: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	78,  // 89: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	8,   // 90: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	51,  // 91: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	54,  // 92: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	55,  // 93: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	79,  // 94: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	56,  // 95: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	58,  // 96: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	63,  // 97: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	64,  // 98: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	65,  // 99: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	66,  // 100: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	67,  // 101: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	68,  // 102: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	57,  // 103: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	49,  // 104: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	50,  // 105: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	76,  // 106: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	77,  // 107: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	51,  // 108: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	54,  // 109: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	80,  // 110: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	77,  // 111: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	76,  // 112: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	75,  // 113: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	52,  // 114: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	72,  // 115: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	72,  // 116: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	72,  // 117: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	72,  // 118: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	72,  // 119: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	72,  // 120: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	53,  // 121: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	73,  // 122: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	72,  // 123: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	72,  // 124: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	72,  // 125: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	81,  // 126: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	28,  // 127: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	82,  // 128: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	75,  // 129: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	72,  // 130: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	75,  // 131: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	76,  // 132: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	83,  // 133: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	76,  // 134: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	70,  // 135: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	59,  // 136: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	61,  // 137: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	62,  // 138: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	60,  // 139: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 140: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	33,  // 141: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	36,  // 142: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	84,  // 143: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	35,  // 144: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	53,  // 145: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	77,  // 146: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 147: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	40,  // 148: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	72,  // 149: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	77,  // 150: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	75,  // 151: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	75,  // 152: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	153, // [153:153] is the sub-list for method output_type
+	153, // [153:153] is the sub-list for method input_type
+	153, // [153:153] is the sub-list for extension type_name
+	153, // [153:153] is the sub-list for extension extendee
+	0,   // [0:153] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

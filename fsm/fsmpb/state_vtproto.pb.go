@@ -1924,6 +1924,20 @@ func (m *Call) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Recordings) > 0 {
+		for iNdEx := len(m.Recordings) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Recordings[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x3
+			i--
+			dAtA[i] = 0xe2
+		}
+	}
 	if len(m.Deferred) > 0 {
 		for iNdEx := len(m.Deferred) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Deferred[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -3864,6 +3878,18 @@ func (m *Route) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Offered {
+		i--
+		if m.Offered {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xb0
 	}
 	if m.Used {
 		i--
@@ -8479,6 +8505,12 @@ func (m *Call) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if len(m.Recordings) > 0 {
+		for _, e := range m.Recordings {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -9260,6 +9292,9 @@ func (m *Route) SizeVT() (n int) {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Intent))
 	}
 	if m.Used {
+		n += 3
+	}
+	if m.Offered {
 		n += 3
 	}
 	n += len(m.unknownFields)

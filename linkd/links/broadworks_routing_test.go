@@ -63,6 +63,11 @@ func TestBroadWorksRingingCallIsRoutedOnce(t *testing.T) {
 			r.failover("n1", "n2")
 		},
 		"deflected": deflect,
+		"deflected, then leader killed": func(r *router, route *fsm.Route) {
+			deflect(r, route)
+			time.Sleep(time.Second)
+			r.failover("n1", "n2")
+		},
 	} {
 		for _, monitored := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", agent monitored: ", monitored), func(t *testing.T) {
@@ -72,13 +77,26 @@ func TestBroadWorksRingingCallIsRoutedOnce(t *testing.T) {
 					}
 					route := r.arrives("+19005550001")
 					offer(r, route)
-					time.Sleep(12 * time.Second) // beyond the reply time
+					r.hears(12*time.Second, "") // beyond the reply time
 					r.asks("invalidConnectionID", &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, First: &fsmpb.Conn{Call: route.Call, Device: "6000"}, Destination: "1902"})
 					r.sent(map[string]int{"Distribute": 1, "BlindTransfer": 0, "Fail": 0})
 				})
 			})
 		}
 	}
+}
+
+func TestBroadWorksDeflectedCallReturnsToItsRouter(t *testing.T) {
+	onSwitch(t, "broadworks", func(t *testing.T, r *router) {
+		r.ringsOnly()
+		route := r.arrives("+19005550001")
+		r.asks("", &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, First: &fsmpb.Conn{Call: route.Call, Device: "6000"}, Destination: "1901"})
+		r.hears(10*time.Second, "")
+		r.asks("", &fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: &fsmpb.Conn{Call: route.Call, Device: "1901"}})
+		r.hears(200*time.Millisecond, "reroute")
+		r.selects(route, "1902")
+		r.hears(time.Second, "used 1902, end")
+	})
 }
 
 // Xsi §3.5.10.2, §3.5.10.3 and §3.5.12.3.

@@ -101,3 +101,27 @@ func TestBroadWorksSupervisorNeverReleasesAParty(t *testing.T) {
 		r.want(call, "")
 	})
 }
+
+// A snapshot's recordingState supplies the recording events that were lost, and repeats no others.
+func TestBroadWorksRecordingInSnapshots(t *testing.T) {
+	onSwitch(t, "broadworks", func(t *testing.T, r *router) {
+		r.do(switchsim.Move{Action: "inbound", Device: "+19005550001", To: "1900"})
+		r.do(switchsim.Move{Action: "answer", Device: "1900"})
+		time.Sleep(time.Second)
+		at, nodes := &fsmpb.Conn{Call: r.callAt("1900", "connected"), Device: "1900"}, []string{"n1", "n2", "n3"}
+		for i, step := range []struct {
+			service fsmpb.Service
+			events  int
+			want    string
+		}{
+			{fsmpb.Service_RECORD_MESSAGE, 2, "record"}, {fsmpb.Service_SUSPEND_RECORDING, 1, "suspend_record"},
+			{fsmpb.Service_RESUME_RECORDING, 1, "record"}, {fsmpb.Service_STOP_RECORDING, 1, "stop"},
+		} {
+			r.fault(switchsim.Fault{Kind: "losenumbers", Next: step.events})
+			r.asks("", &fsmpb.Request{Service: step.service, First: at})
+			r.hears(40*time.Second, step.want)
+			r.failover(nodes[i%3], nodes[(i+1)%3])
+			r.hears(time.Second, "")
+		}
+	})
+}

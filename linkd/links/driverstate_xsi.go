@@ -1,8 +1,6 @@
 package links
 
 import (
-	"slices"
-
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
 )
@@ -11,13 +9,8 @@ import (
 
 // Call returns the live call that has a tracking ID.
 func (s driverState) Call(tracking string) (p driver.Part, ok bool) {
-	var c *fsm.Call
-	for x := range s.view().Calls() {
-		if x.Switch == s.sw && (x.Linkage == tracking || slices.Contains(x.Joined, tracking)) {
-			c = x
-		}
-	}
-	if c == nil {
+	c, ok := s.view().CallByLinkage(s.sw, tracking)
+	if !ok {
 		return p, false
 	}
 	p = driver.Part{Tracking: append([]string{c.Linkage}, c.Joined...), Calling: c.Calling.GetId(), Called: c.Called.GetId()}
@@ -25,6 +18,19 @@ func (s driverState) Call(tracking string) (p driver.Part, ok bool) {
 		p.Parties = append(p.Parties, driver.Party{Device: x.Device, State: x.State})
 	}
 	return p, true
+}
+
+// KeepsOffers reports whether routing dialogues store that their calls ring at agents.
+func (s driverState) KeepsOffers() bool { return s.view().Level() >= fsm.LevelOfferedCalls }
+
+// Offered reports whether the call of a routing dialogue rings at an agent.
+func (s driverState) Offered(switchRoute string) bool {
+	for r := range s.view().Routes() {
+		if r.Switch == s.sw && r.SwitchRoute == switchRoute {
+			return r.Offered
+		}
+	}
+	return false
 }
 
 // Guests returns the IDs of the agents that are logged on at other DNs than their own, by DN.

@@ -126,6 +126,7 @@ func (d *draft) applyEvent(e *fsmpb.CallEvent, dev string) Verdict {
 		d.putIfExists()
 	case Informational:
 		d.absorb(e)
+		d.noteRecording(e, dev)
 		d.emitUnchanged(e, dev, d.c.Connections)
 		if e.Type == fsmpb.EventType_PLAY || e.Type == fsmpb.EventType_STOP {
 			d.calls.notify.Routes.TreatmentChanged(d.c, dev, e.Type == fsmpb.EventType_PLAY)

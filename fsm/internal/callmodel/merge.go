@@ -239,6 +239,7 @@ func (j *merger) apply() bool {
 	j.parties()
 	j.completeList()
 	j.mergeAttributes()
+	j.mergeRecordings()
 	return j.store()
 }
 

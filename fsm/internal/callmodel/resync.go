@@ -241,6 +241,7 @@ func (r *resync) reconcile(d *draft, s *snapshotCall) {
 	for _, p := range parties {
 		r.reconcileParty(d, p)
 	}
+	r.reconcileRecordings(d, s)
 	if s.Data != nil {
 		was := c.Data
 		data, n := limitData(s.Data, int(r.Settings.CallDataBytes))

@@ -174,10 +174,10 @@ func (t *Routes) retry(r *fsmpb.Route) {
 // reported applies a driver's report on a durable dialogue.
 func (t *Routes) reported(r *fsmpb.Route, e *fsmpb.RouteEnded) {
 	switch r = proto.CloneOf(r); {
+	case e.Offered && t.Level >= state.LevelOfferedCalls:
+		t.suspend(r)
 	case e.Reroute:
-		if r.Selected {
-			t.retry(r)
-		}
+		t.bounced(r)
 	case !e.IsUsed:
 		t.emitOver(r, &fsmpb.RouteOver{Reason: e.Reason})
 		t.Drop(r.Id)
@@ -187,6 +187,43 @@ func (t *Routes) reported(r *fsmpb.Route, e *fsmpb.RouteEnded) {
 		}
 		t.put(r)
 	}
+}
+
+// suspend stops a dialogue's timers and repetitions while its call rings at an agent. The caller owns r.
+func (t *Routes) suspend(r *fsmpb.Route) {
+	if !r.Selected {
+		r.Selection = nil // a DeflectCall or another application has offered the call
+	}
+	t.intents.Drop(r.Intent)
+	r.Selected, r.Offered, r.Intent, r.DueMs = true, true, 0, 0
+	t.put(r)
+}
+
+// bounced resumes the dialogue of a call that its destination did not take. The caller owns r.
+func (t *Routes) bounced(r *fsmpb.Route) {
+	deflected := r.Offered && r.Selection == nil
+	switch r.Offered = false; {
+	case deflected && r.Registration == 0: // no destination of this dialogue has failed
+		r.Selected = false
+		t.offer(r, reasonTimeout)
+	case r.Selected:
+		t.retry(r)
+	}
+}
+
+// awaitsDeflection postpones a dialogue's deadline while a DeflectCall of its call has no outcome.
+func (t *Routes) awaitsDeflection(r *fsmpb.Route) bool {
+	deflects := func(i *fsmpb.Intent) bool {
+		x := i.Request.GetFirst()
+		return i.Request.GetService() == fsmpb.Service_DEFLECT_CALL && x.GetDevice() == r.Device && t.calls.Successor(x.GetCall()) == t.calls.Successor(r.Call)
+	}
+	if t.Level < state.LevelOfferedCalls || !r.Durable || !state.Any(t.Intents.Values(), deflects) {
+		return false
+	}
+	r = proto.CloneOf(r)
+	r.DueMs = t.TimeMS + resendMS
+	t.put(r)
+	return true
 }
 
 // Dequeued notes that a connection left the queued state, so that EndDequeued has work to do.

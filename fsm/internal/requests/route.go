@@ -283,7 +283,7 @@ func (t *Routes) passOn(r *fsmpb.Route, s *fsmpb.Session, q *fsmpb.RouteAnswer) 
 // Expire handles a dialogue's deadline.
 func (t *Routes) Expire(id uint64) {
 	r, ok := t.Routes.Get(id)
-	if !ok {
+	if !ok || t.awaitsDeflection(r) {
 		return
 	}
 	if r.Durable && r.Selected {

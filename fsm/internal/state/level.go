@@ -106,6 +106,13 @@ const (
 
 	// LevelReturningData: a call that returns from unmonitored parties has its attached data again.
 	LevelReturningData = 12
+
+	// LevelOfferedCalls: a durable routing dialogue is suspended while its call is being deflected or
+	// rings at an agent.
+	LevelOfferedCalls = 12
+
+	// LevelRecordings: calls keep their recordings, and a snapshot reconstructs their missed events.
+	LevelRecordings = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

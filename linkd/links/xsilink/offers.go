@@ -11,7 +11,7 @@ import (
 
 // A call that is offered to an agent stays in its queue, and its entry does not change until the
 // answer (§4.7.2.2). Only the events show the offer: OfferedToAgent begins it, and Bounced ends it.
-// Where this link has not seen them, the agents' own calls decide.
+// Where this link has not seen them, the replicated routing dialogue and the agents' own calls decide.
 
 type offerState uint8
 
@@ -79,6 +79,9 @@ func (r *request) isOffered(ctx context.Context, entry xsi.RoutePointEntry, o *o
 	r.InTurn(func() { now = *o })
 	if entry.AnsweringUser != "" || now.state != offerUnknown {
 		return entry.AnsweringUser != "" || now.state == offered, nil
+	}
+	if s, ok := r.o.State.(Replicated); ok && now.agent == "" && s.Offered(entry.CallID) {
+		return true, nil
 	}
 	agents := []string{now.agent, r.station(r.Request.Destination)} // an earlier leader may have sent this request
 	for _, p := range r.o.liveCall(entry.ExtTrackingID).Parties {

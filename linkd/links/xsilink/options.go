@@ -35,6 +35,10 @@ func (o *Options) kind(device string) kind {
 type Replicated interface {
 	// Call returns the live call that has, or once had, a tracking ID.
 	Call(tracking string) (driver.Part, bool)
+	// KeepsOffers reports whether the cluster's feature level stores offers, and Offered whether the
+	// call of a route point's queue entry rings at an agent.
+	KeepsOffers() bool
+	Offered(callID string) bool
 	// Guests returns the agent IDs of hoteling guests, by host.
 	Guests() map[string]string
 }

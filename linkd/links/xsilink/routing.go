@@ -53,6 +53,10 @@ func (vs *views) routePointFacts(point string, e *xsi.RoutePointEvent) []*fsmpb.
 		return w.facts
 	case e.Type == xsi.RoutePointCallAdded:
 		return append(w.happens(change{typ: e.Type}), vs.routeRequests(point, e.Entry)...)
+	case e.Type == xsi.RoutePointCallOfferedToAgent:
+		if s, ok := vs.o.State.(Replicated); ok && s.KeepsOffers() {
+			report(&fsmpb.RouteEnded{Offered: true})
+		}
 	case e.Type == xsi.RoutePointCallAnsweredByAgent:
 		report(&fsmpb.RouteEnded{IsUsed: true, Used: named(w.agent)})
 	case e.Type == xsi.RoutePointCallTransferred && e.Redirect != nil:

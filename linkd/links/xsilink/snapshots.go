@@ -18,6 +18,7 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 		v.conference = &conference{members: members(e.Conference), held: e.Conference.State == xsi.ConferenceHeld}
 		v.conference.supervised = e.Conference.Type != "" || before.conference != nil && before.conference.supervised && before.known(v.conference) != nil
 	}
+	var inConference []*xsi.Call
 	for i := range e.Calls {
 		call := &e.Calls[i]
 		_, h := v.note(vs.link, call)
@@ -29,11 +30,13 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 		switch {
 		case own(h) == fsmpb.ConnectionState_NULL:
 		case v.conference.has(h.id):
+			inConference = append(inConference, call)
 		case h.supervises == "" || v.legs(h.supervises)[0] == h && h.joined: // a supervisor's legs are one connection
 			s.Calls = append(s.Calls, vs.snapshotCall(device, before.half(h.id), h, call))
 		}
 	}
 	if call := vs.snapshotConference(device, v); call != nil {
+		call.Recordings, call.RecordingsKnown = recordingsOf(device, inConference...)
 		s.Calls = append(s.Calls, call)
 	}
 	if s.AgentsKnown = v.agentKnown; v.agent != nil {
@@ -57,6 +60,7 @@ func (vs *views) snapshotCall(device string, was, h *half, call *xsi.Call) *fsmp
 	if renamed && (was.far == h.far || vs.subs.tells(was.far)) { // the event was lost; no party that only this user reports has left
 		s.Joined = []string{was.tracking}
 	}
+	s.Recordings, s.RecordingsKnown = recordingsOf(device, call)
 	if call.Personality == xsi.ClickToDial && call.State == xsi.CallAlerting && call.Endpoint != nil {
 		s.State = fsmpb.ConnectionState_CONNECTED // the user's own phone is off the hook
 	}
@@ -68,6 +72,19 @@ const (
 	recordingStarted = "Started"
 	recordingPaused  = "Paused"
 )
+
+// recordingsOf lists the recordings of a device's halves. A stopped recording leaves the call marked
+// as recorded (§4.7.1.1.24), so its state is unknown before release 20, which added the other elements.
+func recordingsOf(device string, calls ...*xsi.Call) (recordings []*fsmpb.Recording, known bool) {
+	known = true
+	for _, call := range calls {
+		if state := call.RecordingState; state == recordingStarted || state == recordingPaused {
+			recordings = append(recordings, &fsmpb.Recording{Device: device, Message: strings.Clone(call.CallID), Paused: state == recordingPaused})
+		}
+		known = known && (!call.Recorded || call.RecordingState != "" || call.RecordingControls != "")
+	}
+	return recordings, known
+}
 
 // snapshotConference is the one call that a conference is; nil if there is none.
 func (vs *views) snapshotConference(device string, v *view) *fsmpb.SnapshotCall {

@@ -333,7 +333,7 @@ func (b *book) recorded(u *user, ev *model.Event) {
 			w.text("reason", "User Requested")
 		})
 	default:
-		h.recording = model.RecordingOn
+		h.recording, h.recorded = model.RecordingOn, true
 		if was == model.RecordingPaused {
 			b.tellCall(u, "CallRecordingResumedEvent", h)
 			return

@@ -64,6 +64,7 @@ type half struct {
 	redirectTo   string
 	redirectWhy  string
 	recording    model.Recording
+	recorded     bool // now or earlier
 	uncontrolled bool // after a failover: it can be seen and not controlled
 }
 

@@ -153,9 +153,13 @@ func (x *users) call(w *writer, u *user, h *half) {
 			x.party(w, "callingPartyInfo", h.far)
 		})
 	}
-	w.flag("recorded", h.recording != model.RecordingOff)
+	if w.flag("recorded", h.recorded); h.recorded {
+		w.text("allowedRecordingControls", recordingControls[h.recording])
+	}
 	w.text("recordingState", string(h.recording))
 }
+
+var recordingControls = map[model.Recording]string{model.RecordingOff: "record", model.RecordingOn: "pause-stop", model.RecordingPaused: "resume-stop"}
 
 func redirect(w *writer, to, reason string, at time.Time) {
 	w.within("redirect", func() {
