@@ -166,6 +166,9 @@ var connectorCompletions = map[string]string{
 func (w *waiting) treated(x *xsi.RoutePointEvent) []*fsmpb.Fact {
 	e := w.tell(fsmpb.EventType_STOP, w.device, "normal")
 	e.Message = treatments[x.Type]
+	if w.removed && w.was == nil { // the event follows the call's departure
+		w.v.drop(w.h.id)
+	}
 	if x.Result != nil && completions[x.Result.Completion] != "" {
 		e.Cause = completions[x.Result.Completion]
 	}

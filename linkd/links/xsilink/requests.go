@@ -226,14 +226,17 @@ func (r *request) action(ctx context.Context) (a act, refusal *fsmpb.Outcome) {
 	case fsmpb.Service_CLEAR_CALL:
 		r.InTurn(func() { r.First = r.views.anyPart(r.First) })
 	case fsmpb.Service_CLEAR_CONNECTION:
-		r.InTurn(func() { r.First = r.views.leg(r.First) })
+		r.InTurn(func() { r.First, r.first = r.views.leg(r.First) })
 	}
 	if r.First.GetDevice() == "" {
 		return nil, refuse("operation", "serviceNotSupported")
 	}
 	r.by(r.First.Device)
 	var err error
-	if r.first, err = r.find(ctx, r.First); err == nil && r.Second != nil {
+	if r.first == nil {
+		r.first, err = r.find(ctx, r.First)
+	}
+	if err == nil && r.Second != nil {
 		r.second, err = r.find(ctx, r.Second)
 	}
 	if errors.Is(err, xsi.ErrOverload) {

@@ -102,6 +102,48 @@ func TestSilentMonitorByFeatureCode(t *testing.T) {
 	r.want(r.say("1009", told(xsi.CallWasReleased, call("s2", "t1", xsi.Originator, xsi.CallReleased, "+15550100"))), "connectioncleared t1/1009")
 }
 
+// §4.7.1.1.7: a barge-in changes a call's personality.
+func TestBargeInThatChangesThePersonality(t *testing.T) {
+	r := newRig(t)
+	r.bargeIn()
+	r.want(r.say("1009", told(xsi.CallUpdated, call("s1", "t2", xsi.Terminator, xsi.CallActive, "1000"))), "")
+	r.want(r.say("1009", told(xsi.CallAnswered, call("s2", "t2", xsi.Originator, xsi.CallActive, "+15550100"))), "")
+	r.want(r.receives("1009", "ConferenceStartedEvent", "<conference>"+bargeInConference+"</conference>"), "")
+}
+
+// §4.7.1.1.24: a stopped recording leaves the element recorded, without a recordingState.
+func TestRecordingStatesOfASnapshot(t *testing.T) {
+	for _, c := range []struct {
+		call   xsi.Call
+		listed int
+		known  bool
+	}{
+		{xsi.Call{}, 0, true},
+		{xsi.Call{RecordingState: "Pending", RecordingControls: "stop"}, 0, true},
+		{xsi.Call{Recorded: true, RecordingState: "Started", RecordingControls: "pause"}, 1, true},
+		{xsi.Call{Recorded: true, RecordingState: "Failed", RecordingControls: "none"}, 0, true},
+		{xsi.Call{Recorded: true, RecordingControls: "record"}, 0, true},
+		{xsi.Call{Recorded: true}, 0, false}, // before release 20
+	} {
+		if listed, known := recordingsOf("1000", &c.call); len(listed) != c.listed || known != c.known {
+			t.Errorf("%+v: recordings %v, known %v", c, listed, known)
+		}
+	}
+}
+
+// §4.7.2.18, with the reason Stopped-OutOfQueue.
+func TestTreatmentThatEndsAfterItsCallLeft(t *testing.T) {
+	r := newRig(t)
+	removed := `<queueEntry>` + queuedCall + `<addTime>1</addTime><removeTime>2</removeTime></queueEntry>`
+	r.receives("6000", "RoutePointCallAddedEvent", queueEntry)
+	r.receives("6000", "RoutePointCallAbandonedEvent", removed)
+	r.receives("6000", "RoutePointTreatmentCompletedEvent", removed+
+		"<playCollectResult><playCollectId>1</playCollectId><completionReason>Stopped-OutOfQueue</completionReason></playCollectResult>")
+	if n := len(r.c.views.of("6000").live()); n != 0 {
+		t.Errorf("%d calls are queued, want none", n)
+	}
+}
+
 func TestConnectorCausesOfStop(t *testing.T) {
 	r := newRig(t)
 	r.c.o.GenesysConnector = true

@@ -36,13 +36,15 @@ func (r *request) listen(ctx context.Context) error {
 // leaveSupervision takes the request's device out of a call that it supervises, and reports whether
 // there is one. A supervisor controls a conference of the other parties. Ending it would release
 // them all, and releasing one of its calls would release that party (§3.5.4.32), so the two calls
-// are transferred to each other. If BroadWorks refuses that, nothing else is tried.
+// are transferred to each other. That is an inference: the specification has no action for leaving.
+// If BroadWorks refuses it, nothing else is tried.
 func (r *request) leaveSupervision(ctx context.Context) (supervises bool, err error) {
 	var legs []string
-	known := false
+	known, joined := false, false
 	r.InTurn(func() {
 		v := r.views.of(r.device)
-		if known = v.whole; r.meets && v.conference.supervised {
+		known, joined = v.whole, r.first.supervises != ""
+		if r.meets && v.conference != nil && v.conference.supervised {
 			legs = slices.Clone(v.conference.members)
 			return
 		}
@@ -50,10 +52,12 @@ func (r *request) leaveSupervision(ctx context.Context) (supervises bool, err er
 			legs = append(legs, h.id)
 		}
 	})
-	if len(legs) < 2 && !known && len(r.o.liveCall(r.First.Call).Parties) > 2 { // a new leader, or a user that is not monitored
+	eventsLag := joined && !r.meets
+	mayHaveJoined := !known && len(r.o.liveCall(r.First.Call).Parties) > 2 // a new leader, or a user that is not monitored
+	if len(legs) < 2 && (eventsLag || mayHaveJoined) {
 		switch x, err := r.user.Conference(ctx); {
 		case err == nil && slices.Contains(members(x), r.first.id):
-			if r.meets = true; x.Type != "" {
+			if r.meets = true; joined || x.Type != "" {
 				legs = members(x)
 			}
 		case err != nil && !refused(err):

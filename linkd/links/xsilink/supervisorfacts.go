@@ -11,8 +11,9 @@ import (
 )
 
 // A supervisor originates a call (§3.5.4.36, §3.5.4.43), and the agent's call gets a new tracking ID
-// (§4.7.1.1.14, §4.7.1.1.15). The supervisor then has two calls, its legs, in a conference: one with
-// the agent and one with the agent's other party. The two users' events come in either order.
+// (§4.7.1.1.14, §4.7.1.1.15). The supervisor then hosts a conference (§3.5.4.32.10). We infer that it
+// has two calls, the supervisor's legs: one with the agent and one with the agent's other party.
+// The two users' events come in either order.
 // Clients receive one Conferenced, in which the agent's call keeps its ID, and one ConnectionCleared
 // when the supervisor leaves.
 
@@ -32,6 +33,10 @@ func (h *half) other() string {
 	}
 	return h.far
 }
+
+// incoming reports whether the user was called. The personality alone does not show it, because a
+// barge-in changes that (§4.7.1.1.7).
+func (h *half) incoming() bool { return h.personality == xsi.Terminator && !h.dialled }
 
 // legs are the live halves by which a device supervises a call.
 func (v *view) legs(call string) []*half {
@@ -138,7 +143,7 @@ func (vs *views) supervisorOf(agent supervised, call string) (supervisor string,
 // joinsBargedCall maps a supervisor's event that follows the agent's, and reports whether it is one.
 func (m *mapping) joinsBargedCall() bool {
 	b, ok := m.barged[m.h.tracking]
-	if !ok || m.h.personality == xsi.Terminator {
+	if !ok || m.h.incoming() {
 		return false
 	}
 	agent := supervised{b.agent, m.of(b.agent).half(b.callID)}
@@ -158,7 +163,7 @@ func (m *mapping) joinsBargedCall() bool {
 // isSecondLeg reports whether a new half is a supervisor's second leg, and marks it. It is no new call.
 func (m *mapping) isSecondLeg() bool {
 	for _, first := range m.v.live() {
-		if first == m.h || first.personality == xsi.Terminator || first.state == xsi.CallHeld || own(m.h) == fsmpb.ConnectionState_ALERTING {
+		if first == m.h || first.incoming() || first.state == xsi.CallHeld || own(m.h) == fsmpb.ConnectionState_ALERTING {
 			continue
 		}
 		if agent, ok := m.agentBetween(m.device, first, m.h); ok {

@@ -167,22 +167,23 @@ func (vs *views) anyPart(x *fsmpb.SwitchConn) *fsmpb.SwitchConn {
 }
 
 // leg is the connection by which a party can be taken out of a call: its own, if it
-// is a user that is watched, else that of the conference's controller with it.
-func (vs *views) leg(x *fsmpb.SwitchConn) *fsmpb.SwitchConn {
+// is a user that is watched, else that of the conference's controller with it. In that case it also
+// returns the half, because the controller's halves can share a tracking ID.
+func (vs *views) leg(x *fsmpb.SwitchConn) (*fsmpb.SwitchConn, *half) {
 	if x == nil {
-		return nil
+		return nil, nil
 	}
 	if v := vs.byDevice[x.Device]; v != nil && len(v.live()) > 0 {
-		return x
+		return x, nil
 	}
 	for device, v := range vs.byDevice {
 		for _, h := range v.live() {
 			if h.far == x.Device && v.conference.has(h.id) {
-				return &fsmpb.SwitchConn{Call: h.tracking, Device: device}
+				return &fsmpb.SwitchConn{Call: h.tracking, Device: device}, h
 			}
 		}
 	}
-	return x
+	return x, nil
 }
 
 // view is what BroadWorks last told of one device. Its events tell states, not
@@ -235,6 +236,7 @@ type lasting struct {
 	treated bool // the call has left its queue, and hears a policy's announcement
 
 	// A supervisor's half.
+	dialled    bool   // it has had another personality than Terminator
 	supervises string // a tracking ID of the supervised call
 	joined     bool   // the state has the supervisor in that call
 
@@ -353,6 +355,7 @@ func (v *view) note(l *link, call *xsi.Call) (was, is *half) {
 // follows notes the tracking IDs that a half had before, and keeps what lasts.
 func (h *half) follows(was *half) {
 	h.formerly, h.lasting = was.formerly, was.lasting
+	h.dialled = !was.incoming()
 	if was.tracking != h.tracking {
 		h.formerly = append(slices.Clone(h.formerly[max(0, len(h.formerly)+1-maxFormerly):]), was.tracking)
 	}
