@@ -172,7 +172,11 @@ func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(arg
 
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
-	if text == "entering leader state" && !strings.Contains(l.Name(), "island") { // which has terms of its own
+	switch {
+	case text != "entering leader state":
+	case strings.Contains(l.Name(), "island"): // it has terms of its own, and may end before watch sees it
+		l.m.w.oracle.islands.Store(true)
+	default:
 		l.m.w.elected(l.m)
 	}
 	if p := l.m.pause.Load(); p != nil && p.line == text && l.m.pause.CompareAndSwap(p, nil) {
