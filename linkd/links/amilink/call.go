@@ -15,7 +15,7 @@ type call struct {
 	name      string
 	channels  []*channel
 	parts     []*part  // that somebody may be told of, in their order
-	left      []string // devices whose part ended
+	left      []string // devices whose part ended, at most maxLeft
 	calling   string
 	called    string
 	clicked   bool   // Asterisk calls its caller first
@@ -166,11 +166,18 @@ func (p *picture) update(c *call, device string, w why) {
 	}
 }
 
+// maxLeft keeps the note of a standing conference within fsm.MaxNoteBytes.
+const maxLeft = 100
+
 // end ends a device's part.
 func (c *call) end(device string) {
 	c.parts = slices.DeleteFunc(c.parts, func(x *part) bool { return x.device == device })
 	if !slices.Contains(c.left, device) {
 		c.left = append(c.left, device)
+	}
+	if len(c.left) > maxLeft {
+		oldest := slices.IndexFunc(c.left, func(x string) bool { return x != c.calling }) // the caller's return is no new call
+		c.left = slices.Delete(c.left, oldest, oldest+1)
 	}
 }
 

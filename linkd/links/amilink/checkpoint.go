@@ -36,6 +36,7 @@ type checkpoint struct {
 	taken   bool
 	last    *ami.Message      // the last event that has the same place in every connection's stream
 	written map[string]string // the state's notes once this link's facts are applied; nil: not read yet
+	claim   uint64            // of the switch, when written was last compared with the state
 	pending bool              // checkpointDelay is running
 }
 
@@ -60,6 +61,11 @@ func (o *origin) add(m *ami.Message) {
 	o.events = append(o.events, m)
 }
 
+func (o *origin) has(event string) bool {
+	_, ok := o.index[event]
+	return ok
+}
+
 // follow notes an event that the picture has taken. It must be called in turn.
 func (c *Conn) follow(m *ami.Message) {
 	if handlers[m.Event()] != nil {
@@ -79,10 +85,12 @@ func (c *Conn) follow(m *ami.Message) {
 
 // catchUp takes the checkpoint if it is at an event of this connection. It must be called in turn.
 func (c *Conn) catchUp() {
-	if o := c.checkpoint.origin; o != nil {
-		if _, ok := o.index[c.notebook.Note(positionKey)]; ok {
-			c.takeCheckpoint()
-		}
+	o := c.checkpoint.origin
+	if o == nil || !o.has(c.notebook.Note(positionKey)) {
+		return
+	}
+	if notes := c.notebook.Notes(); o.has(notes[positionKey]) { // the state may have advanced since
+		c.applyCheckpoint(notes)
 	}
 }
 
@@ -105,22 +113,24 @@ func (c *Conn) awaitCheckpoint() {
 
 // takeCheckpoint completes the picture with the state's notes, once. It must be called in turn.
 func (c *Conn) takeCheckpoint() {
-	if c.checkpoint.taken || c.notebook == nil {
-		return
+	if !c.checkpoint.taken && c.notebook != nil {
+		c.applyCheckpoint(c.notebook.Notes())
 	}
-	o, own, notes := c.checkpoint.origin, c.picture, c.notebook.Notes()
+}
+
+func (c *Conn) applyCheckpoint(notes map[string]string) {
+	o, own := c.checkpoint.origin, c.picture
 	c.checkpoint.origin, c.checkpoint.taken = nil, true
 	if notes[positionKey] == "" {
 		return
 	}
-	known := restore(notes, own.directory)
-	if known == nil {
-		c.log.Warn("replicated call details are incomplete: calls are taken from Asterisk's lists")
-		return
+	known, complete := restore(notes, own.directory)
+	if !complete {
+		c.log.Warn("replicated call details are incomplete: the affected calls are taken from Asterisk's lists")
 	}
 	known.takeUnreplicated(own)
 	if o == nil {
-		own.takeCalls(known, own.confirmed(known))
+		own.takeListedCalls(known)
 		return
 	}
 	l := o.lists
@@ -129,7 +139,7 @@ func (c *Conn) takeCheckpoint() {
 		l.span = o.events[:at+1]
 	}
 	p := draw(l, own.directory, c.o.State.Parts)
-	if exact {
+	if exact && complete {
 		p.takeCalls(known, func(string) bool { return true })
 	} else {
 		p.takeRetrievals(known)
@@ -198,6 +208,25 @@ func (c *Conn) checkpointSoon() {
 	})
 }
 
+// unknownNote equals no note, so a key with this value in written is sent again or deleted.
+const unknownNote = "?"
+
+// compareWritten takes the state's notes after a claim. Another link may have written in between, and
+// this link's facts may have been rejected or may still be queued, so a note that differs is unknown.
+func (k *checkpoint) compareWritten(stored map[string]string) {
+	if k.written == nil {
+		k.written = stored
+		return
+	}
+	for _, notes := range []map[string]string{k.written, stored} {
+		for key := range notes {
+			if k.written[key] != stored[key] {
+				k.written[key] = unknownNote
+			}
+		}
+	}
+}
+
 // nextCheckpoint returns the notes that bring the state up to the picture, divided among facts. If
 // only the position would change, it does so on request.
 func (c *Conn) nextCheckpoint(move bool) (batches [][]*fsmpb.Note) {
@@ -205,8 +234,9 @@ func (c *Conn) nextCheckpoint(move bool) (batches [][]*fsmpb.Note) {
 	if c.notebook == nil || k.last == nil || !c.notebook.KeepsNotes() {
 		return nil
 	}
-	if k.written == nil {
-		k.written = c.notebook.Notes()
+	if claim, _ := c.o.State.Led(); k.written == nil || claim != k.claim {
+		k.claim, c.picture.changed = claim, nil
+		k.compareWritten(c.notebook.Notes())
 	}
 	notes := c.picture.takeNotes(k.written)
 	if len(notes) == 0 && !move {

@@ -18,13 +18,15 @@ import (
 // notebook is a state that has notes, and the calls of a picture.
 type notebook struct {
 	recordedState
-	notes map[string]string
-	calls *picture
+	notes  map[string]string
+	calls  *picture
+	claims uint64
 }
 
 func (n *notebook) DN(name string) string             { return everybody.dn(name) }
 func (n *notebook) Aliases(dn string) []string        { return aliases[dn] }
 func (n *notebook) Parts(device string) []driver.Part { return stateOf(n.calls)(device) }
+func (n *notebook) Led() (uint64, bool)               { return 1 + n.claims, false }
 func (n *notebook) KeepsNotes() bool                  { return true }
 func (n *notebook) Note(key string) string            { return n.notes[key] }
 func (n *notebook) Notes() map[string]string          { return maps.Clone(n.notes) }
@@ -287,7 +289,7 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 	} {
 		l.play(message("VarSet", map[string]string{"Uniqueid": v[0], "Variable": v[1], "Value": v[2]}))
 	}
-	restored := restore(l.state.notes, everybody)
+	restored, _ := restore(l.state.notes, everybody)
 	restored.agents = l.picture.agents
 	if got, want := describe(restored), describe(l.picture); !slices.Equal(got, want) {
 		t.Error(differing(got, want))
@@ -298,7 +300,8 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 	}
 	for key := range l.state.notes {
 		if notes := l.state.Notes(); strings.HasPrefix(key, callKey) || key == channelKey+agent {
-			if delete(notes, key); restore(notes, everybody) != nil {
+			delete(notes, key)
+			if _, complete := restore(notes, everybody); complete {
 				t.Errorf("restored without %s", key)
 			}
 		}
@@ -319,7 +322,7 @@ func TestLargeCheckpointIsValidOnlyWhenComplete(t *testing.T) {
 			t.Errorf("after part %d of %d the position is %q", i+1, len(batches), l.state.Note(positionKey))
 		}
 	}
-	if p := restore(l.state.notes, everybody); p == nil || len(p.calls) != 1000 {
+	if p, complete := restore(l.state.notes, everybody); !complete || len(p.calls) != 1000 {
 		t.Error("the calls were not restored")
 	}
 }

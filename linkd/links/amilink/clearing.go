@@ -78,6 +78,9 @@ func (r *request) leaveSide(consulters []*channel, of *call, all bool) error {
 				swapped = append(swapped, c)
 			}
 		}
+		if len(others) == 0 && len(swapped) > 0 { // only a Local channel is left to hang up
+			others = slices.DeleteFunc(slices.Clone(r.picture.bridges[swapped[0].bridge]), func(x *channel) bool { return !x.wire() })
+		}
 	})
 	if len(cancelled) == 0 && (len(others) == 0 || conference && !all) {
 		return errNoFeature // Asterisk cannot take a consulting channel alone out of its first call

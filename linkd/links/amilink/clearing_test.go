@@ -56,6 +56,29 @@ func TestClearingOneSideOfAConsultation(t *testing.T) {
 	}
 }
 
+func TestReconnectEndsAFirstCallThatEndsInALocalChannel(t *testing.T) {
+	const first, second, agent = "1798356583.39", "37c5df29-6afb-4d50-8f32-7a560081b559", "1798356583.40"
+	events, _, _ := recorded(t, "multi-step/consultation-alternated")
+	synctest.Test(t, func(t *testing.T) {
+		k := newConsole(t)
+		k.values[agent+" FEATURE(atxferswap)"] = "4"
+		k.playUntil(k.playUntil(k.playUntil(events, "Hold", ""), "Hold", ""), "Unhold", "")
+		k.conn.InTurn(func() { k.conn.picture.channels[first].device = "" }) // the bridge peer is now a Local channel
+		k.conn.Execute(1, func() (*driver.Order, error) {
+			return &driver.Order{
+				Request: &fsmpb.Request{Service: fsmpb.Service_RECONNECT_CALL},
+				First:   &fsmpb.SwitchConn{Call: first, Device: "1001"},
+				Second:  &fsmpb.SwitchConn{Call: second, Device: "1001"},
+			}, nil
+		}, func(error) {})
+		k.expect("before the swap", "PlayDTMF "+agent+" 4 true")
+		for _, event := range []string{"Hold", "BridgeEnter"} {
+			k.send("Event: "+event, "Uniqueid: "+agent, "BridgeUniqueid: "+second)
+		}
+		k.expect("after the swap", "Hangup "+first+" 16")
+	})
+}
+
 func TestConsultationVariablesStayInTheConsultation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, rest := answeredCall(t)

@@ -95,6 +95,42 @@ func (p *picture) takeCalls(known *picture, takes func(id string) bool) {
 	})
 }
 
+// takeListedCalls is takeCalls for a picture that may be ahead of known, without the events to replay.
+// It takes only the confirmed groups that began before its lists, and keeps its other timers.
+func (p *picture) takeListedCalls(known *picture) {
+	g := make(groups)
+	g.link(p)
+	g.link(known)
+	listed := make(map[string]bool) // by root
+	for id, c := range p.channels {
+		listed[g.root(id)] = listed[g.root(id)] || c.listed
+	}
+	confirmed := p.confirmed(known)
+	takes := func(id string) bool { return listed[g.root(id)] && confirmed(id) }
+	known.due, known.stale = slices.DeleteFunc(known.due, func(t timer) bool { return !takes(t.subject) }), nil
+	for _, t := range p.due {
+		if !takes(t.subject) {
+			known.due = append(known.due, t)
+		}
+	}
+	p.takeCalls(known, takes)
+}
+
+// discardGroups removes some channels and all that are grouped with them.
+func (p *picture) discardGroups(channels []*channel) {
+	g := make(groups)
+	g.link(p)
+	roots := make(map[string]bool)
+	for _, c := range channels {
+		roots[g.root(c.id)] = true
+	}
+	for id, c := range p.channels {
+		if roots[g.root(id)] {
+			p.discard(c)
+		}
+	}
+}
+
 func (p *picture) discard(c *channel) {
 	delete(p.channels, c.id)
 	delete(p.taps, c.id)

@@ -26,7 +26,8 @@ func (p *picture) hangupRequest(m *ami.Message) {
 	}
 	p.requestsHangup(c)
 	cause, called := failures[m.Int("Cause")], p.resolve(c.exten)
-	if c.call == nil || !c.caller || c.ofOtherTenant() || cause == "" || called == "" || len(c.call.parts) > 1 || m.Get("ChannelStateDesc") == "Up" {
+	foreign := c.ofOtherTenant() && !p.asReleased()
+	if c.call == nil || !c.caller || foreign || cause == "" || called == "" || len(c.call.parts) > 1 || m.Get("ChannelStateDesc") == "Up" {
 		return
 	}
 	if c.call.part(called) == nil {

@@ -48,7 +48,7 @@ func newDirectory(state driver.State, own *Settings) directory {
 }
 
 // asReleased reports whether nodes of an earlier release may stand by. They must derive the same calls
-// from the same events, so rooms, recalls and screening are then interpreted as they do it.
+// from the same events, so rooms, recalls, screening and tenants are interpreted as they do it.
 func (d directory) asReleased() bool { return d.released != nil && d.released() }
 
 // resolve returns the DN for a name, or the name itself if it is not a DN or an alias.

@@ -133,7 +133,18 @@ func (f field) texts() (list []string) {
 type decoder struct {
 	*picture
 	ended   map[string]*channel // channels that have hung up, but that others still refer to
-	damaged bool
+	damaged bool                // the current note is malformed, or refers to a missing one
+	losses  int                 // damaged notes
+}
+
+// intact reports whether the note that was just decoded is usable, and prepares for the next.
+func (d *decoder) intact() bool {
+	if !d.damaged {
+		return true
+	}
+	d.damaged = false
+	d.losses++
+	return false
 }
 
 func (d *decoder) parse(note string) url.Values {
@@ -179,8 +190,11 @@ func (d *decoder) set(f field, text string) {
 		*v = d.calls[text]
 		d.damaged = d.damaged || *v == nil
 	case *[]*channel:
-		*v = append(*v, d.channels[text])
-		d.damaged = d.damaged || d.channels[text] == nil
+		if c := d.channels[text]; c != nil {
+			*v = append(*v, c)
+		} else {
+			d.damaged = true
+		}
 	case *[]*part:
 		state, rest, _ := strings.Cut(text, ".")
 		kept, device, _ := strings.Cut(rest, ".")
@@ -194,9 +208,9 @@ func (d *decoder) set(f field, text string) {
 	}
 }
 
-// restore makes a picture of notes, without devices and agents. It returns nil if a note is missing,
-// as when it exceeded a limit of the state.
-func restore(notes map[string]string, names directory) *picture {
+// restore makes a picture of notes, without devices and agents. If a note is missing, as when it
+// exceeded a limit of the state, the picture lacks that note's group of channels and is not complete.
+func restore(notes map[string]string, names directory) (p *picture, complete bool) {
 	d := &decoder{picture: newPicture(names, func(*fsmpb.Fact) {}), ended: make(map[string]*channel)}
 	for _, key := range slices.Sorted(maps.Keys(notes)) {
 		if id, ok := strings.CutPrefix(key, channelKey); ok {
@@ -205,23 +219,34 @@ func restore(notes map[string]string, names directory) *picture {
 			d.calls[name] = &call{name: name}
 		} else if strings.HasPrefix(key, timerKey) {
 			var t timer
-			d.decode(d.parse(notes[key]), t.fields())
-			d.schedule(t)
+			if d.decode(d.parse(notes[key]), t.fields()); d.intact() {
+				d.schedule(t)
+			}
 		}
 	}
+	var affected []*channel
 	for name, c := range d.calls {
-		d.decode(d.parse(notes[callKey+name]), c.fields())
+		if d.decode(d.parse(notes[callKey+name]), c.fields()); !d.intact() {
+			affected = append(affected, c.channels...)
+		}
 	}
 	for id, c := range d.channels {
-		d.channel(c, d.parse(notes[channelKey+id]))
+		if d.channel(c, d.parse(notes[channelKey+id])); !d.intact() {
+			affected = append(affected, c)
+		}
 	}
-	if d.damaged {
-		return nil
+	if d.losses > 0 {
+		for _, c := range d.channels {
+			if c.double && d.held(c) == nil {
+				affected = append(affected, c)
+			}
+		}
+		d.discardGroups(affected)
 	}
 	for _, members := range d.bridges {
 		slices.SortFunc(members, func(a, b *channel) int { return cmp.Compare(a.place, b.place) })
 	}
-	return d.picture
+	return d.picture, d.losses == 0
 }
 
 func (d *decoder) channel(c *channel, values url.Values) {

@@ -16,7 +16,7 @@ func (p *picture) memberDevice(key memberKey, stateInterface string) string {
 	own, state := interfaceDevice(key.interf), interfaceDevice(stateInterface)
 	dn := cmp.Or(p.dn(state), p.dn(own))
 	switch endpoint := interfaceEndpoint(cmp.Or(stateInterface, key.interf)); {
-	case dn == "" || p.dn(endpoint) != "" || p.dn(interfaceEndpoint(key.interf)) != "":
+	case p.asReleased(), dn == "" || p.dn(endpoint) != "" || p.dn(interfaceEndpoint(key.interf)) != "":
 	case endpoint != "" && p.hasEndpoint(dn):
 		return strings.Clone(endpoint)
 	case endpoint == "" && p.otherTenants(dn, key, stateInterface):
@@ -49,9 +49,11 @@ func (p *picture) hasNamesake(dn string) bool {
 	return false
 }
 
-// learnContexts records the contexts of a member as this switch's, if its queue is a DN.
+// learnContexts records the contexts of a member as this switch's, if its queue is a DN. Such a member
+// always adds the phones' context, so contexts is empty only if nothing shows the switch's own queues.
 func (p *picture) learnContexts(key memberKey, stateInterface string) {
-	if p.dn(key.queue) != "" {
+	if p.dn(key.queue) != "" && key.interf != "" {
+		p.contexts[p.context] = true
 		for _, context := range memberContexts(key.interf, stateInterface) {
 			p.contexts[strings.Clone(context)] = true
 		}

@@ -59,3 +59,25 @@ func TestFailedCallOfAnotherTenant(t *testing.T) {
 		}
 	}
 }
+
+func TestAliasIsASignOfTenantsOnceAQueueIsADN(t *testing.T) {
+	foreign := [3]string{"other", "Local/1002@beta/n", "hint:1002@beta"}
+	for queue, want := range map[string]string{"sales": "", "other": "1002"} {
+		p := tenants(foreign, [3]string{queue, "PJSIP/1003", ""})
+		if got := p.dn(p.members[memberKey{foreign[0], foreign[1]}]); got != want {
+			t.Errorf("with a phone in queue %s the member is DN %q, want %q", queue, got, want)
+		}
+	}
+}
+
+func TestTenantsNeedTheirLevel(t *testing.T) {
+	p := tenants()
+	p.released = func() bool { return true }
+	if got := p.memberDevice(memberKey{"other", "Local/1051@beta/n"}, "PJSIP/beta-1051"); got != "1051" {
+		t.Errorf("the member is %q", got)
+	}
+	headers := map[string]string{"Uniqueid": "1.1", "Channel": "PJSIP/beta-1004-01", "CallerIDNum": "1004", "ChannelStateDesc": "Ring", "Exten": "1051", "Cause": "17"}
+	if got := callEvents([]*ami.Message{message("Newchannel", headers), message("HangupRequest", headers)}, p); len(got) != 1 {
+		t.Errorf("events %v", got)
+	}
+}
