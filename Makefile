@@ -28,6 +28,9 @@ PROGRAMS := HOLDLINE_BIN=$(CURDIR)/bin/test
 
 # Where goroutines share things; the race detector makes them several times slower.
 RACE := ./fsm/... ./linkd/... ./transport/api/... ./transport/raftnet/... ./transport/sipnet ./transport/switchsim/... ./transport/xsi ./ctl
+# The timers of a synctest bubble share one race context in Go 1.26, so the detector crashes if two
+# threads run them at once (golang/go#78156). It finds races by their order, on one thread too.
+RACE_FLAGS := -race -cpu 1
 
 # What a node under load does most: the compiler makes that faster, a tenth in all. It
 # costs a minute at the first build, which go run and the tests do without.
@@ -89,7 +92,7 @@ test-page: ## the page in a headless Chromium: each button ROUNDS times, minutes
 	HOLDLINE_PAGE=1 ROUNDS=$(ROUNDS) go test ./linkd/demo -run TestPage -count 1 -timeout 60m -v
 
 race: ## the tests of what runs concurrently, under the race detector
-	go test -race -timeout 30m $(RACE)
+	go test $(RACE_FLAGS) -timeout 30m $(RACE)
 
 # The programs are discarded, so optimisation and debug information would only cost time.
 CROSS := CGO_ENABLED=0 go build -gcflags='all=-N -l -dwarf=false' ./cmd/...
@@ -133,7 +136,7 @@ simulate-cuts: ## every combination of cuts, 20 times, with and without witness 
 	SIM_CUTS=1280 go test ./linkd/internal/sim -run TestEveryCut -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 go test -race -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/sim -run TestRandomFaults -timeout 30m
+	SIM_FAULTS=80 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)
