@@ -115,7 +115,8 @@ func (s *scene) event(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 	case fsmpb.EventType_RETRIEVED:
 		one(ged188.MaskRetrieved, ged188.TypeCallRetrievedEvent, ged188.TagRetrievingDevice)
 	case fsmpb.EventType_CONNECTION_CLEARED:
-		one(ged188.MaskConnectionCleared, ged188.TypeCallConnectionClearedEvent, ged188.TagReleasingDevice)
+		fixed := &ged188.CallOfDevice{Call: head, DeviceType: p.add(ged188.TagReleasingDevice, s.releasing(k), k.Device), Ending: end}
+		s.send(ged188.MaskConnectionCleared, ged188.TypeCallConnectionClearedEvent, fixed, p...)
 	case fsmpb.EventType_FAILED:
 		fixed := &ged188.CallFailed{Call: head, FailingDeviceType: subject(ged188.TagFailingDevice), CalledDeviceType: called(), Ending: end}
 		s.send(ged188.MaskFailed, ged188.TypeCallFailedEvent, fixed, p...)
@@ -135,6 +136,16 @@ func (s *scene) event(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 		fixed := &ged188.CallReachedNetwork{Call: head, Line: noLine, TrunkUsedDeviceType: subject(ged188.TagTrunkUsedDevice), CalledDeviceType: called(), Ending: end}
 		s.send(ged188.MaskReachedNetwork, ged188.TypeCallReachedNetworkEvent, fixed, p...)
 	}
+}
+
+// releasing returns the party for ReleasingDeviceID. BroadWorks names the party that hung up, also when
+// it clears another's connection. Unless ConnectionDeviceID names that connection, this field must.
+func (s *scene) releasing(k *fsmpb.CallChange) *fsmpb.Party {
+	v := s.c.View()
+	if _, own := v.Device(s.c.o.Switch, k.Device); own && !s.perParty() && v.Emulates(s.c.o.Switch) && k.Subject.GetId() != "" {
+		return &fsmpb.Party{Kind: k.Subject.Kind, Id: k.Device}
+	}
+	return k.Subject
 }
 
 // join tells a transfer or a conference.

@@ -161,7 +161,9 @@ func (a *Application) callEvent(m Message) (subject string) {
 	if !ok {
 		return ""
 	}
-	subject = m.text(s.tag)
+	if subject = m.text(s.tag); a.o.PerParty && m.Name == "CALL_CONNECTION_CLEARED_EVENT" {
+		subject = m.text(tagConnection) // the releasing device may be another party
+	}
 	a.step(id, c, m, s, subject)
 	return subject
 }
