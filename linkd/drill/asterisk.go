@@ -3,21 +3,9 @@ package drill
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 )
-
-// asteriskSettings are a switch's settings that make it an Asterisk whose password is in a file of
-// dir.
-func asteriskSettings(dir, user, secret string) (string, error) {
-	password := filepath.Join(dir, "asterisk.password")
-	if err := os.WriteFile(password, []byte(secret+"\n"), 0o600); err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("protocol = \"asterisk\"\n  asterisk {\n    user          = %q\n    password_file = %q\n  }\n", user, password), nil
-}
 
 // ReadAsterisk is ReadTruth of a switch that is an Asterisk: what its channels are. A phone that is
 // only off the hook has none, and a call waits in its queue until an agent has answered.

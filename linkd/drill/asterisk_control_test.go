@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/asterisk"
+	"github.com/holdline/holdline/linkd/internal/fixture"
 )
 
 // centre is a real Asterisk with the shipped dialplan, and a cluster.
@@ -48,7 +49,7 @@ func newCentre(t *testing.T) *centre {
 	check(c.pbx.Start(c.ctx))
 	dir := t.TempDir()
 	c.dir = dir
-	own, err := asteriskSettings(dir, asterisk.User, asterisk.Secret)
+	own, err := fixture.AsteriskSettings(dir, asterisk.User, asterisk.Secret)
 	check(err)
 	own = strings.Replace(own, "asterisk {\n", fmt.Sprintf("asterisk {\nprompts = [\"welcome=%s\"]\nvariables = [\"TICKET\", \"LANGUAGE_CHOICE\"]\nagent_ids = true\n", c.pbx.Prompt()), 1)
 	c.cluster, err = newCluster(SceneOptions{

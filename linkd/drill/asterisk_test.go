@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/asterisk"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/fixture"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )
@@ -155,7 +156,7 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	own, err := asteriskSettings(dir, asterisk.User, asterisk.Secret)
+	own, err := fixture.AsteriskSettings(dir, asterisk.User, asterisk.Secret)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,8 +3,6 @@ package drill
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -18,23 +16,6 @@ const (
 	BroadWorks = "broadworks"
 	Asterisk   = "asterisk"
 )
-
-// broadWorksSettings are a switch's settings that make it a BroadWorks whose
-// password is in a file of dir.
-func broadWorksSettings(dir string) (string, error) {
-	password := filepath.Join(dir, "broadworks.password")
-	if err := os.WriteFile(password, []byte("secret\n"), 0o600); err != nil {
-		return "", err
-	}
-	return fmt.Sprintf(`protocol = "broadworks"
-  broadworks {
-    user          = "ctiadmin@pbx.example"
-    password_file = %q
-    domain        = "pbx.example"
-    prompts       = ["welcome=http://media.example/welcome.wav"]
-  }
-`, password), nil
-}
 
 // unkind makes the simulated BroadWorks do what the interface allows and few expect: the
 // far ends hear first of half of the transfers, and half of the transferred calls go on

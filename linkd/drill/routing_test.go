@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdline/holdline/linkd/internal/fixture"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -33,7 +34,7 @@ func TestExampleRouterAndRights(t *testing.T) {
 	t.Cleanup(func() { stop(); running.Wait() })
 	running.Go(func() { _ = sim.Run(ctx) })
 	dir := t.TempDir()
-	own, err := asteriskSettings(dir, "cti", "secret")
+	own, err := fixture.AsteriskSettings(dir, "cti", "secret")
 	check(err)
 	cluster, err := newCluster(SceneOptions{
 		Linkd: linkd, Dir: dir, Agents: 2, Serve: "any", Listeners: []string{"cti"},

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/fixture"
 	"github.com/holdline/holdline/linkd/internal/oracle"
 	"github.com/holdline/holdline/linkd/internal/platform"
 	"github.com/holdline/holdline/transport/switchsim"
@@ -20,6 +21,9 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
 )
+
+// BERListener is the name of the listener that speaks BER.
+const BERListener = "ber"
 
 // SceneOptions say what surrounds a cluster.
 type SceneOptions struct {
@@ -104,7 +108,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 	}
 	if o.Protocol == BroadWorks {
 		sw.CSTA, sw.Xsi = cstaface.Options{}, xsiface.Options{XSPs: links, Relisten: again, OneByOne: true}
-		own, err := broadWorksSettings(o.Dir)
+		own, err := fixture.BroadWorksSettings(o.Dir)
 		if err != nil {
 			return nil, err
 		}
@@ -112,7 +116,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 	}
 	if o.Protocol == Asterisk {
 		sw.CSTA, sw.AMI = cstaface.Options{}, amiface.Options{Ports: links, Relisten: again, User: "cti", Secret: "secret"}
-		own, err := asteriskSettings(o.Dir, "cti", "secret")
+		own, err := fixture.AsteriskSettings(o.Dir, "cti", "secret")
 		if err != nil {
 			return nil, err
 		}
@@ -126,10 +130,10 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		o.Settings, sw.CSTA.Tap, sw.CSTA.TapEdition = "relay = true\n"+o.Settings, s.oracle.Sent, 6
 	}
 	if o.BER && sw.CSTA.Links != nil {
-		o.Settings, sw.CSTA.Wrap = "encoding = \"ber\"\n"+o.Settings, acceptBER
+		o.Settings, sw.CSTA.Wrap = "encoding = \"ber\"\n"+o.Settings, fixture.AcceptBER
 		if tap := sw.CSTA.Tap; tap != nil {
 			sw.CSTA.Tap = func(device string, event []byte) {
-				if event = asBERCarries(event); event != nil {
+				if event = fixture.AsBERCarries(event); event != nil {
 					tap(device, event)
 				}
 			}
@@ -187,11 +191,13 @@ func NewScene(o SceneOptions) (*Scene, error) {
 			tap = s.oracle.Client(name, s.Devices)
 		}
 		if whole := tap; o.BER && o.Relay { // editions of XML differ in the bits that they write out
-			tap = func(device string, connection int, event []byte) { whole(device, connection, asBERCarries(event)) }
+			tap = func(device string, connection int, event []byte) {
+				whole(device, connection, fixture.AsBERCarries(event))
+			}
 		}
 		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Dial: dialTCP(o.Platform.Dialer(address)), Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
 		if o.BER && i%2 == 1 {
-			options.Links, options.Dial = berAddresses, dialBER(options.Dial)
+			options.Links, options.Dial = berAddresses, fixture.DialBER(options.Dial)
 		}
 		s.TServers = append(s.TServers, tserver.New(options))
 	}

@@ -48,8 +48,21 @@ func (t *TServer) settleAll() {
 	}
 }
 
+// Refusal is a negative response, with the category and the value of its error.
+type Refusal struct{ Category, Value string }
+
+func (r Refusal) Error() string { return "refused: " + r.Value }
+
+func refusalOf(e *element) Refusal {
+	if len(e.Children) == 0 {
+		return Refusal{}
+	}
+	return Refusal{e.Children[0].name(), e.Children[0].text()}
+}
+
 // Ask has the switch do something, as a desktop does through its T-Server: the children are
-// those of a service's element in ECMA-323. It fails without a link.
+// those of a service's element in ECMA-323. It fails without a link, and with a Refusal
+// for a negative response.
 func (t *TServer) Ask(ctx context.Context, service, children string) error {
 	t.mu.Lock()
 	l := t.link
@@ -64,7 +77,7 @@ func (t *TServer) Ask(ctx context.Context, service, children string) error {
 	select {
 	case e := <-answer:
 		if e.name() == "CSTAErrorCode" {
-			return fmt.Errorf("ask for %s: refused: %s", service, e.at("operation").text())
+			return fmt.Errorf("ask for %s: %w", service, refusalOf(e))
 		}
 		return nil
 	case <-ctx.Done():

@@ -87,7 +87,8 @@ type hostConn struct {
 	arrived   time.Time
 	ended     time.Time
 	byNode    bool
-	events    int // that the client has read
+	unsent    bool // a write has failed
+	events    int  // that the client has read
 	responses []response
 }
 
@@ -146,10 +147,35 @@ func (c *hostConn) Read(b []byte) (int, error) {
 
 // Write never fails, so that the client reads what its host has.
 func (c *hostConn) Write(b []byte) (int, error) {
-	if _, err := c.Conn.Write(b); err == nil && bytes.Contains(b, []byte("<SystemStatusResponse")) {
-		c.h.locked(func() { c.responses = append(c.responses, response{time.Now(), c.events}) })
-	}
+	_, err := c.Conn.Write(b)
+	c.h.locked(func() { c.unsent = err != nil })
 	return len(b), nil
+}
+
+// confirmingConn notes a client's SystemStatusResponses, before they may be converted to BER.
+type confirmingConn struct {
+	net.Conn
+	host *hostConn
+}
+
+func confirming(nc net.Conn, err error) (net.Conn, error) {
+	if err != nil {
+		return nil, err
+	}
+	if bridge, ok := nc.(interface{ NetConn() net.Conn }); ok {
+		return confirmingConn{nc, bridge.NetConn().(*hostConn)}, nil
+	}
+	return confirmingConn{nc, nc.(*hostConn)}, nil
+}
+
+func (c confirmingConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.host.h.locked(func() {
+		if !c.host.unsent && bytes.Contains(b, []byte("<SystemStatusResponse")) {
+			c.host.responses = append(c.host.responses, response{time.Now(), c.host.events})
+		}
+	})
+	return n, err
 }
 
 // Close discards unread data, unless the node may be lost: the guarantees then assume that the client reads on.

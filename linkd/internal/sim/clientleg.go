@@ -65,7 +65,7 @@ func (f *feedEvents) read(feed *fsm.Feed) (fresh map[string]int, gap bool) {
 	}
 	err := feed.After(f.at, func(r *fsm.Record) bool {
 		add := func(device, name string) {
-			if !r.ModelOnly {
+			if !r.ModelOnly && r.Switch == firstSwitch {
 				f.events[device] = append(f.events[device], eventKey(name))
 				fresh[device]++
 			}
@@ -94,6 +94,9 @@ func (f *feedEvents) read(feed *fsm.Feed) (fresh map[string]int, gap bool) {
 
 // checkClients verifies the further clients' events of a settled episode. want is nil after the start.
 func (w *world) checkClients(want *expectation) {
+	for _, a := range w.attached {
+		a.check(want)
+	}
 	if len(w.clients) == 0 {
 		return
 	}

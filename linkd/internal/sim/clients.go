@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/fixture"
 )
 
 // Habit is what a further client does during an episode.
@@ -34,6 +36,7 @@ const briefLife = 30 * time.Second
 type listener struct {
 	name, settings string
 	lossy          bool // a client that returns may always receive messagesLost
+	ber            bool
 }
 
 var listeners = []listener{
@@ -43,6 +46,9 @@ var listeners = []listener{
 	{name: "unprobed", settings: "serve = \"any\"\nheartbeat = \"0s\"", lossy: true},
 	{name: "snapshot", settings: "serve = \"any\"\nresume = \"snapshot\"", lossy: true},
 }
+
+// berListener is that of a BERClient.
+var berListener = listener{name: "ber", settings: "serve = \"any\"\nencoding = \"ber\"", ber: true}
 
 // Client describes a further client. The seed chooses what is left empty.
 type Client struct {
@@ -65,12 +71,21 @@ const firstClientPort = 1041
 
 func extraClientIP(i int) string { return fmt.Sprint("10.0.1.", i+1) }
 
-// makeClients makes the further clients of Options.Clients.
+// makeClients makes the further clients of Options.Clients and Options.With.
 func (w *world) makeClients() {
-	for i, o := range w.o.Clients {
+	all := slices.Clone(w.o.Clients)
+	for _, kind := range w.o.With {
+		if kind == BERClient {
+			all = append(all, Client{Listener: berListener.name})
+		} else {
+			w.attached = append(w.attached, attachments[kind](w))
+		}
+	}
+	for i, o := range all {
 		c := &extraClient{Client: o, host: newClientHost(&stack{network: w.net, ip: extraClientIP(i)}), rnd: rand.New(rand.NewPCG(w.o.Seed, uint64(100+i)))}
 		if c.listener = listeners[c.rnd.IntN(len(listeners))]; o.Listener != "" {
-			c.listener = listeners[slices.IndexFunc(listeners, func(l listener) bool { return l.name == o.Listener })]
+			named := append(slices.Clone(listeners), berListener)
+			c.listener = named[slices.IndexFunc(named, func(l listener) bool { return l.name == o.Listener })]
 		}
 		w.clients = append(w.clients, c)
 	}
@@ -83,6 +98,9 @@ func (w *world) clientSettings(m *machine) string {
 		fmt.Fprintf(&b, "csta_listener \"%s%d\" {\naddress = \"%s:%d\"\nswitch = \"pbx\"\n%s\n}\n", c.listener.name, i+1, m.ip, firstClientPort+i, c.listener.settings)
 		fmt.Fprintf(&b, "client \"extra%d\" { addresses = [%q] }\n", i+1, extraClientIP(i))
 	}
+	for _, a := range w.attached {
+		b.WriteString(a.settings(m))
+	}
 	return b.String()
 }
 
@@ -92,11 +110,18 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 		for _, m := range w.machines {
 			links = append(links, fmt.Sprint(m.ip, ":", firstClientPort+i))
 		}
+		dial := c.host.dial
+		if c.listener.ber {
+			dial = fixture.DialBER(dial)
+		}
 		c.TServer = tserver.New(tserver.Options{ // Gaps: clientLeg checks the events
-			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.record, Dial: c.host.dial,
+			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.record, Dial: func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
 			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
 		})
 		running.Go(func() { c.Run(ctx) })
+	}
+	for _, a := range w.attached {
+		running.Go(func() { a.run(ctx) })
 	}
 }
 
@@ -144,13 +169,13 @@ func (w *world) follow(c *extraClient) {
 // clientDisagreement says how a further client differs from the switch.
 func (w *world) clientDisagreement() string {
 	for _, c := range w.clients {
-		var believed []string
-		for _, p := range c.Told() {
-			believed = append(believed, p.Device+" "+p.State)
+		if why := w.differs(c.Name(), c.Told()); why != "" {
+			return why
 		}
-		slices.Sort(believed)
-		if truth := w.connections(); !slices.Equal(truth, believed) {
-			return fmt.Sprintf("stuck or missing calls: the switch has %q, %s has %q", truth, c.Name(), believed)
+	}
+	for _, a := range w.attached {
+		if why := a.disagreement(); why != "" {
+			return why
 		}
 	}
 	return ""

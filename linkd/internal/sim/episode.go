@@ -35,7 +35,10 @@ func (w *world) episode(e Episode) {
 	if f := e[0]; f.Kind == Cut {
 		quorum = target(f.Node).servable(f.Variant)
 	}
-	want := &expectation{episode: e, began: time.Now(), quorum: quorum, standbys: w.healthyStandbys(e, target)}
+	want := &expectation{episode: e, began: time.Now(), quorum: quorum}
+	for _, d := range w.domains {
+		d.standbys = d.healthyStandbys(e, target)
+	}
 	var faults sync.WaitGroup
 	for _, f := range e {
 		faults.Go(func() { w.inject(f, target(f.Node)) })
@@ -75,10 +78,13 @@ func (w *world) missed(k Kind) {
 // settle waits until the cluster has been whole for standbyTime, pauses the traffic until nothing
 // is in flight, and checks. want is nil after the start.
 func (w *world) settle(want *expectation) {
-	defer w.pbx.Locked(w.pbx.Model.Resume)
+	for _, d := range w.domains {
+		defer d.pbx.Locked(d.pbx.Model.Resume)
+	}
 	began := time.Now()
 	whole, quiet, seq, lacks := began, began, uint64(0), "the switch is never quiet"
 	var paused time.Time
+	verdicts := map[*domain]streams.Verdict{}
 	for ; time.Since(began) < settleLimit && !w.failed(); time.Sleep(step) {
 		if now := w.switchSeq(); now != seq {
 			seq, quiet = now, time.Now()
@@ -90,36 +96,46 @@ func (w *world) settle(want *expectation) {
 			continue
 		}
 		if paused.IsZero() {
-			w.pbx.Locked(w.pbx.Model.Pause)
+			for _, d := range w.domains {
+				d.pbx.Locked(d.pbx.Model.Pause)
+			}
 			paused = time.Now()
 		}
 		if time.Since(paused) < w.lag+2*step || time.Since(quiet) < 2*step {
 			continue
 		}
 		late := time.Since(whole) > standbyTime+repairLimit+w.lag
-		differs := cmp.Or(w.disagreement(), w.clientDisagreement())
+		differs := w.clientDisagreement()
+		for _, d := range w.domains {
+			differs = cmp.Or(d.disagreement(), differs)
+		}
 		if differs != "" && !late {
 			continue
 		}
 		if lacks = "the nodes never have the same entries"; differs == "" && !w.sameStates() {
 			continue
 		}
-		var v streams.Verdict
-		if want == nil {
-			w.judge.Begin(w.devices)
-		} else {
-			v = w.judge.Check(w.promise(want))
+		var problems []string
+		for _, d := range w.domains {
+			if want == nil {
+				d.judge.Begin(d.devices[:agents])
+				continue
+			}
+			v, earlier := d.judge.Check(d.promise(want)), verdicts[d]
+			if problems = append(problems, v.Problems...); len(v.Problems) == 0 { // the judge has moved on
+				verdicts[d] = streams.Verdict{Compared: v.Compared + earlier.Compared, Lost: v.Lost || earlier.Lost, Notices: v.Notices + earlier.Notices}
+			}
 		}
 		if differs != "" {
-			v.Problems = append(v.Problems, differs)
+			problems = append(problems, differs)
 		}
-		if len(v.Problems) == 0 {
-			w.check(want, v)
+		if len(problems) == 0 {
+			w.check(want, verdicts)
 			w.checkClients(want)
 			return
 		}
 		if late {
-			w.fail("%s", strings.Join(v.Problems, "\n"))
+			w.fail("%s", strings.Join(problems, "\n"))
 		}
 	}
 	if !w.failed() {
@@ -153,40 +169,50 @@ func (w *world) incomplete() string {
 			return c.Name() + " lacks monitors"
 		}
 	}
-	return w.unserved(leader)
+	for _, a := range w.attached {
+		if why := a.lacks(); why != "" {
+			return why
+		}
+	}
+	for _, d := range w.domains {
+		if why := d.unserved(leader); why != "" {
+			return d.name + ": " + why
+		}
+	}
+	return ""
 }
 
 // unserved says what the switch or the client still lacks; empty: nothing.
-func (w *world) unserved(leader *machine) string {
+func (d *domain) unserved(leader *machine) string {
 	n := leader.running()
 	if n == nil {
 		return "there is no leader"
 	}
-	sw, _ := n.Replica().View().Switch("pbx")
+	sw, _ := n.Replica().View().Switch(d.name)
 	active, _ := n.Replica().View().Link(sw.GetLink())
 	island, _ := n.Replica().View().Node("n1")
 	unreported := func(device string) bool {
-		d, _ := n.Replica().View().Device("pbx", device)
-		return d == nil || !n.Replica().View().Reported(d)
+		state, _ := n.Replica().View().Device(d.name, device)
+		return state == nil || !n.Replica().View().Reported(state)
 	}
 	monitoring := 1
-	if w.o.hot() && !w.o.Island {
-		if monitoring = len(w.machines) + w.o.links() - 1; w.o.Witness {
+	if d.o.hot() && !d.o.Island {
+		if monitoring = d.protocol.hotLinks(len(d.w.machines), d.o.links()); d.o.Witness {
 			monitoring--
 		}
 	}
 	now, cancel := context.WithCancel(context.Background())
 	cancel()
 	switch {
-	case w.o.Island && island.GetCutOff():
+	case d.o.Island && island.GetCutOff():
 		return "the island has not healed"
 	case !sw.GetLinkUp() || sw.Status != "normal" || active.GetTerm() != n.Raft().CurrentTerm():
 		return "the switch has no active link with the status normal"
-	case slices.ContainsFunc(w.monitored, unreported):
+	case slices.ContainsFunc(d.monitored, unreported):
 		return "the active link lacks monitors"
-	case w.client.WaitReady(now) != nil:
+	case d.client.WaitReady(now) != nil:
 		return "the client lacks monitors"
-	case len(w.monitoring()) < monitoring:
+	case len(d.protocol.standbys(d)) < monitoring:
 		return "a standby lacks monitors"
 	}
 	return ""

@@ -3,11 +3,9 @@ package sim
 import (
 	"math/bits"
 	"slices"
-	"strings"
 	"time"
 
 	streams "github.com/holdline/holdline/linkd/internal/oracle"
-	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
 
 // This file states docs/reference/guarantees.md for an episode. It reads the schedule and the
@@ -27,8 +25,6 @@ type expectation struct {
 	began     time.Time
 	quorum    bool       // a quorum was unharmed throughout
 	destroyed []*machine // these may have set their data aside
-	// standbys are the associations that had all monitors at the start, on nodes that are neither harmed nor drained.
-	standbys []cstaface.Association
 }
 
 func (e Episode) has(kinds ...Kind) bool {
@@ -65,36 +61,34 @@ func (e Episode) replay() time.Duration {
 }
 
 // healthyStandbys lists the associations with all monitors on the nodes that an episode leaves able to lead.
-func (w *world) healthyStandbys(e Episode, target func(node int) *machine) []cstaface.Association {
-	return slices.DeleteFunc(w.monitoring(), func(a cstaface.Association) bool {
+func (d *domain) healthyStandbys(e Episode, target func(node int) *machine) []standby {
+	return slices.DeleteFunc(d.protocol.standbys(d), func(s standby) bool {
 		return slices.ContainsFunc(e, func(f Fault) bool {
-			return (!kinds[f.Kind].harmless || f.Kind == Drain) && strings.HasPrefix(a.Peer, target(f.Node).ip+":")
+			return (!kinds[f.Kind].harmless || f.Kind == Drain) && s.ip == target(f.Node).ip
 		})
 	})
 }
 
 // standbySurvived reports whether one healthy standby has monitored the switch throughout an episode.
-func (w *world) standbySurvived(want *expectation) bool {
-	return slices.ContainsFunc(w.monitoring(), func(now cstaface.Association) bool {
-		return slices.ContainsFunc(want.standbys, func(a cstaface.Association) bool { return a.ID == now.ID })
-	})
+func (d *domain) standbySurvived() bool {
+	return slices.ContainsFunc(d.protocol.standbys(d), func(now standby) bool { return slices.Contains(d.standbys, now) })
 }
 
 // promise returns what the client's events must satisfy once an episode is over.
-func (w *world) promise(want *expectation) streams.Promise {
-	e, island := want.episode, w.oracle.islands.Load()
-	p := streams.Promise{Replay: e.replay(), Lag: w.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
-	p.NoLinkage, p.ReusedIDs = w.o.has(NoLinkage) || !w.o.has(Relayed) || w.o.Switch != nil, w.o.has(LowestIDs)
-	planned := len(e.harmed(len(w.machines))) == 0
+func (d *domain) promise(want *expectation) streams.Promise {
+	e, island := want.episode, d.w.oracle.islands.Load()
+	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
+	p.NoLinkage, p.ReusedIDs = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil, d.o.has(LowestIDs)
+	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
-	case !want.quorum || island || e.switchFails() || w.o.Gaps:
-	case w.lag > 0 && (w.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
-	case w.o.hot():
-		p.NoNotice = e.oneFailure() && !w.o.Island
-		p.NoLoss = len(e) == 1 || planned || w.o.Strict || w.standbySurvived(want)
+	case !want.quorum || island || e.switchFails() || d.o.Gaps:
+	case d.lag > 0 && (d.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
+	case d.o.hot():
+		p.NoNotice = e.oneFailure() && !d.o.Island
+		p.NoLoss = len(e) == 1 || planned || d.o.Strict || d.standbySurvived()
 	default: // the active link is unharmed, or is read until the next one has all monitors
 		ofFollower := e.only(Crash, Restart) && e[0].Node != 0
-		overlaps := e.only(Transfer, Drain) && w.o.has(Warm) && !w.o.limited()
+		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited()
 		p.NoLoss = e.only(Reconnect) || ofFollower || overlaps
 		p.NoNotice = p.NoLoss
 	}

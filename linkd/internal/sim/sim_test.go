@@ -27,6 +27,7 @@ func simulate(t *testing.T, o Options) (r Result) {
 	}
 	defer os.RemoveAll(dir)
 	o.Dir, o.LogLevel = dir, hclog.LevelFromString(os.Getenv("SIM_LOG"))
+	o.Trace = os.Getenv("SIM_TRACE") != ""
 	synctest.Test(t, func(*testing.T) { r = Run(o) })
 	if o.LogLevel != hclog.NoLevel {
 		t.Log(strings.Join(r.History, "\n"))
@@ -39,8 +40,8 @@ func mustHold(t *testing.T, o Options) Result {
 	t.Helper()
 	r := simulate(t, o)
 	if len(r.Violations) > 0 {
-		t.Errorf("seed %d, %d nodes, traits %v: %s\nschedule: %v\nhistory of the last episode:\n%s",
-			o.Seed, cmp.Or(o.Nodes, 3), o.Traits, strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
+		t.Errorf("seed %d, %s, %d nodes, traits %v: %s\nschedule: %v\nhistory of the last episode:\n%s",
+			o.Seed, cmp.Or(o.Protocol, XML), cmp.Or(o.Nodes, 3), o.Traits, strings.Join(r.Violations, "\n"), o.Episodes, strings.Join(r.History[r.LastEpisode:], "\n"))
 	}
 	return r
 }
@@ -94,6 +95,22 @@ func traits(t *testing.T, seed uint64) []Trait {
 	return slices.DeleteFunc(DrawTraits(seed), func(trait Trait) bool { return slices.Contains(list("SIM_WITHOUT"), trait) })
 }
 
+// chooseProtocol applies SIM_PROTOCOL, which also attaches every kind of client unless SIM_WITH
+// lists some, and SIM_SECOND.
+func chooseProtocol(t *testing.T, o *Options) {
+	o.Protocol, o.Second = Protocol(os.Getenv("SIM_PROTOCOL")), Protocol(os.Getenv("SIM_SECOND"))
+	names, listed := os.LookupEnv("SIM_WITH")
+	if o.Protocol != "" && !listed {
+		o.With = ClientKinds()
+	}
+	for name := range strings.FieldsSeq(names) {
+		if o.With = append(o.With, ClientKind(name)); !slices.Contains(ClientKinds(), ClientKind(name)) {
+			t.Fatalf("SIM_WITH: %q is not one of %v", name, ClientKinds())
+		}
+	}
+	o.Traits = o.Protocol.Supported(o.Traits)
+}
+
 // TestRandomFaults runs seeds from SIM_SEED on until SIM_FAULTS faults are injected.
 // SIM_KINDS limits the kinds, SIM_SETTINGS is added to the switch block, and SIM_STRICT
 // sets Options.Strict.
@@ -120,6 +137,7 @@ func TestRandomFaults(t *testing.T) {
 		}
 		o.Clients = make([]Client, setting(t, "SIM_CLIENTS", int(seed/2%3)))
 		o.Traits, o.Hurried = traits(t, seed), seed%4 != 0
+		chooseProtocol(t, &o)
 		drawn := from
 		if drawn == nil {
 			drawn = append(Kinds(), o.switchKinds()...)

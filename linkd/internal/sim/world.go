@@ -14,8 +14,6 @@ import (
 	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/drill/tserver"
-	streams "github.com/holdline/holdline/linkd/internal/oracle"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -31,6 +29,12 @@ type Options struct {
 	Nodes    int // default 3
 	Episodes []Episode
 	Dir      string // for the data directories; a RAM disk is fastest
+	// Protocol is the switch's; default XML.
+	Protocol Protocol
+	// Second adds a switch of that protocol, with default settings and a T-Server of its own.
+	Second Protocol
+	// With lists further kinds of client of the first switch.
+	With []ClientKind
 	// Settings are added to the switch block of the nodes' configuration.
 	Settings string
 	// Delay is added to each way between two nodes, and between the switch and all nodes but n1.
@@ -55,7 +59,9 @@ type Options struct {
 	// Clients are further clients, which are slow or away at times.
 	Clients []Client
 	// Planted are defects in the daemons that the run should detect.
-	Planted  linkd.Faults
+	Planted linkd.Faults
+	// Trace adds the first switch's changes and the feed's records to the history.
+	Trace    bool
 	LogLevel hclog.Level // of the nodes' lines in the history; default info
 }
 
@@ -71,26 +77,25 @@ type Result struct {
 	Resynced     int                    // episodes with a loss and messagesLost
 	Needless     int                    // episodes with messagesLost although nothing was lost
 	ClientEvents int                    // of further clients, compared with the feed's
+	CiscoEvents  int                    // checked by the Cisco client
 	Requests     int                    // that reached the switch
+	Responses    int                    // compared with the switch's request log
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
 
 // world is everything in one run.
 type world struct {
-	o         Options
-	began     time.Time
-	net       *network
-	machines  []*machine
-	pbx       *switchsim.Switch
-	client    *tserver.TServer
-	devices   []string      // the agents' stations
-	monitored []string      // by the client: those, and perhaps the queue
-	lag       time.Duration // of late monitors
-	oracle    oracle
-	judge     *streams.Judge
-	draining  atomic.Bool
-	clients   []*extraClient
-	feed      feedEvents
+	*domain  // the first switch
+	domains  []*domain
+	o        Options
+	began    time.Time
+	net      *network
+	machines []*machine
+	oracle   oracle
+	draining atomic.Bool
+	clients  []*extraClient
+	attached []attachment
+	feed     feedEvents
 
 	mu     sync.Mutex
 	result Result
@@ -136,33 +141,31 @@ func (w *world) play() {
 }
 
 func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
-	err := w.makeSwitch()
+	err := w.makeDomains()
 	if err != nil {
 		return err
 	}
-	running.Go(func() { _ = w.pbx.Run(ctx) }) // it fails only with an HTTP server
-	var links []string
 	for i := range w.o.Nodes {
 		m := &machine{w: w, id: fmt.Sprint("n", i+1), ip: fmt.Sprint("10.0.0.", i+1), uptime: clock.Monotonic()}
 		m.disk = &disk{dir: filepath.Join(w.o.Dir, m.id), written: map[uint64]entry{}}
-		w.machines, links = append(w.machines, m), append(links, m.ip+":1040")
+		w.machines = append(w.machines, m)
 	}
 	w.layOut()
 	w.makeClients()
+	for _, d := range w.domains {
+		d.start(ctx, running)
+	}
 	for _, m := range w.machines {
 		if m.config, err = config.Parse(m.id+".hcl", []byte(w.file(m)+w.clientSettings(m))); err != nil {
 			return err
 		}
 		running.Go(func() { m.supervise(ctx) })
 	}
-	w.client = tserver.New(tserver.Options{ // Gaps: the judge checks the order of events, more strictly
-		Name: "client", Links: links, Devices: w.monitored, Tap: w.judge.Received, TapLost: w.judge.MessagesLost, Gaps: true,
-		NoSnapshots: w.o.Island, Patience: patience, Dial: (&stack{network: w.net, ip: clientIP}).dial,
-	})
-	running.Go(func() { w.client.Run(ctx) })
 	w.startClients(ctx, running)
-	running.Go(func() { w.sendRequests(ctx) })
 	running.Go(func() { w.watch(ctx) })
+	if w.o.Trace {
+		running.Go(func() { w.trace(ctx) })
+	}
 	return nil
 }
 
@@ -186,7 +189,10 @@ func (w *world) layOut() {
 
 // file is a node's configuration.
 func (w *world) file(m *machine) string {
-	var peers strings.Builder
+	var peers, switches strings.Builder
+	for _, d := range w.domains {
+		switches.WriteString(d.settings(m))
+	}
 	for _, p := range w.machines {
 		fmt.Fprintf(&peers, "  peer %q { address = \"%s:7400\" }\n", p.id, p.ip)
 	}
@@ -201,22 +207,8 @@ node {
 }
 cluster {
 %[4]s}
-csta_listener "clients" {
-  address = "%[3]s:1040"
-  switch  = "pbx"
-  serve   = "any"
-}
 client "tserver" { addresses = [%[5]q] }
-switch "pbx" {
-  %[6]s
-  link "a" { address = %[7]q }
-  dn_range {
-    from = "1000"
-    to   = "%[8]d"
-  }
-  dn "1900" {}
-}
-`, m.id, m.disk.dir, m.ip, peers.String(), clientIP, w.o.Settings, switchPort, 1000+agents-1)
+%[6]s`, m.id, m.disk.dir, m.ip, peers.String(), clientIP, &switches)
 }
 
 // leader returns the machine that leads in the highest term, or nil.

@@ -8,7 +8,11 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
-var errChannel = fault("No such channel")
+var (
+	errChannel = fault("No such channel")
+	// errReported is the failure of an action whose response is a success, and whose event reports it.
+	errReported = fault("reported by an event")
+)
 
 // actions are what clients can ask for.
 var actions = map[string]func(b *book, q map[string]string) error{
@@ -17,7 +21,7 @@ var actions = map[string]func(b *book, q map[string]string) error{
 			for _, x := range c.channels {
 				if x.id == q["ChannelId"] {
 					b.f.tell("OriginateResponse", "ActionID", q["ActionID"], "Response", "Failure", "Reason", 0, "Uniqueid", x.id)
-					return nil
+					return errReported
 				}
 			}
 		}
@@ -34,6 +38,7 @@ var actions = map[string]func(b *book, q map[string]string) error{
 		if err != nil {
 			b.ids = nil
 			b.f.tell("OriginateResponse", "ActionID", q["ActionID"], "Response", "Failure", "Reason", 0, "Uniqueid", q["ChannelId"])
+			return errReported
 		}
 		return nil
 	},

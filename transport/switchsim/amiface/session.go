@@ -138,8 +138,13 @@ func (s *session) take(q map[string]string) {
 		answer("", fault("Invalid/unknown command: "+q["Action"]))
 	default:
 		r := s.f.s.Record(&host.Request{Link: s.link, Service: q["Action"], Devices: []string{q["Channel"] + q["Interface"]}}, true)
+		if q["Exten"] != "" {
+			r.Devices = append(r.Devices, q["Exten"])
+		}
 		err := actions[q["Action"]](&s.f.book, q)
-		s.f.s.Settle(r, err)
+		if s.f.s.Settle(r, err); err == errReported {
+			err = nil
+		}
 		answer("Successfully queued", err)
 	}
 }

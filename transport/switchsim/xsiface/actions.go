@@ -344,6 +344,7 @@ func serveSetFeature(q *request, u *user) error {
 	}
 	if n.Has("forwardToPhoneNumber") {
 		to = q.f.book.dialled(n.Value("forwardToPhoneNumber"))
+		q.log.Devices = append(q.log.Devices, to)
 	}
 	if q.m.Phones.Forward(d, forwardings[name], to, on) != nil {
 		return forbidden("The number can't be forwarded to.")

@@ -1,0 +1,37 @@
+package sim
+
+import (
+	"context"
+	"maps"
+	"slices"
+)
+
+// ClientKind is a kind of client beside the XML T-Servers.
+type ClientKind string
+
+// The kinds of client.
+const (
+	BERClient   ClientKind = "ber"   // one more of Options.Clients, which speaks BER
+	CiscoClient ClientKind = "cisco" // a GED-188 application with ALL_EVENTS
+)
+
+// attachment is a client of the first switch with checks of its own.
+type attachment interface {
+	// settings returns the blocks that it adds to a node's configuration.
+	settings(m *machine) string
+	// run returns when ctx ends.
+	run(ctx context.Context)
+	// lacks says why it is not served; empty: it is.
+	lacks() string
+	// disagreement says how it differs from the switch while the traffic is paused; empty: it does not.
+	disagreement() string
+	// check verifies a settled episode, and starts the next. want is nil after the start.
+	check(want *expectation)
+}
+
+var attachments = map[ClientKind]func(*world) attachment{
+	CiscoClient: newCiscoClient,
+}
+
+// ClientKinds lists the kinds of client.
+func ClientKinds() []ClientKind { return append(slices.Sorted(maps.Keys(attachments)), BERClient) }

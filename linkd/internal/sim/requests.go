@@ -1,0 +1,115 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/transport/switchsim/host"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+const (
+	requestEvery = 700 * time.Millisecond
+	// responseLimit is how long the client waits for a response.
+	responseLimit = 30 * time.Second
+	// requester is the station of the requests. The client does not monitor it.
+	requester = "1900"
+	// requestPrefix begins the destination that makes each request unique.
+	requestPrefix = "+1900"
+)
+
+// unknownOutcome is the error that leaves open whether the switch has executed a request.
+var unknownOutcome = tserver.Refusal{Category: "operation", Value: "generic"}
+
+// requests are the responses that a domain's client has received.
+type requests struct {
+	mu        sync.Mutex
+	outcomes  map[string]outcome // by destination
+	responses int                // counted in Result
+	arrived   int                // likewise
+}
+
+type outcome struct {
+	at  time.Time
+	err error // nil, or a tserver.Refusal
+}
+
+func forwardTo(number string) (service, parameters string) {
+	return "SetForwarding", fmt.Sprintf(
+		"<device>%s</device><forwardingType>forwardBusy</forwardingType><activateForward>true</activateForward><forwardDN>%s</forwardDN>", requester, number)
+}
+
+func callTo(number string) (service, parameters string) {
+	return "MakeCall", fmt.Sprintf("<callingDevice>%s</callingDevice><calledDirectoryNumber>%s</calledDirectoryNumber>", requester, number)
+}
+
+// sendRequests has the client send requests that differ from each other, and never twice.
+func (d *domain) sendRequests(ctx context.Context) {
+	var pending sync.WaitGroup
+	defer pending.Wait()
+	d.requests.mu.Lock()
+	d.requests.outcomes = map[string]outcome{}
+	d.requests.mu.Unlock()
+	for i := 0; ctx.Err() == nil; i++ {
+		d.hangUp(requester)
+		pending.Go(func() {
+			limit, cancel := context.WithTimeout(ctx, responseLimit)
+			defer cancel()
+			number := fmt.Sprintf("%s%07d", requestPrefix, i)
+			service, parameters := d.protocol.request(number)
+			if err := d.client.Ask(limit, service, parameters); err == nil || errors.As(err, new(tserver.Refusal)) {
+				d.requests.mu.Lock()
+				defer d.requests.mu.Unlock()
+				d.requests.outcomes[number] = outcome{time.Now(), err}
+			}
+		})
+		clock.Sleep(ctx, requestEvery)
+	}
+}
+
+// hangUp clears all calls of a device at the switch.
+func (d *domain) hangUp(device string) {
+	d.pbx.Locked(func() {
+		for m := d.pbx.Model; len(m.Calls.At(device)) > 0; {
+			_, _ = m.Do(model.Move{Action: "clearcall", Call: m.Calls.At(device)[0].ID.String()}) // it is live
+		}
+	})
+}
+
+// checkRequests compares every response so far with the switch's request log.
+func (d *domain) checkRequests() {
+	arrived := map[string]host.Request{}
+	for _, r := range d.pbx.Requests() {
+		for _, number := range r.Devices {
+			if !strings.HasPrefix(number, requestPrefix) {
+				continue
+			}
+			if _, twice := arrived[number]; twice {
+				d.w.fail("%s received the request for %s twice", d.name, number)
+			}
+			arrived[number] = r
+		}
+	}
+	q := &d.requests
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for number, o := range q.outcomes {
+		switch r := arrived[number]; {
+		case o.err == nil && (!r.Executed || r.At.After(o.at)):
+			d.w.fail("the request for %s succeeded at %.3f, but %s had not executed it", number, o.at.Sub(d.w.began).Seconds(), d.name)
+		case o.err != nil && !errors.Is(o.err, unknownOutcome) && r.Executed:
+			d.w.fail("%s executed the request for %s at %.3f, but the client received at %.3f: %v",
+				d.name, number, r.At.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
+		}
+	}
+	d.w.count(func(r *Result) {
+		r.Requests, r.Responses = r.Requests+len(arrived)-q.arrived, r.Responses+len(q.outcomes)-q.responses
+	})
+	q.arrived, q.responses = len(arrived), len(q.outcomes)
+}
