@@ -89,3 +89,16 @@ func (s *State) Holding(sw string) iter.Seq[*Device] { return streams.Holding(s.
 // AwaitsNames reports whether a device is in a relayed call that the resync after a failover has
 // yet to identify.
 func AwaitsNames(s *State, sw, device string) bool { return streams.AwaitsNames(s.data(), sw, device) }
+
+// HasClientCallIDs reports whether CSTA clients know any call by another ID than its number.
+func (s *State) HasClientCallIDs() bool { return s.data().ClientCallIDs.Len() > 0 }
+
+// ClientCallID is the ID that CSTA clients have for a call, for as long as the feed has its records.
+func (s *State) ClientCallID(call uint64) string { return s.data().ClientCallID(call) }
+
+// CallOfClient is the number of the call that a CSTA client means by an ID; 0 if no call can have it.
+// The call may have ended, or may never have existed.
+func (s *State) CallOfClient(sw, id string) uint64 { return s.data().CallOfClient(sw, id) }
+
+// PartyID is the ID of the device that the switch means by a name; the name itself if there is none.
+func (s *State) PartyID(sw, name string) string { return s.data().PartyID(sw, name) }

@@ -22,6 +22,7 @@ const (
 	LevelContinuity   = state.LevelContinuity   // a device's events have a gap unless a new connection proves that they continued
 	LevelOfferedCalls = state.LevelOfferedCalls // a routing dialogue is suspended while its call rings at an agent
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
+	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
 	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
 )
 

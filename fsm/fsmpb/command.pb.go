@@ -1126,6 +1126,7 @@ type StartMonitor struct {
 	Filter        uint64                 `protobuf:"varint,4,opt,name=filter,proto3" json:"filter,omitempty"`                        // bit set of event types that pass (1 << EventType); 0 = none passes
 	RawFilter     uint64                 `protobuf:"varint,5,opt,name=raw_filter,json=rawFilter,proto3" json:"raw_filter,omitempty"` // the client's own filter, opaque, for comparison and display
 	Data          []byte                 `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`                             // level 11: private data for the monitor at a relayed switch
+	DataAdds      bool                   `protobuf:"varint,7,opt,name=data_adds,json=dataAdds,proto3" json:"data_adds,omitempty"`    // level 12: data only adds events, so clients without private data can share the monitor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1200,6 +1201,13 @@ func (x *StartMonitor) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *StartMonitor) GetDataAdds() bool {
+	if x != nil {
+		return x.DataAdds
+	}
+	return false
 }
 
 type StopMonitor struct {
@@ -1630,6 +1638,7 @@ type LinkReport struct {
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Closed        bool                   `protobuf:"varint,5,opt,name=closed,proto3" json:"closed,omitempty"`                     // the connection was seen closed: nothing more can be executed through it
 	OldEpoch      uint64                 `protobuf:"varint,6,opt,name=old_epoch,json=oldEpoch,proto3" json:"old_epoch,omitempty"` // if set, the report says that this earlier epoch's connection was seen closed
+	Rejected      bool                   `protobuf:"varint,7,opt,name=rejected,proto3" json:"rejected,omitempty"`                 // level 12: the report says only that the switch rejected a login without a reason
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1704,6 +1713,13 @@ func (x *LinkReport) GetOldEpoch() uint64 {
 		return x.OldEpoch
 	}
 	return 0
+}
+
+func (x *LinkReport) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
+	}
+	return false
 }
 
 // SwitchReady: monitors are up, live calls are verified or marked unverified.
@@ -4288,7 +4304,7 @@ const file_command_proto_rawDesc = "" +
 	"\rcancel_router\x18\x0f \x01(\v2\x1d.holdline.fsm.v1.CancelRouterH\x00R\fcancelRouter\x12A\n" +
 	"\froute_answer\x18\x10 \x01(\v2\x1c.holdline.fsm.v1.RouteAnswerH\x00R\vrouteAnswer\x12B\n" +
 	"\rset_call_data\x18\x11 \x01(\v2\x1c.holdline.fsm.v1.SetCallDataH\x00R\vsetCallDataB\x06\n" +
-	"\x04body\"\xb7\x01\n" +
+	"\x04body\"\xd4\x01\n" +
 	"\fStartMonitor\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\x04R\x04call\x120\n" +
@@ -4296,7 +4312,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06filter\x18\x04 \x01(\x04R\x06filter\x12\x1d\n" +
 	"\n" +
 	"raw_filter\x18\x05 \x01(\x04R\trawFilter\x12\x12\n" +
-	"\x04data\x18\x06 \x01(\fR\x04data\"!\n" +
+	"\x04data\x18\x06 \x01(\fR\x04data\x12\x1b\n" +
+	"\tdata_adds\x18\a \x01(\bR\bdataAdds\"!\n" +
 	"\vStopMonitor\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\"Y\n" +
 	"\fChangeFilter\x12\x12\n" +
@@ -4334,7 +4351,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x12\n" +
-	"\x04term\x18\x04 \x01(\x04R\x04term\"\x93\x01\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\"\xaf\x01\n" +
 	"\n" +
 	"LinkReport\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
@@ -4342,7 +4359,8 @@ const file_command_proto_rawDesc = "" +
 	"\x02up\x18\x03 \x01(\bR\x02up\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06closed\x18\x05 \x01(\bR\x06closed\x12\x1b\n" +
-	"\told_epoch\x18\x06 \x01(\x04R\boldEpoch\";\n" +
+	"\told_epoch\x18\x06 \x01(\x04R\boldEpoch\x12\x1a\n" +
+	"\brejected\x18\a \x01(\bR\brejected\";\n" +
 	"\vSwitchReady\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\":\n" +

@@ -1274,6 +1274,16 @@ func (m *StartMonitor) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.DataAdds {
+		i--
+		if m.DataAdds {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if len(m.Data) > 0 {
 		i -= len(m.Data)
 		copy(dAtA[i:], m.Data)
@@ -1710,6 +1720,16 @@ func (m *LinkReport) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Rejected {
+		i--
+		if m.Rejected {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
 	}
 	if m.OldEpoch != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.OldEpoch))
@@ -4763,6 +4783,9 @@ func (m *StartMonitor) SizeVT() (n int) {
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.DataAdds {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -4933,6 +4956,9 @@ func (m *LinkReport) SizeVT() (n int) {
 	}
 	if m.OldEpoch != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.OldEpoch))
+	}
+	if m.Rejected {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

@@ -2313,6 +2313,7 @@ type SnapshotCall struct {
 	Joined          []string               `protobuf:"bytes,21,rep,name=joined,proto3" json:"joined,omitempty"`                                           // level 2: linkage IDs of the calls that went into it
 	RecordingsKnown bool                   `protobuf:"varint,60,opt,name=recordings_known,json=recordingsKnown,proto3" json:"recordings_known,omitempty"` // level 12: recordings is complete
 	Recordings      []*Recording           `protobuf:"bytes,61,rep,name=recordings,proto3" json:"recordings,omitempty"`                                   // of the device's connection; a conference's controller can have several
+	Connection      string                 `protobuf:"bytes,80,opt,name=connection,proto3" json:"connection,omitempty"`                                   // level 12: the device in the connection's ID, if that is not the snapshotted device's ID
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2443,6 +2444,13 @@ func (x *SnapshotCall) GetRecordings() []*Recording {
 		return x.Recordings
 	}
 	return nil
+}
+
+func (x *SnapshotCall) GetConnection() string {
+	if x != nil {
+		return x.Connection
+	}
+	return ""
 }
 
 // Recording is a recording of a device's connection.
@@ -3652,7 +3660,7 @@ const file_fact_proto_rawDesc = "" +
 	" \x03(\v2\x18.holdline.fsm.v1.ForwardR\n" +
 	"forwarding\x12\x14\n" +
 	"\x05error\x18\v \x01(\tR\x05error\x12%\n" +
-	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xbf\x04\n" +
+	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xdf\x04\n" +
 	"\fSnapshotCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12(\n" +
@@ -3670,7 +3678,10 @@ const file_fact_proto_rawDesc = "" +
 	"\x10recordings_known\x18< \x01(\bR\x0frecordingsKnown\x12:\n" +
 	"\n" +
 	"recordings\x18= \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
-	"recordings\"U\n" +
+	"recordings\x12\x1e\n" +
+	"\n" +
+	"connection\x18P \x01(\tR\n" +
+	"connection\"U\n" +
 	"\tRecording\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +

@@ -547,7 +547,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56, 0}
+	return file_state_proto_rawDescGZIP(), []int{57, 0}
 }
 
 // Position is a place in the feed.
@@ -1382,6 +1382,8 @@ type Link struct {
 	Up            bool   `protobuf:"varint,14,opt,name=up,proto3" json:"up,omitempty"`
 	SinceMs       int64  `protobuf:"varint,15,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	Reason        string `protobuf:"bytes,16,opt,name=reason,proto3" json:"reason,omitempty"`
+	Rejections    uint32 `protobuf:"varint,20,opt,name=rejections,proto3" json:"rejections,omitempty"`                   // level 12: logins rejected without a reason since the switch's last claim
+	RejectedMs    int64  `protobuf:"varint,21,opt,name=rejected_ms,json=rejectedMs,proto3" json:"rejected_ms,omitempty"` // level 12: the last of them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1505,6 +1507,20 @@ func (x *Link) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *Link) GetRejections() uint32 {
+	if x != nil {
+		return x.Rejections
+	}
+	return 0
+}
+
+func (x *Link) GetRejectedMs() int64 {
+	if x != nil {
+		return x.RejectedMs
+	}
+	return 0
 }
 
 type Node struct {
@@ -1985,6 +2001,7 @@ type Device struct {
 	EventsLost     bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`            // level 12: its events have a gap that is neither repaired nor reported yet
 	Doubts         []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                       // level 12: how its last snapshot differed although its events had no gap
 	WasOut         bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                        // level 12: it was out of service before a gap, which may hide its return
+	Spellings      []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                 // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2346,6 +2363,13 @@ func (x *Device) GetWasOut() bool {
 		return x.WasOut
 	}
 	return false
+}
+
+func (x *Device) GetSpellings() []string {
+	if x != nil {
+		return x.Spellings
+	}
+	return nil
 }
 
 // Doubt is a difference between a snapshot and events that had no gap.
@@ -3045,6 +3069,91 @@ func (x *RelayedPart) GetReconstructed() bool {
 	return false
 }
 
+// ClientCallID is the call ID that CSTA clients have for a call, in place of its number. Level 12.
+type ClientCallID struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	Checked       uint64                 `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`   // the entry that last checked whether the call exists
+	Gone          bool                   `protobuf:"varint,5,opt,name=gone,proto3" json:"gone,omitempty"`         // it did not
+	Assigned      uint64                 `protobuf:"varint,6,opt,name=assigned,proto3" json:"assigned,omitempty"` // the entry that assigned the ID
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClientCallID) Reset() {
+	*x = ClientCallID{}
+	mi := &file_state_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClientCallID) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClientCallID) ProtoMessage() {}
+
+func (x *ClientCallID) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
+func (*ClientCallID) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ClientCallID) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *ClientCallID) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *ClientCallID) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ClientCallID) GetChecked() uint64 {
+	if x != nil {
+		return x.Checked
+	}
+	return 0
+}
+
+func (x *ClientCallID) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+func (x *ClientCallID) GetAssigned() uint64 {
+	if x != nil {
+		return x.Assigned
+	}
+	return 0
+}
+
 type CallName struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Link          string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
@@ -3056,7 +3165,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3177,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3190,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CallName) GetLink() string {
@@ -3126,7 +3235,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3247,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3260,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3253,7 +3362,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3374,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3278,7 +3387,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3344,7 +3453,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3465,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3478,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -3495,7 +3604,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3616,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3629,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Session) GetId() uint64 {
@@ -3749,7 +3858,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3761,7 +3870,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3774,7 +3883,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -3897,7 +4006,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4018,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4031,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -3978,7 +4087,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4099,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4112,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4048,7 +4157,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4169,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4182,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Request) GetService() Service {
@@ -4220,7 +4329,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4232,7 +4341,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4245,7 +4354,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Relay) GetName() string {
@@ -4331,7 +4440,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4452,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4465,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4508,7 +4617,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4520,7 +4629,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4533,7 +4642,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -4624,7 +4733,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +4745,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +4758,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Route) GetId() uint64 {
@@ -4821,7 +4930,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4833,7 +4942,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4846,7 +4955,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -4895,7 +5004,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4907,7 +5016,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4920,7 +5029,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -4964,7 +5073,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4976,7 +5085,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4989,7 +5098,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5114,7 +5223,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5126,7 +5235,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5139,7 +5248,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5421,7 +5530,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5433,7 +5542,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5446,7 +5555,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -5606,6 +5715,7 @@ type Item struct {
 	//	*Item_RelayedCall
 	//	*Item_ExpiredMonitor
 	//	*Item_Note
+	//	*Item_ClientCallId
 	Kind          isItem_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5613,7 +5723,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5625,7 +5735,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5638,7 +5748,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -5882,6 +5992,15 @@ func (x *Item) GetNote() *Note {
 	return nil
 }
 
+func (x *Item) GetClientCallId() *ClientCallID {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_ClientCallId); ok {
+			return x.ClientCallId
+		}
+	}
+	return nil
+}
+
 type isItem_Kind interface {
 	isItem_Kind()
 }
@@ -5990,6 +6109,10 @@ type Item_Note struct {
 	Note *Note `protobuf:"bytes,50,opt,name=note,proto3,oneof"`
 }
 
+type Item_ClientCallId struct {
+	ClientCallId *ClientCallID `protobuf:"bytes,80,opt,name=client_call_id,json=clientCallId,proto3,oneof"`
+}
+
 func (*Item_Switch) isItem_Kind() {}
 
 func (*Item_Link) isItem_Kind() {}
@@ -6042,6 +6165,8 @@ func (*Item_ExpiredMonitor) isItem_Kind() {}
 
 func (*Item_Note) isItem_Kind() {}
 
+func (*Item_ClientCallId) isItem_Kind() {}
+
 // Trailer ends a snapshot: without it the snapshot is incomplete.
 type Trailer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6053,7 +6178,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6065,7 +6190,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6078,7 +6203,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6126,7 +6251,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6138,7 +6263,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6151,7 +6276,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -6434,7 +6559,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6446,7 +6571,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6459,7 +6584,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -6523,7 +6648,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6535,7 +6660,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6548,7 +6673,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -6619,7 +6744,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6631,7 +6756,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6644,7 +6769,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -6916,7 +7041,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +7053,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7066,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -6972,7 +7097,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6984,7 +7109,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6997,7 +7122,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7060,7 +7185,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7072,7 +7197,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7085,7 +7210,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7174,7 +7299,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7186,7 +7311,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7199,7 +7324,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7272,7 +7397,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7284,7 +7409,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7297,7 +7422,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -7350,7 +7475,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7362,7 +7487,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7375,7 +7500,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -7442,7 +7567,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7454,7 +7579,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7467,7 +7592,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -7601,7 +7726,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7613,7 +7738,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7626,7 +7751,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -7710,7 +7835,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7722,7 +7847,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7735,7 +7860,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -7775,7 +7900,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7787,7 +7912,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7800,7 +7925,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -7868,7 +7993,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7880,7 +8005,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7893,7 +8018,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -7915,7 +8040,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7927,7 +8052,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7940,7 +8065,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -7985,7 +8110,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7997,7 +8122,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8010,7 +8135,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8065,7 +8190,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8077,7 +8202,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8090,7 +8215,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8124,7 +8249,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8136,7 +8261,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8149,7 +8274,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8231,7 +8356,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8243,7 +8368,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8256,7 +8381,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -8320,7 +8445,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8332,7 +8457,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8345,7 +8470,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -8460,7 +8585,7 @@ const file_state_proto_rawDesc = "" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xdd\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x9e\x03\n" +
 	"\x04Link\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
@@ -8475,7 +8600,12 @@ const file_state_proto_rawDesc = "" +
 	"\x04term\x18\r \x01(\x04R\x04term\x12\x0e\n" +
 	"\x02up\x18\x0e \x01(\bR\x02up\x12\x19\n" +
 	"\bsince_ms\x18\x0f \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06reason\x18\x10 \x01(\tR\x06reason\"\xc7\x03\n" +
+	"\x06reason\x18\x10 \x01(\tR\x06reason\x12\x1e\n" +
+	"\n" +
+	"rejections\x18\x14 \x01(\rR\n" +
+	"rejections\x12\x1f\n" +
+	"\vrejected_ms\x18\x15 \x01(\x03R\n" +
+	"rejectedMs\"\xc7\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12!\n" +
@@ -8519,7 +8649,7 @@ const file_state_proto_rawDesc = "" +
 	"\fapplications\x18\x03 \x03(\tR\fapplications\x12\"\n" +
 	"\fcertificates\x18\x04 \x03(\tR\fcertificates\x12\x10\n" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
-	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xab\r\n" +
+	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xc9\r\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8575,7 +8705,8 @@ const file_state_proto_rawDesc = "" +
 	"\vevents_lost\x18F \x01(\bR\n" +
 	"eventsLost\x12.\n" +
 	"\x06doubts\x18G \x03(\v2\x16.holdline.fsm.v1.DoubtR\x06doubts\x12\x17\n" +
-	"\awas_out\x18H \x01(\bR\x06wasOut\":\n" +
+	"\awas_out\x18H \x01(\bR\x06wasOut\x12\x1c\n" +
+	"\tspellings\x18P \x03(\tR\tspellings\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xa2\x01\n" +
@@ -8646,7 +8777,14 @@ const file_state_proto_rawDesc = "" +
 	"\asubject\x18\t \x01(\tR\asubject\x12\x1b\n" +
 	"\tafter_gap\x18\n" +
 	" \x01(\bR\bafterGap\x12$\n" +
-	"\rreconstructed\x18\v \x01(\bR\rreconstructed\"H\n" +
+	"\rreconstructed\x18\v \x01(\bR\rreconstructed\"\x94\x01\n" +
+	"\fClientCallID\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x12\x18\n" +
+	"\achecked\x18\x04 \x01(\x04R\achecked\x12\x12\n" +
+	"\x04gone\x18\x05 \x01(\bR\x04gone\x12\x1a\n" +
+	"\bassigned\x18\x06 \x01(\x04R\bassigned\"H\n" +
 	"\bCallName\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x14\n" +
@@ -8931,8 +9069,7 @@ const file_state_proto_rawDesc = "" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf2\n" +
-	"\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xb9\v\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -8961,7 +9098,8 @@ const file_state_proto_rawDesc = "" +
 	"islandPart\x12A\n" +
 	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCall\x12J\n" +
 	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitor\x12+\n" +
-	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04noteB\x06\n" +
+	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04note\x12E\n" +
+	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallIdB\x06\n" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
@@ -9285,7 +9423,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -9315,63 +9453,64 @@ var file_state_proto_goTypes = []any{
 	(*Call)(nil),              // 25: holdline.fsm.v1.Call
 	(*RelayedCall)(nil),       // 26: holdline.fsm.v1.RelayedCall
 	(*RelayedPart)(nil),       // 27: holdline.fsm.v1.RelayedPart
-	(*CallName)(nil),          // 28: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 29: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 30: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 31: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 32: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 33: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 34: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 35: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 36: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 37: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 38: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 39: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 40: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 41: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 42: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 43: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 44: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 45: holdline.fsm.v1.Header
-	(*Item)(nil),              // 46: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 47: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 48: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 49: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 50: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 51: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 52: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 53: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 54: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 55: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 56: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 57: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 58: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 59: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 60: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 61: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 62: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 63: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 64: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 65: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 66: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 67: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 68: holdline.fsm.v1.CallsRenamed
-	(*Agent)(nil),             // 69: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 70: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 71: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 72: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 73: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 74: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 75: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 76: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 77: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 78: holdline.fsm.v1.Note
-	(*PrivateEvent)(nil),      // 79: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 80: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 81: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 82: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 83: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 84: holdline.fsm.v1.OutcomeResult
+	(*ClientCallID)(nil),      // 28: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 29: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 30: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 31: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 32: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 33: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 34: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 35: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 36: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 37: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 38: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 39: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 40: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 41: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 42: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 43: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 44: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 45: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 46: holdline.fsm.v1.Header
+	(*Item)(nil),              // 47: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 48: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 49: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 50: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 51: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 52: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 53: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 54: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 55: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 56: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 57: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 58: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 59: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 60: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 61: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 62: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 63: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 64: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 65: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 66: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 67: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 68: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 69: holdline.fsm.v1.CallsRenamed
+	(*Agent)(nil),             // 70: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 71: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 72: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 73: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 74: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 75: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 76: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 77: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 78: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 79: holdline.fsm.v1.Note
+	(*PrivateEvent)(nil),      // 80: holdline.fsm.v1.PrivateEvent
+	(*SwitchMessage)(nil),     // 81: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 82: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 83: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 84: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 85: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9380,41 +9519,41 @@ var file_state_proto_depIdxs = []int32{
 	25,  // 3: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	23,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	34,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
 	0,   // 8: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 9: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 10: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	69,  // 11: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	70,  // 12: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	70,  // 11: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	71,  // 12: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	24,  // 13: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	24,  // 14: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	24,  // 15: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	24,  // 16: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	71,  // 17: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	54,  // 18: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	72,  // 17: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	55,  // 18: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	22,  // 19: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	28,  // 20: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	29,  // 21: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	72,  // 22: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 23: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	72,  // 24: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	73,  // 25: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	30,  // 26: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	29,  // 27: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	51,  // 28: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	74,  // 29: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	28,  // 30: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	29,  // 20: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	30,  // 21: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	73,  // 22: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	73,  // 23: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	73,  // 24: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	74,  // 25: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	31,  // 26: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	30,  // 27: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	52,  // 28: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	75,  // 29: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	29,  // 30: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	27,  // 31: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	51,  // 32: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	75,  // 33: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 34: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	76,  // 35: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	75,  // 36: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	76,  // 37: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	28,  // 38: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	29,  // 39: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	73,  // 40: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	52,  // 32: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	76,  // 33: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	53,  // 34: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	77,  // 35: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 36: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	77,  // 37: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	29,  // 38: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	30,  // 39: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	74,  // 40: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	8,   // 41: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 42: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 43: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -9423,19 +9562,19 @@ var file_state_proto_depIdxs = []int32{
 	8,   // 46: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
 	8,   // 47: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
 	6,   // 48: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	35,  // 49: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	35,  // 50: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	73,  // 51: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	37,  // 52: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	36,  // 53: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	72,  // 54: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 55: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	73,  // 56: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	77,  // 57: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	36,  // 58: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	36,  // 49: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	36,  // 50: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	74,  // 51: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	38,  // 52: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	37,  // 53: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	73,  // 54: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	73,  // 55: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	74,  // 56: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	78,  // 57: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	37,  // 58: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 59: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
 	9,   // 60: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	44,  // 61: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	45,  // 61: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
 	8,   // 62: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
 	18,  // 63: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
 	14,  // 64: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
@@ -9443,95 +9582,96 @@ var file_state_proto_depIdxs = []int32{
 	17,  // 66: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
 	21,  // 67: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
 	25,  // 68: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	31,  // 69: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	32,  // 70: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	33,  // 71: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	38,  // 72: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	39,  // 73: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	40,  // 74: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	42,  // 75: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	48,  // 76: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	47,  // 77: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	41,  // 78: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	32,  // 69: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	33,  // 70: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	34,  // 71: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 72: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	40,  // 73: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	41,  // 74: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	43,  // 75: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	49,  // 76: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	48,  // 77: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	42,  // 78: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
 	10,  // 79: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
 	11,  // 80: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
 	12,  // 81: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
 	13,  // 82: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
 	20,  // 83: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	43,  // 84: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	44,  // 84: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
 	23,  // 85: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
 	19,  // 86: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
 	26,  // 87: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	34,  // 88: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	78,  // 89: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	8,   // 90: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	51,  // 91: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	54,  // 92: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	55,  // 93: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	79,  // 94: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	56,  // 95: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	58,  // 96: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	63,  // 97: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	64,  // 98: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	65,  // 99: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	66,  // 100: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	67,  // 101: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	68,  // 102: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	57,  // 103: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	49,  // 104: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	50,  // 105: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	76,  // 106: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 107: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	51,  // 108: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	54,  // 109: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	80,  // 110: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	77,  // 111: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	76,  // 112: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	75,  // 113: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	52,  // 114: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	72,  // 115: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	72,  // 116: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	72,  // 117: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	72,  // 118: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	72,  // 119: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	72,  // 120: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	53,  // 121: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	73,  // 122: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	72,  // 123: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	72,  // 124: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	72,  // 125: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	81,  // 126: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	28,  // 127: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	82,  // 128: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	75,  // 129: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	72,  // 130: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	75,  // 131: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	76,  // 132: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	83,  // 133: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	76,  // 134: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	70,  // 135: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	59,  // 136: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	61,  // 137: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	62,  // 138: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	60,  // 139: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 140: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	33,  // 141: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	36,  // 142: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	84,  // 143: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	35,  // 144: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	53,  // 145: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	77,  // 146: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 147: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	40,  // 148: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	72,  // 149: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	77,  // 150: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	75,  // 151: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	75,  // 152: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	153, // [153:153] is the sub-list for method output_type
-	153, // [153:153] is the sub-list for method input_type
-	153, // [153:153] is the sub-list for extension type_name
-	153, // [153:153] is the sub-list for extension extendee
-	0,   // [0:153] is the sub-list for field type_name
+	35,  // 88: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	79,  // 89: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	28,  // 90: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	8,   // 91: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	52,  // 92: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	55,  // 93: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	56,  // 94: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	80,  // 95: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	57,  // 96: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	59,  // 97: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	64,  // 98: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	65,  // 99: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	66,  // 100: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	67,  // 101: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	68,  // 102: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	69,  // 103: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	58,  // 104: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	50,  // 105: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	51,  // 106: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	77,  // 107: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	78,  // 108: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	52,  // 109: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	55,  // 110: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	81,  // 111: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	78,  // 112: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	77,  // 113: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 114: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	53,  // 115: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	73,  // 116: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	73,  // 117: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	73,  // 118: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	73,  // 119: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	73,  // 120: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	73,  // 121: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	54,  // 122: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	74,  // 123: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	73,  // 124: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	73,  // 125: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	73,  // 126: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	82,  // 127: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	29,  // 128: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	83,  // 129: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	76,  // 130: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 131: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	76,  // 132: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	77,  // 133: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 134: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	77,  // 135: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	71,  // 136: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	60,  // 137: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	62,  // 138: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	63,  // 139: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	61,  // 140: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 141: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 142: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 143: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	85,  // 144: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 145: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	54,  // 146: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	78,  // 147: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 148: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 149: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	73,  // 150: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	78,  // 151: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	76,  // 152: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	76,  // 153: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	154, // [154:154] is the sub-list for method output_type
+	154, // [154:154] is the sub-list for method input_type
+	154, // [154:154] is the sub-list for extension type_name
+	154, // [154:154] is the sub-list for extension extendee
+	0,   // [0:154] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9540,7 +9680,7 @@ func file_state_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_state_proto_msgTypes[38].OneofWrappers = []any{
+	file_state_proto_msgTypes[39].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -9567,8 +9707,9 @@ func file_state_proto_init() {
 		(*Item_RelayedCall)(nil),
 		(*Item_ExpiredMonitor)(nil),
 		(*Item_Note)(nil),
+		(*Item_ClientCallId)(nil),
 	}
-	file_state_proto_msgTypes[40].OneofWrappers = []any{
+	file_state_proto_msgTypes[41].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -9585,8 +9726,8 @@ func file_state_proto_init() {
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
 	}
-	file_state_proto_msgTypes[43].OneofWrappers = []any{}
-	file_state_proto_msgTypes[50].OneofWrappers = []any{
+	file_state_proto_msgTypes[44].OneofWrappers = []any{}
+	file_state_proto_msgTypes[51].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -9598,7 +9739,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

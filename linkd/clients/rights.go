@@ -216,6 +216,9 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 		return slices.ContainsFunc(c.Setup.Dns, func(numbers string) bool { return hasNumber(numbers, device) || v.DeviceID(sw, numbers) == device })
 	}
 	device := v.DeviceID(sw, o.Device)
+	if o.Call != 0 && !own(device) { // a relayed connection has the switch's spelling
+		device = v.PartyID(sw, device)
+	}
 	if device != "" && !own(device) || device == "" && o.Call == 0 {
 		what := "a number that it asked for"
 		if d, ok := v.Device(sw, device); ok && d.Provisioned { // else it may be a caller's, and this is logged

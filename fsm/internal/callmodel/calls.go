@@ -10,6 +10,7 @@ type Calls struct {
 	*state.Txn
 	table          state.Writer[uint64, *fsmpb.Call]
 	tombstoneTable state.Writer[uint64, *fsmpb.Tombstone]
+	clientIDTable  state.Writer[uint64, *fsmpb.ClientCallID]
 	switchTable    state.Writer[string, *fsmpb.Switch]
 	devices        *Devices
 	notify         *Observers

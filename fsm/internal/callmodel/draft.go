@@ -34,6 +34,7 @@ func (src *Source) newCall(name string) *draft {
 		src.Counters.Call++
 		id = src.Counters.Call
 	}
+	src.calls.AssignClientID(src.Switch, id, 0, name)
 	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, Epoch: src.Epoch}}
 	d.restoreAttached(name)
 	d.setCallID(name)

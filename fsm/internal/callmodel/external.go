@@ -71,6 +71,9 @@ func (j *merger) resolveExternalParties() {
 		name string
 	}{{j.primary, e.Subject.Call}, {j.secondary, e.GetSecondaryOld().GetCall()}} {
 		device := j.calls.soleUnnamedExternal(old.call)
+		if device == j.controller && j.hidesCall() { // it leaves, so no name in the list is its own
+			device = ""
+		}
 		var unknown []*fsmpb.ListItem
 		for _, i := range e.Connections {
 			if j.cameFrom(i, old.name) == "" {

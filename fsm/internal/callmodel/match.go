@@ -34,7 +34,7 @@ func (r *resync) read(list []*fsmpb.SnapshotCall) []*snapshotCall {
 	var reported []*snapshotCall
 	seen := make(map[string]bool)
 	for _, s := range list {
-		if s.State == fsmpb.ConnectionState_NULL || seen[s.Call] {
+		if s.State == fsmpb.ConnectionState_NULL || seen[s.Call] || r.ofAnotherDevice(s) {
 			continue
 		}
 		if !state.ValidName(s.Call) || len(s.Linkage) > state.MaxName {
@@ -75,7 +75,7 @@ func (r *resync) read(list []*fsmpb.SnapshotCall) []*snapshotCall {
 // parties lists a snapshot's parties of a call, the caller first so that reconstructed events are in
 // a legal order.
 func (r *resync) parties(d *draft, s *snapshotCall) []partyState {
-	list := []partyState{{r.device, "", s.State}}
+	list := []partyState{{r.device, r.ownConnection(s.SnapshotCall), s.State}}
 	if s.Detailed {
 		for _, p := range s.Parties {
 			id := r.partyOf(d.c, p)

@@ -316,6 +316,12 @@ func (j *merger) mergeAttributes() {
 // newCaller returns the party that replaces a transferring caller: the primary call's other party,
 // or nil.
 func (j *merger) newCaller() *fsmpb.Party {
+	if j.hidesCall() {
+		i := slices.IndexFunc(j.d.c.Connections, func(x *fsmpb.Connection) bool { return state.ConnOf(j.primary, x.Device) == nil })
+		if i >= 0 {
+			return state.DeviceParty(j.d.c.Connections[i].Device)
+		}
+	}
 	for _, x := range j.primary.GetConnections() {
 		if j.stays[x.Device] {
 			return state.DeviceParty(x.Device)
@@ -390,6 +396,14 @@ func (j *merger) store() (deferred bool) {
 // merely have had the same ID, unless the controller has left it and no gap can hide a later one.
 func (j *merger) mayName(call uint64) bool {
 	return !j.TracksGaps() || j.HasNoGap(j.e.Via) && state.ConnIn(j.Tombstones.At(call).GetGone(), j.controller) != nil
+}
+
+// hidesCall reports whether a transfer names only the call of the party that it goes to, as when an
+// automated attendant has called that party. The list's other parties come from the controller's
+// other call.
+func (j *merger) hidesCall() bool {
+	oneOldCall := j.e.Type == fsmpb.EventType_TRANSFERRED && j.e.GetSecondaryOld().GetCall() == ""
+	return j.Level >= state.LevelHiddenCall && oneOldCall && state.IsDevice(j.e.Other) && state.ConnOf(j.primary, j.e.Other.Id) != nil
 }
 
 // inProgress reports whether a connection may still lead to another device.

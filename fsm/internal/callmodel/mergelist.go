@@ -181,7 +181,7 @@ func (j *merger) stateOf(i *fsmpb.ListItem, device, oldDevice string) (fsmpb.Con
 	if st != fsmpb.ConnectionState_NULL {
 		return st, true
 	}
-	if j.e.Type == fsmpb.EventType_TRANSFERRED && j.e.GetSecondaryOld().GetCall() == "" {
+	if j.e.Type == fsmpb.EventType_TRANSFERRED && j.e.GetSecondaryOld().GetCall() == "" && !j.hidesCall() {
 		// A single-step transfer's new party: Delivered or Established brings it.
 		return fsmpb.ConnectionState_NULL, false
 	}

@@ -7,15 +7,16 @@ import (
 
 // Tables are the tables that the model changes. Of a switch it changes only Watched, Lingered and KeptIds.
 type Tables struct {
-	Calls      state.Writer[uint64, *fsmpb.Call]
-	Tombstones state.Writer[uint64, *fsmpb.Tombstone]
-	Devices    state.Writer[string, *fsmpb.Device]
-	Switches   state.Writer[string, *fsmpb.Switch]
+	Calls         state.Writer[uint64, *fsmpb.Call]
+	Tombstones    state.Writer[uint64, *fsmpb.Tombstone]
+	Devices       state.Writer[string, *fsmpb.Device]
+	Switches      state.Writer[string, *fsmpb.Switch]
+	ClientCallIDs state.Writer[uint64, *fsmpb.ClientCallID]
 }
 
 // New returns the model's two halves. The caller fills in notify before it applies a command.
 func New(txn *state.Txn, w Tables, notify *Observers) (*Calls, *Devices) {
-	calls := &Calls{Txn: txn, table: w.Calls, tombstoneTable: w.Tombstones, switchTable: w.Switches, notify: notify}
+	calls := &Calls{Txn: txn, table: w.Calls, tombstoneTable: w.Tombstones, switchTable: w.Switches, clientIDTable: w.ClientCallIDs, notify: notify}
 	calls.devices = &Devices{Txn: txn, table: w.Devices, switchTable: w.Switches, calls: calls, notify: notify}
 	return calls, calls.devices
 }
@@ -32,6 +33,8 @@ type Observers struct {
 		AgentChanged(sw string, ch *fsmpb.AgentChange)
 		// Unwatched reports that the switch sends no more events for a device.
 		Unwatched(*fsmpb.Device)
+		// PartyRenamed reports that what a call's events named as an external party is a monitored device.
+		PartyRenamed(call uint64, name, device string)
 		// GapBegan reports that events of a device may be missing.
 		GapBegan(*fsmpb.Device)
 		// Repair follows the comparison of a device's calls with a snapshot, on a relayed switch.

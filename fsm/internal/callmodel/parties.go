@@ -26,7 +26,7 @@ func (src *Source) resolveEvent(e *fsmpb.CallEvent) (*fsmpb.CallEvent, bool) {
 	alias := func(p *fsmpb.Party) bool {
 		return p.GetKind() == fsmpb.Party_DEVICE && src.DeviceID(src.Switch, p.Id) != p.Id
 	}
-	if src.Aliases.Len() > 0 && (src.DeviceID(src.Switch, e.Via) != e.Via || slices.ContainsFunc(partiesOf(e), alias)) {
+	if src.HasOtherNames() && (src.DeviceID(src.Switch, e.Via) != e.Via || slices.ContainsFunc(partiesOf(e), alias)) {
 		e = proto.CloneOf(e)
 		e.Via = src.DeviceID(src.Switch, e.Via)
 		for _, p := range partiesOf(e) {

@@ -36,6 +36,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	if s.CallsKnown {
 		defer r.storeDoubts()
 	}
+	r.learnFromSnapshot(s.Calls)
 	if r.postpone(s) {
 		return
 	}

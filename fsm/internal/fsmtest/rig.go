@@ -336,6 +336,8 @@ func (r *Rig) Snapshot(device string, began uint64, calls ...string) *Rig {
 		for _, kv := range f[1:] {
 			key, v, _ := strings.Cut(kv, "=")
 			switch key {
+			case "connection":
+				k.Connection = v
 			case "far":
 				k.Far = Party(v)
 			case "calling":

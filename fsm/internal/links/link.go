@@ -82,11 +82,14 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	t.Counters.Epoch++
 	epoch := t.Counters.Epoch
 	for _, o := range others {
+		if o.Rejections > 0 { // the login works
+			o = t.table.Edit(o, func(o *fsmpb.Link) { o.Rejections, o.RejectedMs = 0, 0 })
+		}
 		if o.Name != c.Link && o.Up {
 			t.SetUp(o, false, "link "+c.Link+" was claimed")
 		}
 	}
-	l = t.table.Edit(t.SetUp(l, true, ""), func(l *fsmpb.Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
+	l = t.table.Edit(t.SetUp(t.Links.At(c.Link), true, ""), func(l *fsmpb.Link) { l.Epoch, l.LastOrdinal, l.Node, l.Term = epoch, 0, c.Node, c.Term })
 	s = proto.CloneOf(s)
 	s.Interrupted, s.KeptIds = t.Level >= state.LevelContinuity && s.Epoch != 0 && !s.LinkUp && t.TimeMS-s.SinceMs > reconnectMS, 0
 	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
@@ -129,6 +132,10 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	l, ok := t.Links.Get(c.Link)
 	if !ok {
 		return state.Refuse("operation", "objectNotKnown", "report on link %.40q: there is no such link", c.Link)
+	}
+	if c.Rejected && t.Level >= state.LevelLoginRetries {
+		t.table.Edit(l, func(l *fsmpb.Link) { l.Rejections, l.RejectedMs = l.Rejections+1, t.TimeMS })
+		return state.Result{}
 	}
 	if c.OldEpoch != 0 || c.Closed {
 		t.intents.EpochClosed(l.Switch, cmp.Or(c.OldEpoch, c.Epoch))

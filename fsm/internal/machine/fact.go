@@ -20,6 +20,7 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	switch {
 	case t.Links.Obsolete(l.Switch, f):
 	case t.Txn.Level >= state.LevelRelay:
+		t.src.LearnSpelling(f)
 		subject := t.Relay.Receive(f)
 		verdict := t.dispatchFact(&t.src, f)
 		t.Relay.Forward(f, subject, verdict)

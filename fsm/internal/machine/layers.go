@@ -45,7 +45,9 @@ func NewLayers(store *state.Store) *Layers {
 	t.Alarms = admin.NewAlarms(txn, w.Alarms)
 
 	notify := new(callmodel.Observers)
-	t.Calls, t.Devices = callmodel.New(txn, callmodel.Tables{Calls: w.Calls, Tombstones: w.Tombstones, Devices: w.Devices, Switches: w.Switches}, notify)
+	t.Calls, t.Devices = callmodel.New(txn, callmodel.Tables{
+		Calls: w.Calls, Tombstones: w.Tombstones, Devices: w.Devices, Switches: w.Switches, ClientCallIDs: w.ClientCallIDs,
+	}, notify)
 	t.Relay = streams.New(txn, streams.Tables{RelayedCalls: w.RelayedCalls, Switches: w.Switches}, t.Calls, t.Devices)
 	t.SignOns = signon.New(txn, w.SignOns, t.Devices)
 	t.Intents, t.Routes, t.Routers = requests.New(txn,

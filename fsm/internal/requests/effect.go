@@ -221,7 +221,7 @@ func (t effects) leftCall(x *fsmpb.Conn) effect {
 
 // isInCall reports whether a dialled device is in a call.
 func (t effects) isInCall(sw string, x *fsmpb.Conn, dialled string) bool {
-	return dialled != "" && state.ConnOf(t.Calls.At(x.GetCall()), t.DeviceID(sw, dialled)) != nil
+	return dialled != "" && state.ConnOf(t.Calls.At(x.GetCall()), t.PartyID(sw, dialled)) != nil
 }
 
 // joined looks for the merger of a request's two calls, with the controller in the result only after
@@ -261,14 +261,14 @@ func (t effects) callMade(i *fsmpb.Intent) (effect, uint64) {
 	if !ok {
 		return unclear, 0
 	}
-	dialled := t.DeviceID(i.Switch, i.Request.Destination)
+	dialled := t.PartyID(i.Switch, i.Request.Destination)
 	found := absent
 	for _, id := range d.Calls {
 		if !beganAfter(id, i) || slices.Contains(i.Taken, id) {
 			continue
 		}
 		c := t.Calls.At(id)
-		if p := c.GetCalled(); t.DeviceID(i.Switch, p.GetId()) == dialled || state.ConnOf(c, dialled) != nil {
+		if p := c.GetCalled(); t.PartyID(i.Switch, p.GetId()) == dialled || state.ConnOf(c, dialled) != nil {
 			return visible, id
 		}
 		found = unclear

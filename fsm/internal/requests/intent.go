@@ -98,7 +98,7 @@ func clientService(s fsmpb.Service) bool {
 func (t *Intents) resolve(sw string, r *fsmpb.Request) {
 	for _, c := range []*fsmpb.Conn{r.First, r.Second} {
 		if c.GetDevice() != "" {
-			c.Device = t.DeviceID(sw, c.Device)
+			c.Device = t.PartyID(sw, c.Device)
 		}
 	}
 	if r.Device != "" {
@@ -219,7 +219,7 @@ func (t *Intents) translateConn(l *fsmpb.Link, i *fsmpb.Intent, x *fsmpb.SwitchC
 	if x == nil {
 		return nil
 	}
-	device := t.DeviceID(l.Switch, x.Device)
+	device := t.PartyID(l.Switch, x.Device)
 	if from := callingDevice(i.Request); from != "" {
 		return &fsmpb.Conn{Call: t.calls.Expect(l, x.Call, from, i.Request.Destination), Device: cmp.Or(device, from)}
 	}
@@ -229,8 +229,8 @@ func (t *Intents) translateConn(l *fsmpb.Link, i *fsmpb.Intent, x *fsmpb.SwitchC
 func (t *Intents) translateItem(l *fsmpb.Link, x *fsmpb.ListItem) *fsmpb.NewConnection {
 	now, old := x.GetNewConnection(), x.GetOldConnection()
 	return &fsmpb.NewConnection{
-		Call: t.calls.Resolve(l.Name, now.GetCall()), Device: t.DeviceID(l.Switch, now.GetDevice()),
-		OldCall: t.calls.Resolve(l.Name, old.GetCall()), OldDevice: t.DeviceID(l.Switch, old.GetDevice()),
+		Call: t.calls.Resolve(l.Name, now.GetCall()), Device: t.PartyID(l.Switch, now.GetDevice()),
+		OldCall: t.calls.Resolve(l.Name, old.GetCall()), OldDevice: t.PartyID(l.Switch, old.GetDevice()),
 		Endpoint: x.GetEndpoint(), State: x.GetState(),
 	}
 }

@@ -43,7 +43,7 @@ func (t *Routes) Requested(l *fsmpb.Link, q *fsmpb.RouteRequested) {
 	}
 	t.Counters.Route++
 	r := &fsmpb.Route{
-		Id: t.Counters.Route, Switch: l.Switch, Device: t.DeviceID(l.Switch, q.Device), SwitchRoute: q.SwitchRoute, Epoch: l.Epoch,
+		Id: t.Counters.Route, Switch: l.Switch, Device: t.PartyID(l.Switch, q.Device), SwitchRoute: q.SwitchRoute, Epoch: l.Epoch,
 		Call: t.calls.Resolve(l.Name, q.Call.GetCall()), Calling: t.resolveParty(l.Switch, q.Calling), Current: t.resolveParty(l.Switch, q.Current), ReplyDueMs: t.TimeMS + t.replyTime(q.ReplyTimeoutMs),
 	}
 	if proto.Size(q.Data) <= int(t.Settings.CallDataBytes) {
@@ -69,7 +69,7 @@ func (t *Routes) resolveParty(sw string, p *fsmpb.Party) *fsmpb.Party {
 		return p
 	}
 	p = proto.CloneOf(p)
-	p.Id = t.DeviceID(sw, p.Id)
+	p.Id = t.PartyID(sw, p.Id)
 	return p
 }
 

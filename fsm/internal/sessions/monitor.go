@@ -48,7 +48,7 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 		}
 		m.Call = c.Call
 	}
-	if !t.relay.CanShareMonitor(m, c.Data) {
+	if !t.relay.CanShareMonitor(m, c) {
 		return t.Fail(a, "operation", "requestIncompatibleWithObject")
 	}
 	if old, ok := t.unclaimed(m); ok {

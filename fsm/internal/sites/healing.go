@@ -149,6 +149,9 @@ func (t *Islands) importCall(c *fsmpb.Call) {
 	for _, n := range c.Names {
 		n.Epoch = 0
 	}
+	if len(c.Names) > 0 {
+		t.calls.AssignClientID(c.Switch, c.Id, 0, c.Names[0].Call)
+	}
 	t.calls.Put(c)
 	t.relay.Adopt(c)
 	t.calls.IndexConnections(c.Switch, c.Id, nil, c.Connections, false)

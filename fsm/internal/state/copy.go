@@ -32,7 +32,7 @@ func CopyDevice(d *fsmpb.Device) *fsmpb.Device {
 		Audit: d.Audit, Alerting: d.Alerting, Queued: d.Queued, Held: d.Held, Connected: d.Connected,
 		Subscription: d.Subscription, Sequence: d.Sequence, Silent: d.Silent, Compared: d.Compared,
 		Gap: d.Gap, HeldEvents: d.HeldEvents, MonitorData: d.MonitorData, MonitorPrivate: d.MonitorPrivate, Owed: d.Owed,
-		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut,
+		EventsLost: d.EventsLost, Doubts: d.Doubts, WasOut: d.WasOut, Spellings: d.Spellings,
 	}
 }
 
@@ -41,7 +41,7 @@ func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 	return &fsmpb.Link{
 		Name: l.Name, Switch: l.Switch, Address: l.Address, Priority: l.Priority, Disabled: l.Disabled,
 		Settings: l.Settings, Epoch: l.Epoch, LastOrdinal: l.LastOrdinal, Node: l.Node, Term: l.Term,
-		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason,
+		Up: l.Up, SinceMs: l.SinceMs, Reason: l.Reason, Rejections: l.Rejections, RejectedMs: l.RejectedMs,
 	}
 }
 

@@ -53,9 +53,13 @@ type Data struct {
 
 	ExpiredMonitors Table[string, *fsmpb.ExpiredMonitor] // by ExpiredKey
 	Notes           Table[string, *fsmpb.Note]           // by NoteKey
+	ClientCallIDs   Table[uint64, *fsmpb.ClientCallID]   // by call
 
 	// Derived from the tables as they change.
 	Aliases         Tree[string, string]   // DeviceKey of an alias → device ID
+	spellings       Tree[string, string]   // DeviceKey of a spelling, and device → device ID
+	clientCalls     Tree[string, uint64]   // clientCallKey → call
+	clientCallOrder Tree[string, uint64]   // ClientCallID.Checked and call → call
 	signedOn        Tree[string, string]   // DeviceKey of an agent, and device → device ID
 	callIDs         Tree[string, uint64]   // callIDKey → call ID, live and retired
 	identities      Tree[string, uint64]   // switch, identity and session → session
@@ -111,6 +115,7 @@ func (s *Data) init() {
 		IslandParts:   newTable(IslandPartKey, nil),
 		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
 
+		ClientCallIDs:   newTable((*fsmpb.ClientCallID).GetCall, s.clientCallIDChanged),
 		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
 		Notes:           newTable(func(n *fsmpb.Note) string { return NoteKey(n.Switch, n.Key) }, nil),
 	}
@@ -134,7 +139,8 @@ type stored interface {
 func (s *Data) tables() [tableCount]stored {
 	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
 		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
-		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors, &s.Notes}
+		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors, &s.Notes,
+		&s.ClientCallIDs}
 }
 
 // index is derived from the tables.
@@ -146,9 +152,10 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [17]index {
+func (s *Data) indexes() [20]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder}
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder,
+		&s.spellings, &s.clientCalls, &s.clientCallOrder}
 }
 
 // Plan returns the configuration plan, if there is one.

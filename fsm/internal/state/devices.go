@@ -21,6 +21,30 @@ func (s *Data) DeviceID(sw, id string) string {
 	return id
 }
 
+// PartyID is DeviceID for a name in a message of the switch, which may also be a learnt spelling.
+// A spelling that is a device's ID, or that two devices have, is not resolved.
+func (s *Data) PartyID(sw, name string) string {
+	id := s.DeviceID(sw, name)
+	if s.spellings.Len() == 0 || !s.External(sw, id) {
+		return id
+	}
+	for _, device := range Under(&s.spellings, DeviceKey(sw, name)+Sep) {
+		if id != name {
+			return name
+		}
+		id = device
+	}
+	return id
+}
+
+// HasOtherNames reports whether any device has an alias or a learnt spelling.
+func (s *Data) HasOtherNames() bool { return s.Aliases.Len()+s.spellings.Len() > 0 }
+
+// SpeltAs lists the devices that have a learnt spelling.
+func (s *Data) SpeltAs(sw, name string) []string {
+	return slices.Collect(Values(Under(&s.spellings, DeviceKey(sw, name)+Sep)))
+}
+
 // DeviceByID finds a device by its ID.
 func (s *Data) DeviceByID(sw, id string) (*fsmpb.Device, bool) {
 	return s.Devices.Get(DeviceKey(sw, id))
@@ -43,6 +67,14 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	}
 	for _, a := range d.GetAliases() {
 		s.Aliases.put(DeviceKey(d.Switch, a), d.Id)
+	}
+	if !slices.Equal(old.GetSpellings(), d.GetSpellings()) {
+		for _, name := range old.GetSpellings() {
+			s.spellings.delete(DeviceKey(old.Switch, name) + Sep + old.Id)
+		}
+		for _, name := range d.GetSpellings() {
+			s.spellings.put(DeviceKey(d.Switch, name)+Sep+d.Id, d.Id)
+		}
 	}
 	if !slices.Equal(old.GetAgents(), d.GetAgents()) {
 		s.agentsChanged(old, d)

@@ -39,6 +39,7 @@ const (
 	tableRelayedCall
 	tableExpiredMonitor
 	tableNote
+	tableClientCallID
 	tableCount
 
 	// The kinds that are hashed besides the tables.

@@ -113,6 +113,21 @@ const (
 
 	// LevelRecordings: calls keep their recordings, and a snapshot reconstructs their missed events.
 	LevelRecordings = 12
+
+	// LevelClientCallIDs: the switch setting call_ids.
+	LevelClientCallIDs = 12
+
+	// LevelSpellings: a device's own monitor and snapshots show how the switch spells it.
+	LevelSpellings = 12
+
+	// LevelHiddenCall: a transfer that names one old call can bring parties from another.
+	LevelHiddenCall = 12
+
+	// LevelLoginRetries: links count the logins that the switch rejects without a reason.
+	LevelLoginRetries = 12
+
+	// LevelAddedMonitorData: private data that only adds events can replace a monitor without any.
+	LevelAddedMonitorData = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -126,6 +126,7 @@ type Writers struct {
 	IslandParts   Writer[string, *fsmpb.IslandPart]
 	RelayedCalls  Writer[uint64, *fsmpb.RelayedCall]
 
+	ClientCallIDs   Writer[uint64, *fsmpb.ClientCallID]
 	ExpiredMonitors Writer[string, *fsmpb.ExpiredMonitor]
 	Notes           Writer[string, *fsmpb.Note]
 }
@@ -156,6 +157,7 @@ func (st *Store) Writers() Writers {
 		IslandParts:   writerOf(&s.IslandParts),
 		RelayedCalls:  writerOf(&s.RelayedCalls),
 
+		ClientCallIDs:   writerOf(&s.ClientCallIDs),
 		ExpiredMonitors: writerOf(&s.ExpiredMonitors),
 		Notes:           writerOf(&s.Notes),
 	}

@@ -246,10 +246,11 @@ func (t *Relay) MonitorStarted(d *fsmpb.Device, m *fsmpb.UpstreamMonitor) bool {
 }
 
 // CanShareMonitor reports whether a client's monitor can use the device's monitor at the switch: all
-// clients of one device must give the same private data.
-func (t *Relay) CanShareMonitor(m *fsmpb.Monitor, data []byte) bool {
+// clients of one device must give the same private data, unless it only adds events to a monitor without any.
+func (t *Relay) CanShareMonitor(m *fsmpb.Monitor, c *fsmpb.StartMonitor) bool {
 	d, ok := t.DeviceByID(m.Switch, m.Device)
-	return !ok || !t.Relayed(m.Switch) || bytes.Equal(d.MonitorData, data) ||
+	adds := t.Level >= state.LevelAddedMonitorData && c.DataAdds && len(d.GetMonitorData()) == 0
+	return !ok || !t.Relayed(m.Switch) || bytes.Equal(d.MonitorData, c.Data) || adds ||
 		!state.Any(t.MonitorsOn(m.Switch, m.Device), func(*fsmpb.Monitor) bool { return true })
 }
 

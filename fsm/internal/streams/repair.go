@@ -240,6 +240,7 @@ func (t *Relay) synthesise(c *fsmpb.RelayedCall, device string, ch *fsmpb.CallCh
 	if c == nil { // only in a repair, which is part of a fact
 		sw = t.src.Switch
 	}
+	callmodel.Respell(t.Data, sw, ch)
 	t.emitEvent(sw, &fsmpb.RelayedEvent{Device: device, Type: ch.Type, Rebuilt: ch}, c)
 }
 

@@ -85,6 +85,27 @@ func (t *Relay) Adopt(m *fsmpb.Call) {
 	})
 }
 
+// PartyRenamed corrects the streams of a call once the switch's spelling of a device is known.
+func (t *Relay) PartyRenamed(call uint64, name, device string) {
+	for _, was := range t.RelayedCalls.At(call).GetParts() {
+		st := otherState(was, name)
+		if was.Device == device && was.Subject == name && !state.Present(was) { // its events had no local state
+			st = state.ConnOf(t.Calls.At(call), device).GetState()
+		}
+		if st == fsmpb.ConnectionState_NULL {
+			continue
+		}
+		t.edit(t.RelayedCalls.At(call), func(c *fsmpb.RelayedCall) {
+			p := editPart(c, was.Device)
+			if setOther(p, name, fsmpb.ConnectionState_NULL); p.Device == device {
+				p.State, p.Written = st, name
+			} else {
+				setOther(p, device, st)
+			}
+		})
+	}
+}
+
 // Unwatched ends the stream of a device that is no longer monitored.
 func (t *Relay) Unwatched(d *fsmpb.Device) {
 	for _, c := range t.callsOf(d) {
@@ -127,7 +148,7 @@ func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.Call
 		case e.Type == fsmpb.EventType_CALL_CLEARED:
 			p.State = fsmpb.ConnectionState_NULL
 		case t.isOwn(p, e, subject, to):
-			if p.State = to; subject != p.Device || t.DeviceID(c.Switch, e.Subject.Device) == p.Device || t.External(c.Switch, e.Subject.Device) && !state.IsParty(e.Calling, e.Subject.Device) {
+			if p.State = to; subject != p.Device || t.PartyID(c.Switch, e.Subject.Device) == p.Device || t.External(c.Switch, e.Subject.Device) && !state.IsParty(e.Calling, e.Subject.Device) {
 				p.Written = e.Subject.Device
 			}
 		default:
@@ -203,7 +224,7 @@ func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string)
 	via := t.via
 	controller := subject
 	if state.IsDevice(e.Device) {
-		controller = t.DeviceID(t.src.Switch, e.Device.Id)
+		controller = t.PartyID(t.src.Switch, e.Device.Id)
 	}
 	old := []uint64{t.resolve(e.Subject.Call, nil).Id}
 	if name := e.GetSecondaryOld().GetCall(); state.ValidName(name) && name != e.Subject.Call {

@@ -155,7 +155,7 @@ func reported(q *fsmpb.Request, began uint64, response csta.Message) *fsmpb.Devi
 	if r, ok := response.(*csta.SnapshotDeviceResponse); ok && r.CrossRefIDorSnapshotData.ServiceCrossRefID == "" {
 		s.CallsKnown = true
 		for i := range r.CrossRefIDorSnapshotData.SnapshotData {
-			s.Calls = append(s.Calls, callOf(&r.CrossRefIDorSnapshotData.SnapshotData[i]))
+			s.Calls = append(s.Calls, callOf(&r.CrossRefIDorSnapshotData.SnapshotData[i], q.Device))
 		}
 	}
 	if q.Group == "" {

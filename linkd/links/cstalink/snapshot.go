@@ -256,7 +256,7 @@ func (s *snapshot) list(infos []csta.SnapshotDeviceResponseInfo) {
 	s.fact.CallsKnown = true
 	for i := range infos {
 		in := &infos[i]
-		call := callOf(in)
+		call := callOf(in, s.fact.Device)
 		s.fact.Calls = append(s.fact.Calls, call)
 		if call.State != fsmpb.ConnectionState_STATE_UNKNOWN && !s.again && time.Since(s.detailed[call.Call]) < detailLife {
 			continue
@@ -265,11 +265,15 @@ func (s *snapshot) list(infos []csta.SnapshotDeviceResponseInfo) {
 	}
 }
 
-func callOf(in *csta.SnapshotDeviceResponseInfo) *fsmpb.SnapshotCall {
-	return &fsmpb.SnapshotCall{
+func callOf(in *csta.SnapshotDeviceResponseInfo, device string) *fsmpb.SnapshotCall {
+	call := &fsmpb.SnapshotCall{
 		Call: strings.Clone(in.ConnectionIdentifier.CallID), State: ownState(&in.LocalCallState),
 		Far: cstamap.Party(in.EndpointDevice), Linkage: cstamap.ReadLinkage(in.CallLinkageData),
 	}
+	if name := cstamap.Number(in.ConnectionIdentifier.Device); name != device {
+		call.Connection = name
+	}
+	return call
 }
 
 // ownState is the device's own state in a call: the first of a compound state
