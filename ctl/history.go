@@ -75,8 +75,8 @@ func historyOf(r *apipb.CallHistoryResponse, one bool) reply {
 				showEvent(s, e)
 			}
 		} else {
-			s.table("CALL SWITCH BEGAN ANSWERED LASTED CALLING CALLED QUEUE AGENT DEVICES ENDED", each(r.Calls, func(e *apipb.EndedCall) []string {
-				return []string{number(e.Id), e.Switch, when(e.BeganMs).local(), answered(e), lasted(e), e.Calling, e.Called, e.Queue, e.Agent, strings.Join(e.Devices, ", "), e.How}
+			s.table("CALL SWITCH BEGAN ANSWERED LASTED CALLING CALLED QUEUE AGENT DEVICES DIRECTION OUTCOME ENDED", each(r.Calls, func(e *apipb.EndedCall) []string {
+				return []string{number(e.Id), e.Switch, when(e.BeganMs).local(), answered(e), lasted(e), e.Calling, e.Called, e.Queue, e.Agent, strings.Join(e.Devices, ", "), e.Direction, outcome(e), e.How}
 			}))
 			if r.Older != "" {
 				s.linef("(older calls: --before %s)", r.Older)
@@ -94,17 +94,30 @@ func endedCall(s *screen, e *apipb.EndedCall) {
 	s.pairs(
 		"call", number(e.Id),
 		"switch", e.Switch,
-		"calling", e.Calling,
+		"direction", e.Direction,
+		"outcome", outcome(e),
+		"calling", strings.TrimSpace(e.Calling+" "+e.CallingName),
 		"called", e.Called,
 		"began", or(when(e.BeganMs).local(), "before the feed's oldest event"),
 		"answered", answered(e),
+		"answered by", e.AnsweredBy,
 		"queue", e.Queue,
 		"agent", e.Agent,
+		"waited", lengthUnless0(e.WaitMs),
+		"talked", lengthUnless0(e.TalkMs),
 		"lasted", lasted(e),
+		"hung up by", e.HungUpBy,
 		"ended", e.How,
 		"devices", strings.Join(e.Devices, ", "),
 		"known as", strings.Join(each(e.Names, func(n *apipb.CallName) string { return n.Call + " on " + n.Link }), ", "),
 	)
+}
+
+func outcome(e *apipb.EndedCall) string {
+	if e.Gap {
+		return e.Outcome + " (gap)"
+	}
+	return e.Outcome
 }
 
 func lasted(e *apipb.EndedCall) string { return span(e.BeganMs, e.EndedMs) }
@@ -121,5 +134,16 @@ func span(fromMS, toMS int64) string {
 	if fromMS == 0 || toMS == 0 {
 		return ""
 	}
-	return (time.Duration(toMS-fromMS) * time.Millisecond).Round(100 * time.Millisecond).String()
+	return length(toMS - fromMS)
+}
+
+func lengthUnless0(ms int64) string {
+	if ms == 0 {
+		return ""
+	}
+	return length(ms)
+}
+
+func length(ms int64) string {
+	return (time.Duration(ms) * time.Millisecond).Round(100 * time.Millisecond).String()
 }

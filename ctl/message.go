@@ -47,8 +47,9 @@ var jsonKeys = map[protoreflect.Name]string{
 	"ResyncProgress": "switch total done cleared found unsynced finished error unheard",
 	"TraceMessage":   "time node switch link client peer sent standby name answers call switch_call device text fields",
 	"TraceField":     "name value",
-	"EndedCall":      "id switch began answered ended calling called queue agent devices how into names",
-	"NodeLogLevel":   "node level file until error",
+	"EndedCall": "id switch began answered ended calling called queue agent devices direction outcome answered_by hung_up_by calling_name " +
+		"cause wait_ms talk_ms hold_ms gap how into names",
+	"NodeLogLevel": "node level file until error",
 	"WatchEvent": "position time switch kind event call device cause text calling called last_redirection new_destination parties agent group " +
 		"reconstructed cursor_too_old record",
 	"EventParty": "device state",

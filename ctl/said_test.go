@@ -69,8 +69,8 @@ func (f *fake) Trace(_ context.Context, q *connect.Request[apipb.TraceRequest], 
 
 func (f *fake) CallHistory(_ context.Context, q *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error) {
 	r := &apipb.CallHistoryResponse{Applied: f.applied(), SinceMs: now - 1800_000, Cursor: "184201.2", Calls: []*apipb.EndedCall{
-		{Id: 4709, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x1D"}}, BeganMs: now - 190_000, AnsweredMs: now - 178_000, Queue: "1800", Agent: "a17", EndedMs: now - 71_000, Calling: "•••17", Called: "1800", Devices: []string{"1800", "2001"}, How: "•••17 left (normalClearing)"},
-		{Id: 4702, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x16"}}, EndedMs: now - 1790_000, Calling: "2002", Called: "2001", Devices: []string{"2001", "2002"}, How: "Transferred: it went on as call 4703", Into: 4703},
+		{Id: 4709, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x1D"}}, BeganMs: now - 190_000, AnsweredMs: now - 178_000, Queue: "1800", Agent: "a17", Direction: "inbound", Outcome: "answered", AnsweredBy: "2001", HungUpBy: "•••17", WaitMs: 12_000, TalkMs: 107_000, EndedMs: now - 71_000, Calling: "•••17", Called: "1800", Devices: []string{"1800", "2001"}, How: "•••17 left (normalClearing)"},
+		{Id: 4702, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x16"}}, EndedMs: now - 1790_000, Calling: "2002", Called: "2001", Devices: []string{"2001", "2002"}, Direction: "internal", Outcome: "transferred", Gap: true, How: "Transferred: it went on as call 4703", Into: 4703},
 	}}
 	if q.Msg.Id != 0 {
 		r.Calls, r.Events = r.Calls[:1], []*apipb.WatchEvent{

@@ -24,6 +24,9 @@ const (
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
 	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
 	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
+
+	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
+	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -31,6 +34,10 @@ func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient, *fsmpb.Command_DeleteClient:
 		return state.LevelOperators
+	case *fsmpb.Command_Subscribe, *fsmpb.Command_WebhookProgress:
+		return state.LevelJournal
+	case *fsmpb.Command_KeyedRequest:
+		return state.LevelKeyedRequests
 	case *fsmpb.Command_AdvanceClock:
 		return state.LevelClock
 	case *fsmpb.Command_Bootstrap:
@@ -43,6 +50,10 @@ func Needs(c *fsmpb.Command) uint32 {
 	switch {
 	case len(f.GetNotes()) > 0:
 		return state.LevelNotes
+	case f.GetCall().GetVoicemail():
+		return state.LevelVoicemail
+	case c.GetPutToken().GetToken().GetApplication():
+		return state.LevelApplicationRights
 	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:
 		return state.LevelRelay
 	case f.GetInheritance() != nil:

@@ -39,7 +39,8 @@ var layers = []struct{ name, imports string }{
 	{"links", "state callmodel streams requests sessions"},
 	{"sites", "state callmodel streams signon sessions links"},
 	{"admin", "state callmodel streams signon requests sessions sites"},
-	{"machine", "state callmodel streams signon requests sessions links sites admin"},
+	{"journal", "state callmodel"},
+	{"machine", "state callmodel journal streams signon requests sessions links sites admin"},
 }
 
 // parse returns the files of a package, without its tests.

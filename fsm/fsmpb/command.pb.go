@@ -67,7 +67,7 @@ func (x RouteAnswer_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RouteAnswer_Kind.Descriptor instead.
 func (RouteAnswer_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{9, 0}
+	return file_command_proto_rawDescGZIP(), []int{10, 0}
 }
 
 // Entry is the data of one Raft log entry: all that waited at the proposer at
@@ -182,6 +182,9 @@ type Command struct {
 	//	*Command_IslandPart
 	//	*Command_EndIsland
 	//	*Command_ChangeAlarms
+	//	*Command_Subscribe
+	//	*Command_WebhookProgress
+	//	*Command_KeyedRequest
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -620,6 +623,33 @@ func (x *Command) GetChangeAlarms() *ChangeAlarms {
 	return nil
 }
 
+func (x *Command) GetSubscribe() *Subscriptions {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_Subscribe); ok {
+			return x.Subscribe
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetWebhookProgress() *Webhook {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_WebhookProgress); ok {
+			return x.WebhookProgress
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetKeyedRequest() *KeyedRequest {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_KeyedRequest); ok {
+			return x.KeyedRequest
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -809,6 +839,19 @@ type Command_ChangeAlarms struct {
 	ChangeAlarms *ChangeAlarms `protobuf:"bytes,90,opt,name=change_alarms,json=changeAlarms,proto3,oneof"`
 }
 
+type Command_Subscribe struct {
+	// Applications. Since feature level 12.
+	Subscribe *Subscriptions `protobuf:"bytes,100,opt,name=subscribe,proto3,oneof"`
+}
+
+type Command_WebhookProgress struct {
+	WebhookProgress *Webhook `protobuf:"bytes,101,opt,name=webhook_progress,json=webhookProgress,proto3,oneof"`
+}
+
+type Command_KeyedRequest struct {
+	KeyedRequest *KeyedRequest `protobuf:"bytes,102,opt,name=keyed_request,json=keyedRequest,proto3,oneof"`
+}
+
 func (*Command_Fact) isCommand_Kind() {}
 
 func (*Command_Client) isCommand_Kind() {}
@@ -897,6 +940,136 @@ func (*Command_EndIsland) isCommand_Kind() {}
 
 func (*Command_ChangeAlarms) isCommand_Kind() {}
 
+func (*Command_Subscribe) isCommand_Kind() {}
+
+func (*Command_WebhookProgress) isCommand_Kind() {}
+
+func (*Command_KeyedRequest) isCommand_Kind() {}
+
+// KeyedRequest is the request of a client without a session. It runs once per client and key, unless
+// an earlier attempt certainly did nothing for lack of a link or of time.
+type KeyedRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Switch      string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Client      string                 `protobuf:"bytes,2,opt,name=client,proto3" json:"client,omitempty"`
+	Key         string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	Fingerprint []byte                 `protobuf:"bytes,4,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`         // of the request as the client wrote it
+	AskedMs     int64                  `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"` // log time of this attempt
+	// Types that are valid to be assigned to Body:
+	//
+	//	*KeyedRequest_Request
+	//	*KeyedRequest_SetCallData
+	Body          isKeyedRequest_Body `protobuf_oneof:"body"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyedRequest) Reset() {
+	*x = KeyedRequest{}
+	mi := &file_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyedRequest) ProtoMessage() {}
+
+func (x *KeyedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyedRequest.ProtoReflect.Descriptor instead.
+func (*KeyedRequest) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *KeyedRequest) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *KeyedRequest) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *KeyedRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *KeyedRequest) GetFingerprint() []byte {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return nil
+}
+
+func (x *KeyedRequest) GetAskedMs() int64 {
+	if x != nil {
+		return x.AskedMs
+	}
+	return 0
+}
+
+func (x *KeyedRequest) GetBody() isKeyedRequest_Body {
+	if x != nil {
+		return x.Body
+	}
+	return nil
+}
+
+func (x *KeyedRequest) GetRequest() *Request {
+	if x != nil {
+		if x, ok := x.Body.(*KeyedRequest_Request); ok {
+			return x.Request
+		}
+	}
+	return nil
+}
+
+func (x *KeyedRequest) GetSetCallData() *SetCallData {
+	if x != nil {
+		if x, ok := x.Body.(*KeyedRequest_SetCallData); ok {
+			return x.SetCallData
+		}
+	}
+	return nil
+}
+
+type isKeyedRequest_Body interface {
+	isKeyedRequest_Body()
+}
+
+type KeyedRequest_Request struct {
+	Request *Request `protobuf:"bytes,10,opt,name=request,proto3,oneof"`
+}
+
+type KeyedRequest_SetCallData struct {
+	SetCallData *SetCallData `protobuf:"bytes,11,opt,name=set_call_data,json=setCallData,proto3,oneof"`
+}
+
+func (*KeyedRequest_Request) isKeyedRequest_Body() {}
+
+func (*KeyedRequest_SetCallData) isKeyedRequest_Body() {}
+
 // ClientCommand is one request of an attached client that needs the log. Its
 // ordinal counts the commands of one attachment from 1; Apply takes exactly the
 // next one, so that proposing again neither loses nor doubles.
@@ -924,7 +1097,7 @@ type ClientCommand struct {
 
 func (x *ClientCommand) Reset() {
 	*x = ClientCommand{}
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1109,7 @@ func (x *ClientCommand) String() string {
 func (*ClientCommand) ProtoMessage() {}
 
 func (x *ClientCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1122,7 @@ func (x *ClientCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCommand.ProtoReflect.Descriptor instead.
 func (*ClientCommand) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{2}
+	return file_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ClientCommand) GetSession() uint64 {
@@ -1133,7 +1306,7 @@ type StartMonitor struct {
 
 func (x *StartMonitor) Reset() {
 	*x = StartMonitor{}
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1145,7 +1318,7 @@ func (x *StartMonitor) String() string {
 func (*StartMonitor) ProtoMessage() {}
 
 func (x *StartMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1158,7 +1331,7 @@ func (x *StartMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMonitor.ProtoReflect.Descriptor instead.
 func (*StartMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{3}
+	return file_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StartMonitor) GetDevice() string {
@@ -1219,7 +1392,7 @@ type StopMonitor struct {
 
 func (x *StopMonitor) Reset() {
 	*x = StopMonitor{}
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1231,7 +1404,7 @@ func (x *StopMonitor) String() string {
 func (*StopMonitor) ProtoMessage() {}
 
 func (x *StopMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1244,7 +1417,7 @@ func (x *StopMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMonitor.ProtoReflect.Descriptor instead.
 func (*StopMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{4}
+	return file_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StopMonitor) GetXref() uint64 {
@@ -1265,7 +1438,7 @@ type ChangeFilter struct {
 
 func (x *ChangeFilter) Reset() {
 	*x = ChangeFilter{}
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1450,7 @@ func (x *ChangeFilter) String() string {
 func (*ChangeFilter) ProtoMessage() {}
 
 func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1463,7 @@ func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeFilter.ProtoReflect.Descriptor instead.
 func (*ChangeFilter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{5}
+	return file_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ChangeFilter) GetXref() uint64 {
@@ -1327,7 +1500,7 @@ type SetCallData struct {
 
 func (x *SetCallData) Reset() {
 	*x = SetCallData{}
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1512,7 @@ func (x *SetCallData) String() string {
 func (*SetCallData) ProtoMessage() {}
 
 func (x *SetCallData) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1525,7 @@ func (x *SetCallData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCallData.ProtoReflect.Descriptor instead.
 func (*SetCallData) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{6}
+	return file_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetCallData) GetConnection() *Conn {
@@ -1378,7 +1551,7 @@ type RegisterRouter struct {
 
 func (x *RegisterRouter) Reset() {
 	*x = RegisterRouter{}
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1563,7 @@ func (x *RegisterRouter) String() string {
 func (*RegisterRouter) ProtoMessage() {}
 
 func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1576,7 @@ func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRouter.ProtoReflect.Descriptor instead.
 func (*RegisterRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{7}
+	return file_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RegisterRouter) GetDevice() string {
@@ -1422,7 +1595,7 @@ type CancelRouter struct {
 
 func (x *CancelRouter) Reset() {
 	*x = CancelRouter{}
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1434,7 +1607,7 @@ func (x *CancelRouter) String() string {
 func (*CancelRouter) ProtoMessage() {}
 
 func (x *CancelRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1447,7 +1620,7 @@ func (x *CancelRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRouter.ProtoReflect.Descriptor instead.
 func (*CancelRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{8}
+	return file_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CancelRouter) GetRegistration() uint64 {
@@ -1474,7 +1647,7 @@ type RouteAnswer struct {
 
 func (x *RouteAnswer) Reset() {
 	*x = RouteAnswer{}
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1659,7 @@ func (x *RouteAnswer) String() string {
 func (*RouteAnswer) ProtoMessage() {}
 
 func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1672,7 @@ func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAnswer.ProtoReflect.Descriptor instead.
 func (*RouteAnswer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{9}
+	return file_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RouteAnswer) GetKind() RouteAnswer_Kind {
@@ -1573,7 +1746,7 @@ type ClaimLink struct {
 
 func (x *ClaimLink) Reset() {
 	*x = ClaimLink{}
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1758,7 @@ func (x *ClaimLink) String() string {
 func (*ClaimLink) ProtoMessage() {}
 
 func (x *ClaimLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1771,7 @@ func (x *ClaimLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLink.ProtoReflect.Descriptor instead.
 func (*ClaimLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{10}
+	return file_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClaimLink) GetSwitch() string {
@@ -1645,7 +1818,7 @@ type LinkReport struct {
 
 func (x *LinkReport) Reset() {
 	*x = LinkReport{}
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1830,7 @@ func (x *LinkReport) String() string {
 func (*LinkReport) ProtoMessage() {}
 
 func (x *LinkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1843,7 @@ func (x *LinkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkReport.ProtoReflect.Descriptor instead.
 func (*LinkReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{11}
+	return file_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LinkReport) GetLink() string {
@@ -1733,7 +1906,7 @@ type SwitchReady struct {
 
 func (x *SwitchReady) Reset() {
 	*x = SwitchReady{}
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1918,7 @@ func (x *SwitchReady) String() string {
 func (*SwitchReady) ProtoMessage() {}
 
 func (x *SwitchReady) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1931,7 @@ func (x *SwitchReady) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchReady.ProtoReflect.Descriptor instead.
 func (*SwitchReady) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{12}
+	return file_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SwitchReady) GetSwitch() string {
@@ -1786,7 +1959,7 @@ type IntentSent struct {
 
 func (x *IntentSent) Reset() {
 	*x = IntentSent{}
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +1971,7 @@ func (x *IntentSent) String() string {
 func (*IntentSent) ProtoMessage() {}
 
 func (x *IntentSent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +1984,7 @@ func (x *IntentSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentSent.ProtoReflect.Descriptor instead.
 func (*IntentSent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{13}
+	return file_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *IntentSent) GetIntent() uint64 {
@@ -1843,7 +2016,7 @@ type IntentResolved struct {
 
 func (x *IntentResolved) Reset() {
 	*x = IntentResolved{}
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2028,7 @@ func (x *IntentResolved) String() string {
 func (*IntentResolved) ProtoMessage() {}
 
 func (x *IntentResolved) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2041,7 @@ func (x *IntentResolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentResolved.ProtoReflect.Descriptor instead.
 func (*IntentResolved) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{14}
+	return file_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *IntentResolved) GetIntent() uint64 {
@@ -1919,7 +2092,7 @@ type RequestResync struct {
 
 func (x *RequestResync) Reset() {
 	*x = RequestResync{}
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2104,7 @@ func (x *RequestResync) String() string {
 func (*RequestResync) ProtoMessage() {}
 
 func (x *RequestResync) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2117,7 @@ func (x *RequestResync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestResync.ProtoReflect.Descriptor instead.
 func (*RequestResync) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{15}
+	return file_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RequestResync) GetSwitch() string {
@@ -2000,7 +2173,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2185,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2198,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{16}
+	return file_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenSession) GetSwitch() string {
@@ -2140,7 +2313,7 @@ type AttachSession struct {
 
 func (x *AttachSession) Reset() {
 	*x = AttachSession{}
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2152,7 +2325,7 @@ func (x *AttachSession) String() string {
 func (*AttachSession) ProtoMessage() {}
 
 func (x *AttachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2338,7 @@ func (x *AttachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachSession.ProtoReflect.Descriptor instead.
 func (*AttachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{17}
+	return file_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AttachSession) GetSession() uint64 {
@@ -2215,7 +2388,7 @@ type DetachSession struct {
 
 func (x *DetachSession) Reset() {
 	*x = DetachSession{}
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2400,7 @@ func (x *DetachSession) String() string {
 func (*DetachSession) ProtoMessage() {}
 
 func (x *DetachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2413,7 @@ func (x *DetachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachSession.ProtoReflect.Descriptor instead.
 func (*DetachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{18}
+	return file_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DetachSession) GetSession() uint64 {
@@ -2275,7 +2448,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2460,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2473,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{19}
+	return file_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EndSession) GetSession() uint64 {
@@ -2334,7 +2507,7 @@ type SessionProgress struct {
 
 func (x *SessionProgress) Reset() {
 	*x = SessionProgress{}
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2519,7 @@ func (x *SessionProgress) String() string {
 func (*SessionProgress) ProtoMessage() {}
 
 func (x *SessionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2532,7 @@ func (x *SessionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress.ProtoReflect.Descriptor instead.
 func (*SessionProgress) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20}
+	return file_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SessionProgress) GetItems() []*SessionProgress_Item {
@@ -2381,7 +2554,7 @@ type Expire struct {
 
 func (x *Expire) Reset() {
 	*x = Expire{}
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2393,7 +2566,7 @@ func (x *Expire) String() string {
 func (*Expire) ProtoMessage() {}
 
 func (x *Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2406,7 +2579,7 @@ func (x *Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expire.ProtoReflect.Descriptor instead.
 func (*Expire) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21}
+	return file_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Expire) GetKind() DeadlineKind {
@@ -2442,7 +2615,7 @@ type HashCheck struct {
 
 func (x *HashCheck) Reset() {
 	*x = HashCheck{}
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2627,7 @@ func (x *HashCheck) String() string {
 func (*HashCheck) ProtoMessage() {}
 
 func (x *HashCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2640,7 @@ func (x *HashCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashCheck.ProtoReflect.Descriptor instead.
 func (*HashCheck) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22}
+	return file_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HashCheck) GetIndex() uint64 {
@@ -2493,7 +2666,7 @@ type RaiseLevel struct {
 
 func (x *RaiseLevel) Reset() {
 	*x = RaiseLevel{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2678,7 @@ func (x *RaiseLevel) String() string {
 func (*RaiseLevel) ProtoMessage() {}
 
 func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2691,7 @@ func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevel.ProtoReflect.Descriptor instead.
 func (*RaiseLevel) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RaiseLevel) GetLevel() uint32 {
@@ -2538,7 +2711,7 @@ type AdvanceClock struct {
 
 func (x *AdvanceClock) Reset() {
 	*x = AdvanceClock{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2723,7 @@ func (x *AdvanceClock) String() string {
 func (*AdvanceClock) ProtoMessage() {}
 
 func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2736,7 @@ func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceClock.ProtoReflect.Descriptor instead.
 func (*AdvanceClock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AdvanceClock) GetToMs() int64 {
@@ -2587,7 +2760,7 @@ type Bootstrap struct {
 
 func (x *Bootstrap) Reset() {
 	*x = Bootstrap{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2772,7 @@ func (x *Bootstrap) String() string {
 func (*Bootstrap) ProtoMessage() {}
 
 func (x *Bootstrap) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +2785,7 @@ func (x *Bootstrap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bootstrap.ProtoReflect.Descriptor instead.
 func (*Bootstrap) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Bootstrap) GetClusterId() string {
@@ -2653,7 +2826,7 @@ type PutSwitch struct {
 
 func (x *PutSwitch) Reset() {
 	*x = PutSwitch{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2838,7 @@ func (x *PutSwitch) String() string {
 func (*PutSwitch) ProtoMessage() {}
 
 func (x *PutSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2851,7 @@ func (x *PutSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSwitch.ProtoReflect.Descriptor instead.
 func (*PutSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PutSwitch) GetSwitch() *Switch {
@@ -2704,7 +2877,7 @@ type DeleteSwitch struct {
 
 func (x *DeleteSwitch) Reset() {
 	*x = DeleteSwitch{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2889,7 @@ func (x *DeleteSwitch) String() string {
 func (*DeleteSwitch) ProtoMessage() {}
 
 func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2902,7 @@ func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSwitch.ProtoReflect.Descriptor instead.
 func (*DeleteSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeleteSwitch) GetName() string {
@@ -2749,7 +2922,7 @@ type PutLink struct {
 
 func (x *PutLink) Reset() {
 	*x = PutLink{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2761,7 +2934,7 @@ func (x *PutLink) String() string {
 func (*PutLink) ProtoMessage() {}
 
 func (x *PutLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2774,7 +2947,7 @@ func (x *PutLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutLink.ProtoReflect.Descriptor instead.
 func (*PutLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PutLink) GetLink() *Link {
@@ -2800,7 +2973,7 @@ type DeleteLink struct {
 
 func (x *DeleteLink) Reset() {
 	*x = DeleteLink{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2985,7 @@ func (x *DeleteLink) String() string {
 func (*DeleteLink) ProtoMessage() {}
 
 func (x *DeleteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +2998,7 @@ func (x *DeleteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLink.ProtoReflect.Descriptor instead.
 func (*DeleteLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeleteLink) GetName() string {
@@ -2846,7 +3019,7 @@ type PutDevices struct {
 
 func (x *PutDevices) Reset() {
 	*x = PutDevices{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +3031,7 @@ func (x *PutDevices) String() string {
 func (*PutDevices) ProtoMessage() {}
 
 func (x *PutDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +3044,7 @@ func (x *PutDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevices.ProtoReflect.Descriptor instead.
 func (*PutDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PutDevices) GetSwitch() string {
@@ -2905,7 +3078,7 @@ type DeleteDevices struct {
 
 func (x *DeleteDevices) Reset() {
 	*x = DeleteDevices{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +3090,7 @@ func (x *DeleteDevices) String() string {
 func (*DeleteDevices) ProtoMessage() {}
 
 func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +3103,7 @@ func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevices.ProtoReflect.Descriptor instead.
 func (*DeleteDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteDevices) GetSwitch() string {
@@ -2956,7 +3129,7 @@ type PutNode struct {
 
 func (x *PutNode) Reset() {
 	*x = PutNode{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3141,7 @@ func (x *PutNode) String() string {
 func (*PutNode) ProtoMessage() {}
 
 func (x *PutNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3154,7 @@ func (x *PutNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutNode.ProtoReflect.Descriptor instead.
 func (*PutNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PutNode) GetNode() *Node {
@@ -3000,7 +3173,7 @@ type DeleteNode struct {
 
 func (x *DeleteNode) Reset() {
 	*x = DeleteNode{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3012,7 +3185,7 @@ func (x *DeleteNode) String() string {
 func (*DeleteNode) ProtoMessage() {}
 
 func (x *DeleteNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3025,7 +3198,7 @@ func (x *DeleteNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNode.ProtoReflect.Descriptor instead.
 func (*DeleteNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteNode) GetId() string {
@@ -3044,7 +3217,7 @@ type PutSettings struct {
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3229,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3242,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -3089,7 +3262,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3101,7 +3274,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3114,7 +3287,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DrainNode) GetId() string {
@@ -3143,7 +3316,7 @@ type PutClient struct {
 
 func (x *PutClient) Reset() {
 	*x = PutClient{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3328,7 @@ func (x *PutClient) String() string {
 func (*PutClient) ProtoMessage() {}
 
 func (x *PutClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3341,7 @@ func (x *PutClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutClient.ProtoReflect.Descriptor instead.
 func (*PutClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PutClient) GetClient() *Client {
@@ -3194,7 +3367,7 @@ type DeleteClient struct {
 
 func (x *DeleteClient) Reset() {
 	*x = DeleteClient{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3206,7 +3379,7 @@ func (x *DeleteClient) String() string {
 func (*DeleteClient) ProtoMessage() {}
 
 func (x *DeleteClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3219,7 +3392,7 @@ func (x *DeleteClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteClient.ProtoReflect.Descriptor instead.
 func (*DeleteClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeleteClient) GetName() string {
@@ -3238,7 +3411,7 @@ type Recover struct {
 
 func (x *Recover) Reset() {
 	*x = Recover{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3250,7 +3423,7 @@ func (x *Recover) String() string {
 func (*Recover) ProtoMessage() {}
 
 func (x *Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3263,7 +3436,7 @@ func (x *Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recover.ProtoReflect.Descriptor instead.
 func (*Recover) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Recover) GetNode() string {
@@ -3282,7 +3455,7 @@ type PutToken struct {
 
 func (x *PutToken) Reset() {
 	*x = PutToken{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3294,7 +3467,7 @@ func (x *PutToken) String() string {
 func (*PutToken) ProtoMessage() {}
 
 func (x *PutToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3307,7 +3480,7 @@ func (x *PutToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutToken.ProtoReflect.Descriptor instead.
 func (*PutToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PutToken) GetToken() *Token {
@@ -3326,7 +3499,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3511,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3524,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RevokeToken) GetName() string {
@@ -3372,7 +3545,7 @@ type DraftPlan struct {
 
 func (x *DraftPlan) Reset() {
 	*x = DraftPlan{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3384,7 +3557,7 @@ func (x *DraftPlan) String() string {
 func (*DraftPlan) ProtoMessage() {}
 
 func (x *DraftPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3397,7 +3570,7 @@ func (x *DraftPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DraftPlan.ProtoReflect.Descriptor instead.
 func (*DraftPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DraftPlan) GetPlan() uint64 {
@@ -3426,7 +3599,7 @@ type AcceptPlan struct {
 
 func (x *AcceptPlan) Reset() {
 	*x = AcceptPlan{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3611,7 @@ func (x *AcceptPlan) String() string {
 func (*AcceptPlan) ProtoMessage() {}
 
 func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3624,7 @@ func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptPlan.ProtoReflect.Descriptor instead.
 func (*AcceptPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AcceptPlan) GetPlan() uint64 {
@@ -3492,7 +3665,7 @@ type TakeStep struct {
 
 func (x *TakeStep) Reset() {
 	*x = TakeStep{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3504,7 +3677,7 @@ func (x *TakeStep) String() string {
 func (*TakeStep) ProtoMessage() {}
 
 func (x *TakeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3517,7 +3690,7 @@ func (x *TakeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeStep.ProtoReflect.Descriptor instead.
 func (*TakeStep) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TakeStep) GetPlan() uint64 {
@@ -3543,7 +3716,7 @@ type NoteAction struct {
 
 func (x *NoteAction) Reset() {
 	*x = NoteAction{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3728,7 @@ func (x *NoteAction) String() string {
 func (*NoteAction) ProtoMessage() {}
 
 func (x *NoteAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3741,7 @@ func (x *NoteAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAction.ProtoReflect.Descriptor instead.
 func (*NoteAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NoteAction) GetAction() *Action {
@@ -3591,7 +3764,7 @@ type ChangeAlarms struct {
 
 func (x *ChangeAlarms) Reset() {
 	*x = ChangeAlarms{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3603,7 +3776,7 @@ func (x *ChangeAlarms) String() string {
 func (*ChangeAlarms) ProtoMessage() {}
 
 func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3616,7 +3789,7 @@ func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlarms.ProtoReflect.Descriptor instead.
 func (*ChangeAlarms) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChangeAlarms) GetTerm() uint64 {
@@ -3657,7 +3830,7 @@ type SignOns struct {
 
 func (x *SignOns) Reset() {
 	*x = SignOns{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3842,7 @@ func (x *SignOns) String() string {
 func (*SignOns) ProtoMessage() {}
 
 func (x *SignOns) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3855,7 @@ func (x *SignOns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns.ProtoReflect.Descriptor instead.
 func (*SignOns) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SignOns) GetItems() []*SignOns_Item {
@@ -3704,7 +3877,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3889,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3902,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -3766,7 +3939,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3778,7 +3951,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3791,7 +3964,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -3833,7 +4006,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3845,7 +4018,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3858,7 +4031,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -3887,7 +4060,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3899,7 +4072,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3912,7 +4085,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -3954,7 +4127,7 @@ type DeviceSetup struct {
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4139,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4152,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -4059,7 +4232,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +4244,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +4257,7 @@ func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress_Item.ProtoReflect.Descriptor instead.
 func (*SessionProgress_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20, 0}
+	return file_command_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *SessionProgress_Item) GetSession() uint64 {
@@ -4143,7 +4316,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4155,7 +4328,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4168,7 +4341,7 @@ func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns_Item.ProtoReflect.Descriptor instead.
 func (*SignOns_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46, 0}
+	return file_command_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *SignOns_Item) GetSwitch() string {
@@ -4218,11 +4391,11 @@ var File_command_proto protoreflect.FileDescriptor
 const file_command_proto_rawDesc = "" +
 	"\n" +
 	"\rcommand.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\x1a\vstate.proto\"l\n" +
+	"fact.proto\x1a\rjournal.proto\x1a\vstate.proto\"l\n" +
 	"\x05Entry\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
-	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\"\x90\x16\n" +
+	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\"\xdd\x17\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4285,8 +4458,21 @@ const file_command_proto_rawDesc = "" +
 	"islandPart\x12;\n" +
 	"\n" +
 	"end_island\x18R \x01(\v2\x1a.holdline.fsm.v1.EndIslandH\x00R\tendIsland\x12D\n" +
-	"\rchange_alarms\x18Z \x01(\v2\x1d.holdline.fsm.v1.ChangeAlarmsH\x00R\fchangeAlarmsB\x06\n" +
-	"\x04kind\"\xbc\x05\n" +
+	"\rchange_alarms\x18Z \x01(\v2\x1d.holdline.fsm.v1.ChangeAlarmsH\x00R\fchangeAlarms\x12>\n" +
+	"\tsubscribe\x18d \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\tsubscribe\x12E\n" +
+	"\x10webhook_progress\x18e \x01(\v2\x18.holdline.fsm.v1.WebhookH\x00R\x0fwebhookProgress\x12D\n" +
+	"\rkeyed_request\x18f \x01(\v2\x1d.holdline.fsm.v1.KeyedRequestH\x00R\fkeyedRequestB\x06\n" +
+	"\x04kind\"\x8f\x02\n" +
+	"\fKeyedRequest\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
+	"\x06client\x18\x02 \x01(\tR\x06client\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\x12 \n" +
+	"\vfingerprint\x18\x04 \x01(\fR\vfingerprint\x12\x19\n" +
+	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\x124\n" +
+	"\arequest\x18\n" +
+	" \x01(\v2\x18.holdline.fsm.v1.RequestH\x00R\arequest\x12B\n" +
+	"\rset_call_data\x18\v \x01(\v2\x1c.holdline.fsm.v1.SetCallDataH\x00R\vsetCallDataB\x06\n" +
+	"\x04body\"\xbc\x05\n" +
 	"\rClientCommand\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1e\n" +
 	"\n" +
@@ -4551,175 +4737,183 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
 	(*Command)(nil),              // 2: holdline.fsm.v1.Command
-	(*ClientCommand)(nil),        // 3: holdline.fsm.v1.ClientCommand
-	(*StartMonitor)(nil),         // 4: holdline.fsm.v1.StartMonitor
-	(*StopMonitor)(nil),          // 5: holdline.fsm.v1.StopMonitor
-	(*ChangeFilter)(nil),         // 6: holdline.fsm.v1.ChangeFilter
-	(*SetCallData)(nil),          // 7: holdline.fsm.v1.SetCallData
-	(*RegisterRouter)(nil),       // 8: holdline.fsm.v1.RegisterRouter
-	(*CancelRouter)(nil),         // 9: holdline.fsm.v1.CancelRouter
-	(*RouteAnswer)(nil),          // 10: holdline.fsm.v1.RouteAnswer
-	(*ClaimLink)(nil),            // 11: holdline.fsm.v1.ClaimLink
-	(*LinkReport)(nil),           // 12: holdline.fsm.v1.LinkReport
-	(*SwitchReady)(nil),          // 13: holdline.fsm.v1.SwitchReady
-	(*IntentSent)(nil),           // 14: holdline.fsm.v1.IntentSent
-	(*IntentResolved)(nil),       // 15: holdline.fsm.v1.IntentResolved
-	(*RequestResync)(nil),        // 16: holdline.fsm.v1.RequestResync
-	(*OpenSession)(nil),          // 17: holdline.fsm.v1.OpenSession
-	(*AttachSession)(nil),        // 18: holdline.fsm.v1.AttachSession
-	(*DetachSession)(nil),        // 19: holdline.fsm.v1.DetachSession
-	(*EndSession)(nil),           // 20: holdline.fsm.v1.EndSession
-	(*SessionProgress)(nil),      // 21: holdline.fsm.v1.SessionProgress
-	(*Expire)(nil),               // 22: holdline.fsm.v1.Expire
-	(*HashCheck)(nil),            // 23: holdline.fsm.v1.HashCheck
-	(*RaiseLevel)(nil),           // 24: holdline.fsm.v1.RaiseLevel
-	(*AdvanceClock)(nil),         // 25: holdline.fsm.v1.AdvanceClock
-	(*Bootstrap)(nil),            // 26: holdline.fsm.v1.Bootstrap
-	(*PutSwitch)(nil),            // 27: holdline.fsm.v1.PutSwitch
-	(*DeleteSwitch)(nil),         // 28: holdline.fsm.v1.DeleteSwitch
-	(*PutLink)(nil),              // 29: holdline.fsm.v1.PutLink
-	(*DeleteLink)(nil),           // 30: holdline.fsm.v1.DeleteLink
-	(*PutDevices)(nil),           // 31: holdline.fsm.v1.PutDevices
-	(*DeleteDevices)(nil),        // 32: holdline.fsm.v1.DeleteDevices
-	(*PutNode)(nil),              // 33: holdline.fsm.v1.PutNode
-	(*DeleteNode)(nil),           // 34: holdline.fsm.v1.DeleteNode
-	(*PutSettings)(nil),          // 35: holdline.fsm.v1.PutSettings
-	(*DrainNode)(nil),            // 36: holdline.fsm.v1.DrainNode
-	(*PutClient)(nil),            // 37: holdline.fsm.v1.PutClient
-	(*DeleteClient)(nil),         // 38: holdline.fsm.v1.DeleteClient
-	(*Recover)(nil),              // 39: holdline.fsm.v1.Recover
-	(*PutToken)(nil),             // 40: holdline.fsm.v1.PutToken
-	(*RevokeToken)(nil),          // 41: holdline.fsm.v1.RevokeToken
-	(*DraftPlan)(nil),            // 42: holdline.fsm.v1.DraftPlan
-	(*AcceptPlan)(nil),           // 43: holdline.fsm.v1.AcceptPlan
-	(*TakeStep)(nil),             // 44: holdline.fsm.v1.TakeStep
-	(*NoteAction)(nil),           // 45: holdline.fsm.v1.NoteAction
-	(*ChangeAlarms)(nil),         // 46: holdline.fsm.v1.ChangeAlarms
-	(*SignOns)(nil),              // 47: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 48: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 49: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 50: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 51: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 52: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 53: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 54: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 55: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 56: holdline.fsm.v1.IslandPart
-	(*Request)(nil),              // 57: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 58: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 59: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 60: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 61: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 62: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 63: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 64: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 65: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 66: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 67: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 68: holdline.fsm.v1.Node
-	(*Client)(nil),               // 69: holdline.fsm.v1.Client
-	(*Token)(nil),                // 70: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 71: holdline.fsm.v1.Step
-	(*Action)(nil),               // 72: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 73: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 74: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 75: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 76: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 77: holdline.fsm.v1.Position
+	(*KeyedRequest)(nil),         // 3: holdline.fsm.v1.KeyedRequest
+	(*ClientCommand)(nil),        // 4: holdline.fsm.v1.ClientCommand
+	(*StartMonitor)(nil),         // 5: holdline.fsm.v1.StartMonitor
+	(*StopMonitor)(nil),          // 6: holdline.fsm.v1.StopMonitor
+	(*ChangeFilter)(nil),         // 7: holdline.fsm.v1.ChangeFilter
+	(*SetCallData)(nil),          // 8: holdline.fsm.v1.SetCallData
+	(*RegisterRouter)(nil),       // 9: holdline.fsm.v1.RegisterRouter
+	(*CancelRouter)(nil),         // 10: holdline.fsm.v1.CancelRouter
+	(*RouteAnswer)(nil),          // 11: holdline.fsm.v1.RouteAnswer
+	(*ClaimLink)(nil),            // 12: holdline.fsm.v1.ClaimLink
+	(*LinkReport)(nil),           // 13: holdline.fsm.v1.LinkReport
+	(*SwitchReady)(nil),          // 14: holdline.fsm.v1.SwitchReady
+	(*IntentSent)(nil),           // 15: holdline.fsm.v1.IntentSent
+	(*IntentResolved)(nil),       // 16: holdline.fsm.v1.IntentResolved
+	(*RequestResync)(nil),        // 17: holdline.fsm.v1.RequestResync
+	(*OpenSession)(nil),          // 18: holdline.fsm.v1.OpenSession
+	(*AttachSession)(nil),        // 19: holdline.fsm.v1.AttachSession
+	(*DetachSession)(nil),        // 20: holdline.fsm.v1.DetachSession
+	(*EndSession)(nil),           // 21: holdline.fsm.v1.EndSession
+	(*SessionProgress)(nil),      // 22: holdline.fsm.v1.SessionProgress
+	(*Expire)(nil),               // 23: holdline.fsm.v1.Expire
+	(*HashCheck)(nil),            // 24: holdline.fsm.v1.HashCheck
+	(*RaiseLevel)(nil),           // 25: holdline.fsm.v1.RaiseLevel
+	(*AdvanceClock)(nil),         // 26: holdline.fsm.v1.AdvanceClock
+	(*Bootstrap)(nil),            // 27: holdline.fsm.v1.Bootstrap
+	(*PutSwitch)(nil),            // 28: holdline.fsm.v1.PutSwitch
+	(*DeleteSwitch)(nil),         // 29: holdline.fsm.v1.DeleteSwitch
+	(*PutLink)(nil),              // 30: holdline.fsm.v1.PutLink
+	(*DeleteLink)(nil),           // 31: holdline.fsm.v1.DeleteLink
+	(*PutDevices)(nil),           // 32: holdline.fsm.v1.PutDevices
+	(*DeleteDevices)(nil),        // 33: holdline.fsm.v1.DeleteDevices
+	(*PutNode)(nil),              // 34: holdline.fsm.v1.PutNode
+	(*DeleteNode)(nil),           // 35: holdline.fsm.v1.DeleteNode
+	(*PutSettings)(nil),          // 36: holdline.fsm.v1.PutSettings
+	(*DrainNode)(nil),            // 37: holdline.fsm.v1.DrainNode
+	(*PutClient)(nil),            // 38: holdline.fsm.v1.PutClient
+	(*DeleteClient)(nil),         // 39: holdline.fsm.v1.DeleteClient
+	(*Recover)(nil),              // 40: holdline.fsm.v1.Recover
+	(*PutToken)(nil),             // 41: holdline.fsm.v1.PutToken
+	(*RevokeToken)(nil),          // 42: holdline.fsm.v1.RevokeToken
+	(*DraftPlan)(nil),            // 43: holdline.fsm.v1.DraftPlan
+	(*AcceptPlan)(nil),           // 44: holdline.fsm.v1.AcceptPlan
+	(*TakeStep)(nil),             // 45: holdline.fsm.v1.TakeStep
+	(*NoteAction)(nil),           // 46: holdline.fsm.v1.NoteAction
+	(*ChangeAlarms)(nil),         // 47: holdline.fsm.v1.ChangeAlarms
+	(*SignOns)(nil),              // 48: holdline.fsm.v1.SignOns
+	(*NodesReached)(nil),         // 49: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 50: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 51: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 52: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 53: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 54: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 55: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 56: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 57: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 58: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 59: holdline.fsm.v1.Webhook
+	(*Request)(nil),              // 60: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 61: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 62: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 63: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 64: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 65: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 66: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 67: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 68: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 69: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 70: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 71: holdline.fsm.v1.Node
+	(*Client)(nil),               // 72: holdline.fsm.v1.Client
+	(*Token)(nil),                // 73: holdline.fsm.v1.Token
+	(*Step)(nil),                 // 74: holdline.fsm.v1.Step
+	(*Action)(nil),               // 75: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 76: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 77: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 78: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 79: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 80: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	55, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
-	3,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
-	11, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
-	12, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
-	13, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
-	15, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
-	14, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
-	16, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
-	17, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
-	18, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
-	19, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
-	21, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
-	20, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
-	22, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
-	23, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
-	24, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	25, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
-	26, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	27, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	28, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	29, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	30, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	31, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	32, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	33, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	34, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	35, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	36, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	39, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	37, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	38, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	40, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	41, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	45, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	42, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	43, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	44, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	47, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	48, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	49, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	50, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	56, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	51, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	46, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	4,  // 45: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	5,  // 46: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	6,  // 47: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	57, // 48: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	8,  // 49: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	9,  // 50: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	10, // 51: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	7,  // 52: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	58, // 53: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	59, // 54: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	60, // 55: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 56: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	61, // 57: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	62, // 58: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	63, // 59: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	18, // 60: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	53, // 61: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	64, // 62: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	65, // 63: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	66, // 64: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	67, // 65: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	52, // 66: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	68, // 67: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	65, // 68: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	69, // 69: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	70, // 70: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	71, // 71: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	72, // 72: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	73, // 73: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	73, // 74: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	54, // 75: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	74, // 76: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	75, // 77: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	76, // 78: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	77, // 79: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	77, // 80: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	76, // 81: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	82, // [82:82] is the sub-list for method output_type
-	82, // [82:82] is the sub-list for method input_type
-	82, // [82:82] is the sub-list for extension type_name
-	82, // [82:82] is the sub-list for extension extendee
-	0,  // [0:82] is the sub-list for field type_name
+	56, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	4,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
+	12, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
+	13, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
+	14, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
+	16, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
+	15, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
+	17, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
+	18, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
+	19, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
+	20, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
+	22, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
+	21, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
+	23, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
+	24, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
+	25, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
+	26, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	27, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	28, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	29, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	30, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	31, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	32, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	33, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	34, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	35, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	36, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	37, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	40, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	38, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	39, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	41, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	42, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	46, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	43, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	44, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	45, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	48, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	49, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	50, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	51, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	57, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	52, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	47, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	58, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	59, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	3,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	60, // 48: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	8,  // 49: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	5,  // 50: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	6,  // 51: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	7,  // 52: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	60, // 53: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	9,  // 54: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	10, // 55: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	11, // 56: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	8,  // 57: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	61, // 58: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	62, // 59: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	63, // 60: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 61: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	64, // 62: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	65, // 63: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	66, // 64: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	19, // 65: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	54, // 66: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	67, // 67: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	68, // 68: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	69, // 69: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	70, // 70: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	53, // 71: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	71, // 72: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	68, // 73: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	72, // 74: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	73, // 75: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	74, // 76: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	75, // 77: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	76, // 78: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	76, // 79: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	55, // 80: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	77, // 81: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	78, // 82: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	79, // 83: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	80, // 84: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	80, // 85: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	79, // 86: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -4728,6 +4922,7 @@ func file_command_proto_init() {
 		return
 	}
 	file_fact_proto_init()
+	file_journal_proto_init()
 	file_state_proto_init()
 	file_command_proto_msgTypes[1].OneofWrappers = []any{
 		(*Command_Fact)(nil),
@@ -4774,8 +4969,15 @@ func file_command_proto_init() {
 		(*Command_IslandPart)(nil),
 		(*Command_EndIsland)(nil),
 		(*Command_ChangeAlarms)(nil),
+		(*Command_Subscribe)(nil),
+		(*Command_WebhookProgress)(nil),
+		(*Command_KeyedRequest)(nil),
 	}
 	file_command_proto_msgTypes[2].OneofWrappers = []any{
+		(*KeyedRequest_Request)(nil),
+		(*KeyedRequest_SetCallData)(nil),
+	}
+	file_command_proto_msgTypes[3].OneofWrappers = []any{
 		(*ClientCommand_StartMonitor)(nil),
 		(*ClientCommand_StopMonitor)(nil),
 		(*ClientCommand_ChangeFilter)(nil),
@@ -4791,7 +4993,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1469,6 +1469,7 @@ type CallEvent struct {
 	Attach          *CallData        `protobuf:"bytes,31,opt,name=attach,proto3" json:"attach,omitempty"`                              // level 11: named variables that the switch changed; an empty value removes one
 	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                        // level 11, Stop: the digits that the caller entered
 	Withheld        []string         `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                          // level 12: parties that the switch identifies although they withhold their numbers
+	Voicemail       bool             `protobuf:"varint,45,opt,name=voicemail,proto3" json:"voicemail,omitempty"`                       // level 12, CallInformation: a mailbox or an announcement has answered the call
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1718,6 +1719,13 @@ func (x *CallEvent) GetWithheld() []string {
 		return x.Withheld
 	}
 	return nil
+}
+
+func (x *CallEvent) GetVoicemail() bool {
+	if x != nil {
+		return x.Voicemail
+	}
+	return false
 }
 
 // Characteristics of a call: bits in the order of ECMA-323's CallCharacteristics.
@@ -3573,7 +3581,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
 	"\aelement\x18\x03 \x01(\rR\aelement\"F\n" +
 	"\vVariableSet\x127\n" +
-	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xb2\v\n" +
+	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xd0\v\n" +
 	"\tCallEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x125\n" +
@@ -3606,7 +3614,8 @@ const file_fact_proto_rawDesc = "" +
 	"\frenamed_from\x18\x1e \x01(\tR\vrenamedFrom\x121\n" +
 	"\x06attach\x18\x1f \x01(\v2\x19.holdline.fsm.v1.CallDataR\x06attach\x128\n" +
 	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x12\x1a\n" +
-	"\bwithheld\x18( \x03(\tR\bwithheldB\x10\n" +
+	"\bwithheld\x18( \x03(\tR\bwithheld\x12\x1c\n" +
+	"\tvoicemail\x18- \x01(\bR\tvoicemailB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +

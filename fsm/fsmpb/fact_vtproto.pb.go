@@ -1110,6 +1110,18 @@ func (m *CallEvent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Voicemail {
+		i--
+		if m.Voicemail {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xe8
+	}
 	if len(m.Withheld) > 0 {
 		for iNdEx := len(m.Withheld) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Withheld[iNdEx])
@@ -3726,6 +3738,9 @@ func (m *CallEvent) SizeVT() (n int) {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.Voicemail {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

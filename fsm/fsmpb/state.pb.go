@@ -245,6 +245,7 @@ const (
 	DeadlineKind_ISLAND             DeadlineKind = 20
 	DeadlineKind_DEFERRED_RECORDS   DeadlineKind = 30
 	DeadlineKind_RECHECK            DeadlineKind = 31
+	DeadlineKind_JOURNAL_GAP        DeadlineKind = 40
 )
 
 // Enum value maps for DeadlineKind.
@@ -266,6 +267,7 @@ var (
 		20: "ISLAND",
 		30: "DEFERRED_RECORDS",
 		31: "RECHECK",
+		40: "JOURNAL_GAP",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -284,6 +286,7 @@ var (
 		"ISLAND":             20,
 		"DEFERRED_RECORDS":   30,
 		"RECHECK":            31,
+		"JOURNAL_GAP":        40,
 	}
 )
 
@@ -785,8 +788,9 @@ type Token struct {
 	Hash          []byte                 `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"` // SHA-256 of its secret part
 	MadeMs        int64                  `protobuf:"varint,4,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`
 	EndsMs        int64                  `protobuf:"varint,5,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
-	Revoked       bool                   `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"` // kept until it would have ended: whoever shows it has a name
-	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`  // level 12: fingerprints of the cluster secrets that a node must have to accept it
+	Revoked       bool                   `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"`         // kept until it would have ended: whoever shows it has a name
+	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`          // level 12: fingerprints of the cluster secrets that a node must have to accept it
+	Application   bool                   `protobuf:"varint,8,opt,name=application,proto3" json:"application,omitempty"` // level 12: it has no role, and identifies the client that names it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -868,6 +872,13 @@ func (x *Token) GetSecrets() []string {
 		return x.Secrets
 	}
 	return nil
+}
+
+func (x *Token) GetApplication() bool {
+	if x != nil {
+		return x.Application
+	}
+	return false
 }
 
 // Action is what an operator did, or wanted to. Level 6.
@@ -1867,13 +1878,16 @@ func (x *IslandPart) GetDevices() []*Device {
 
 // Client is who may use the clients' ports, and for what. An empty list of may or dns stands for all.
 type Client struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Addresses     []string               `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`       // IP addresses and prefixes that it comes from
-	Applications  []string               `protobuf:"bytes,3,rep,name=applications,proto3" json:"applications,omitempty"` // what it calls itself; anybody can
-	Certificates  []string               `protobuf:"bytes,4,rep,name=certificates,proto3" json:"certificates,omitempty"` // names in the certificate that it shows
-	May           []string               `protobuf:"bytes,5,rep,name=may,proto3" json:"may,omitempty"`                   // monitor, control, route
-	Dns           []string               `protobuf:"bytes,6,rep,name=dns,proto3" json:"dns,omitempty"`                   // numbers, ranges like 1000-1999, prefixes like 70*
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Name         string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Addresses    []string               `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`       // IP addresses and prefixes that it comes from
+	Applications []string               `protobuf:"bytes,3,rep,name=applications,proto3" json:"applications,omitempty"` // what it calls itself; anybody can
+	Certificates []string               `protobuf:"bytes,4,rep,name=certificates,proto3" json:"certificates,omitempty"` // names in the certificate that it shows
+	May          []string               `protobuf:"bytes,5,rep,name=may,proto3" json:"may,omitempty"`                   // monitor, control, route
+	Dns          []string               `protobuf:"bytes,6,rep,name=dns,proto3" json:"dns,omitempty"`                   // numbers, ranges like 1000-1999, prefixes like 70*
+	// Level 12.
+	Tokens        []string `protobuf:"bytes,7,rep,name=tokens,proto3" json:"tokens,omitempty"`             // names of the application tokens that it presents
+	Destinations  []string `protobuf:"bytes,8,rep,name=destinations,proto3" json:"destinations,omitempty"` // where it may send calls, written like dns; empty: anywhere
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1946,6 +1960,20 @@ func (x *Client) GetMay() []string {
 func (x *Client) GetDns() []string {
 	if x != nil {
 		return x.Dns
+	}
+	return nil
+}
+
+func (x *Client) GetTokens() []string {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *Client) GetDestinations() []string {
+	if x != nil {
+		return x.Destinations
 	}
 	return nil
 }
@@ -4434,6 +4462,7 @@ type Intent struct {
 	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                // level 4: later calls that other requests made
 	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                       // level 11: the durable dialogue whose selection it carries
 	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                     // level 11: its entry in the audit log
+	Keyed         uint64                 `protobuf:"varint,30,opt,name=keyed,proto3" json:"keyed,omitempty"`                       // level 12: the KeyedOutcome that gets its outcome, in place of a session
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4597,6 +4626,13 @@ func (x *Intent) GetRoute() uint64 {
 func (x *Intent) GetAction() uint64 {
 	if x != nil {
 		return x.Action
+	}
+	return 0
+}
+
+func (x *Intent) GetKeyed() uint64 {
+	if x != nil {
+		return x.Keyed
 	}
 	return 0
 }
@@ -5217,6 +5253,7 @@ type Counters struct {
 	SignOn        uint64                 `protobuf:"varint,70,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`
 	Island        uint64                 `protobuf:"varint,80,opt,name=island,proto3" json:"island,omitempty"`
 	Repairs       uint64                 `protobuf:"varint,90,opt,name=repairs,proto3" json:"repairs,omitempty"` // events synthesised for relayed streams
+	Keyed         uint64                 `protobuf:"varint,100,opt,name=keyed,proto3" json:"keyed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5503,6 +5540,13 @@ func (x *Counters) GetRepairs() uint64 {
 	return 0
 }
 
+func (x *Counters) GetKeyed() uint64 {
+	if x != nil {
+		return x.Keyed
+	}
+	return 0
+}
+
 // Header begins a snapshot.
 type Header struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -5716,6 +5760,13 @@ type Item struct {
 	//	*Item_ExpiredMonitor
 	//	*Item_Note
 	//	*Item_ClientCallId
+	//	*Item_Subscriptions
+	//	*Item_Journal
+	//	*Item_JournalEntry
+	//	*Item_CallRecord
+	//	*Item_EndedCall
+	//	*Item_Webhook
+	//	*Item_KeyedOutcome
 	Kind          isItem_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6001,6 +6052,69 @@ func (x *Item) GetClientCallId() *ClientCallID {
 	return nil
 }
 
+func (x *Item) GetSubscriptions() *Subscriptions {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_Subscriptions); ok {
+			return x.Subscriptions
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetJournal() *Journal {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_Journal); ok {
+			return x.Journal
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetJournalEntry() *JournalEntry {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_JournalEntry); ok {
+			return x.JournalEntry
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetCallRecord() *CallRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_CallRecord); ok {
+			return x.CallRecord
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetEndedCall() *EndedCall {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_EndedCall); ok {
+			return x.EndedCall
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetWebhook() *Webhook {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_Webhook); ok {
+			return x.Webhook
+		}
+	}
+	return nil
+}
+
+func (x *Item) GetKeyedOutcome() *KeyedOutcome {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_KeyedOutcome); ok {
+			return x.KeyedOutcome
+		}
+	}
+	return nil
+}
+
 type isItem_Kind interface {
 	isItem_Kind()
 }
@@ -6113,6 +6227,34 @@ type Item_ClientCallId struct {
 	ClientCallId *ClientCallID `protobuf:"bytes,80,opt,name=client_call_id,json=clientCallId,proto3,oneof"`
 }
 
+type Item_Subscriptions struct {
+	Subscriptions *Subscriptions `protobuf:"bytes,60,opt,name=subscriptions,proto3,oneof"`
+}
+
+type Item_Journal struct {
+	Journal *Journal `protobuf:"bytes,61,opt,name=journal,proto3,oneof"`
+}
+
+type Item_JournalEntry struct {
+	JournalEntry *JournalEntry `protobuf:"bytes,62,opt,name=journal_entry,json=journalEntry,proto3,oneof"`
+}
+
+type Item_CallRecord struct {
+	CallRecord *CallRecord `protobuf:"bytes,63,opt,name=call_record,json=callRecord,proto3,oneof"`
+}
+
+type Item_EndedCall struct {
+	EndedCall *EndedCall `protobuf:"bytes,64,opt,name=ended_call,json=endedCall,proto3,oneof"`
+}
+
+type Item_Webhook struct {
+	Webhook *Webhook `protobuf:"bytes,65,opt,name=webhook,proto3,oneof"`
+}
+
+type Item_KeyedOutcome struct {
+	KeyedOutcome *KeyedOutcome `protobuf:"bytes,66,opt,name=keyed_outcome,json=keyedOutcome,proto3,oneof"`
+}
+
 func (*Item_Switch) isItem_Kind() {}
 
 func (*Item_Link) isItem_Kind() {}
@@ -6166,6 +6308,20 @@ func (*Item_ExpiredMonitor) isItem_Kind() {}
 func (*Item_Note) isItem_Kind() {}
 
 func (*Item_ClientCallId) isItem_Kind() {}
+
+func (*Item_Subscriptions) isItem_Kind() {}
+
+func (*Item_Journal) isItem_Kind() {}
+
+func (*Item_JournalEntry) isItem_Kind() {}
+
+func (*Item_CallRecord) isItem_Kind() {}
+
+func (*Item_EndedCall) isItem_Kind() {}
+
+func (*Item_Webhook) isItem_Kind() {}
+
+func (*Item_KeyedOutcome) isItem_Kind() {}
 
 // Trailer ends a snapshot: without it the snapshot is incomplete.
 type Trailer struct {
@@ -6244,6 +6400,7 @@ type Record struct {
 	//	*Record_Link
 	//	*Record_Relayed
 	//	*Record_FromSwitch
+	//	*Record_Voicemail
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6449,6 +6606,15 @@ func (x *Record) GetFromSwitch() *RelayedMessage {
 	return nil
 }
 
+func (x *Record) GetVoicemail() *Voicemail {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Voicemail); ok {
+			return x.Voicemail
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -6513,6 +6679,10 @@ type Record_FromSwitch struct {
 	FromSwitch *RelayedMessage `protobuf:"bytes,24,opt,name=from_switch,json=fromSwitch,proto3,oneof"`
 }
 
+type Record_Voicemail struct {
+	Voicemail *Voicemail `protobuf:"bytes,30,opt,name=voicemail,proto3,oneof"` // level 12
+}
+
 func (*Record_Call) isRecord_Kind() {}
 
 func (*Record_Agent) isRecord_Kind() {}
@@ -6542,6 +6712,8 @@ func (*Record_Link) isRecord_Kind() {}
 func (*Record_Relayed) isRecord_Kind() {}
 
 func (*Record_FromSwitch) isRecord_Kind() {}
+
+func (*Record_Voicemail) isRecord_Kind() {}
 
 // RelayedEvent is one event of one device's stream. Level 11.
 type RelayedEvent struct {
@@ -8506,7 +8678,7 @@ var File_state_proto protoreflect.FileDescriptor
 const file_state_proto_rawDesc = "" +
 	"\n" +
 	"\vstate.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"8\n" +
+	"fact.proto\x1a\rjournal.proto\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\rR\x06offset\"\xee\x04\n" +
@@ -8529,7 +8701,7 @@ const file_state_proto_rawDesc = "" +
 	"\x11stuck_alerting_ms\x18\x0e \x01(\x03R\x0fstuckAlertingMs\x12&\n" +
 	"\x0fstuck_queued_ms\x18\x0f \x01(\x03R\rstuckQueuedMs\x12\"\n" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
-	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\"\xc0\x01\n" +
+	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\"\xe2\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
@@ -8537,7 +8709,8 @@ const file_state_proto_rawDesc = "" +
 	"\amade_ms\x18\x04 \x01(\x03R\x06madeMs\x12\x17\n" +
 	"\aends_ms\x18\x05 \x01(\x03R\x06endsMs\x12\x18\n" +
 	"\arevoked\x18\x06 \x01(\bR\arevoked\x12\x18\n" +
-	"\asecrets\x18\a \x03(\tR\asecrets\"\xab\x01\n" +
+	"\asecrets\x18\a \x03(\tR\asecrets\x12 \n" +
+	"\vapplication\x18\b \x01(\bR\vapplication\"\xab\x01\n" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x10\n" +
@@ -8642,14 +8815,16 @@ const file_state_proto_rawDesc = "" +
 	"signed_off\x18\x06 \x03(\v2\x17.holdline.fsm.v1.SignOnR\tsignedOff\x12\x17\n" +
 	"\asign_on\x18\a \x01(\x04R\x06signOn\x12;\n" +
 	"\bmonitors\x18\b \x03(\v2\x1f.holdline.fsm.v1.ExpiredMonitorR\bmonitors\x121\n" +
-	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\"\xa6\x01\n" +
+	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\"\xe2\x01\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
 	"\fapplications\x18\x03 \x03(\tR\fapplications\x12\"\n" +
 	"\fcertificates\x18\x04 \x03(\tR\fcertificates\x12\x10\n" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
-	"\x03dns\x18\x06 \x03(\tR\x03dns\"\xc9\r\n" +
+	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
+	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
+	"\fdestinations\x18\b \x03(\tR\fdestinations\"\xc9\r\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8920,7 +9095,7 @@ const file_state_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\tR\ahandles\x12\x18\n" +
 	"\amonitor\x18\x06 \x01(\tR\amonitor\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xf4\x03\n" +
+	"\x06invoke\x18\b \x01(\rR\x06invoke\"\x8a\x04\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x1e\n" +
@@ -8943,7 +9118,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05shown\x18\x10 \x01(\bR\x05shown\x12\x14\n" +
 	"\x05taken\x18\x11 \x03(\x04R\x05taken\x12\x14\n" +
 	"\x05route\x18\x12 \x01(\x04R\x05route\x12\x16\n" +
-	"\x06action\x18\x13 \x01(\x04R\x06action\"\xd9\x01\n" +
+	"\x06action\x18\x13 \x01(\x04R\x06action\x12\x14\n" +
+	"\x05keyed\x18\x1e \x01(\x04R\x05keyed\"\xd9\x01\n" +
 	"\x11RouteRegistration\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -9003,7 +9179,7 @@ const file_state_proto_rawDesc = "" +
 	"\x05count\x18\t \x01(\x04R\x05count\x12\x12\n" +
 	"\x04told\x18\n" +
 	" \x01(\rR\x04told\x12\x12\n" +
-	"\x04node\x18\v \x01(\tR\x04node\"\xef\a\n" +
+	"\x04node\x18\v \x01(\tR\x04node\"\x85\b\n" +
 	"\bCounters\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04xref\x18\x02 \x01(\x04R\x04xref\x12\x18\n" +
@@ -9045,7 +9221,8 @@ const file_state_proto_rawDesc = "" +
 	"\ralarms_untold\x18= \x01(\x04R\falarmsUntold\x12\x17\n" +
 	"\asign_on\x18F \x01(\x04R\x06signOn\x12\x16\n" +
 	"\x06island\x18P \x01(\x04R\x06island\x12\x18\n" +
-	"\arepairs\x18Z \x01(\x04R\arepairs\"\xcb\x04\n" +
+	"\arepairs\x18Z \x01(\x04R\arepairs\x12\x14\n" +
+	"\x05keyed\x18d \x01(\x04R\x05keyed\"\xcb\x04\n" +
 	"\x06Header\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x12\x1d\n" +
@@ -9069,7 +9246,7 @@ const file_state_proto_rawDesc = "" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xb9\v\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf6\x0e\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -9099,11 +9276,20 @@ const file_state_proto_rawDesc = "" +
 	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCall\x12J\n" +
 	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitor\x12+\n" +
 	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04note\x12E\n" +
-	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallIdB\x06\n" +
+	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallId\x12F\n" +
+	"\rsubscriptions\x18< \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\rsubscriptions\x124\n" +
+	"\ajournal\x18= \x01(\v2\x18.holdline.fsm.v1.JournalH\x00R\ajournal\x12D\n" +
+	"\rjournal_entry\x18> \x01(\v2\x1d.holdline.fsm.v1.JournalEntryH\x00R\fjournalEntry\x12>\n" +
+	"\vcall_record\x18? \x01(\v2\x1b.holdline.fsm.v1.CallRecordH\x00R\n" +
+	"callRecord\x12;\n" +
+	"\n" +
+	"ended_call\x18@ \x01(\v2\x1a.holdline.fsm.v1.EndedCallH\x00R\tendedCall\x124\n" +
+	"\awebhook\x18A \x01(\v2\x18.holdline.fsm.v1.WebhookH\x00R\awebhook\x12D\n" +
+	"\rkeyed_outcome\x18B \x01(\v2\x1d.holdline.fsm.v1.KeyedOutcomeH\x00R\fkeyedOutcomeB\x06\n" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xfa\a\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xb6\b\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
@@ -9127,7 +9313,8 @@ const file_state_proto_rawDesc = "" +
 	"\x04link\x18\x16 \x01(\v2\x1b.holdline.fsm.v1.LinkChangeH\x00R\x04link\x129\n" +
 	"\arelayed\x18\x17 \x01(\v2\x1d.holdline.fsm.v1.RelayedEventH\x00R\arelayed\x12B\n" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1f.holdline.fsm.v1.RelayedMessageH\x00R\n" +
-	"fromSwitchB\x06\n" +
+	"fromSwitch\x12:\n" +
+	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemailB\x06\n" +
 	"\x04kind\"\xa2\x02\n" +
 	"\fRelayedEvent\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
@@ -9343,7 +9530,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\x80\x02\n" +
+	"EVERYTHING\x10\x02*\x91\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -9366,7 +9553,8 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"\x06ISLAND\x10\x14\x12\x14\n" +
 	"\x10DEFERRED_RECORDS\x10\x1e\x12\v\n" +
-	"\aRECHECK\x10\x1f*7\n" +
+	"\aRECHECK\x10\x1f\x12\x0f\n" +
+	"\vJOURNAL_GAP\x10(*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -9505,12 +9693,20 @@ var file_state_proto_goTypes = []any{
 	(EventType)(0),            // 77: holdline.fsm.v1.EventType
 	(*Verbatim)(nil),          // 78: holdline.fsm.v1.Verbatim
 	(*Note)(nil),              // 79: holdline.fsm.v1.Note
-	(*PrivateEvent)(nil),      // 80: holdline.fsm.v1.PrivateEvent
-	(*SwitchMessage)(nil),     // 81: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 82: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 83: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 84: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 85: holdline.fsm.v1.OutcomeResult
+	(*Subscriptions)(nil),     // 80: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 81: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 82: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 83: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 84: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 85: holdline.fsm.v1.Webhook
+	(*KeyedOutcome)(nil),      // 86: holdline.fsm.v1.KeyedOutcome
+	(*PrivateEvent)(nil),      // 87: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 88: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 89: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 90: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 91: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 92: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 93: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9604,74 +9800,82 @@ var file_state_proto_depIdxs = []int32{
 	35,  // 88: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
 	79,  // 89: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
 	28,  // 90: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	8,   // 91: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	52,  // 92: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	55,  // 93: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	56,  // 94: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	80,  // 95: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	57,  // 96: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	59,  // 97: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	64,  // 98: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	65,  // 99: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	66,  // 100: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	67,  // 101: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	68,  // 102: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	69,  // 103: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	58,  // 104: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	50,  // 105: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	51,  // 106: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	77,  // 107: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	78,  // 108: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	52,  // 109: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	55,  // 110: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	81,  // 111: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	78,  // 112: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	77,  // 113: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	76,  // 114: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	53,  // 115: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	73,  // 116: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	73,  // 117: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	73,  // 118: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	73,  // 119: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	73,  // 120: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	73,  // 121: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	54,  // 122: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	74,  // 123: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	73,  // 124: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	73,  // 125: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	73,  // 126: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	82,  // 127: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	29,  // 128: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	83,  // 129: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	76,  // 130: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	73,  // 131: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	76,  // 132: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	77,  // 133: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 134: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	77,  // 135: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	71,  // 136: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	60,  // 137: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	62,  // 138: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	63,  // 139: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	61,  // 140: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 141: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 142: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 143: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	85,  // 144: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 145: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	54,  // 146: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	78,  // 147: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 148: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 149: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	73,  // 150: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	78,  // 151: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	76,  // 152: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	76,  // 153: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	154, // [154:154] is the sub-list for method output_type
-	154, // [154:154] is the sub-list for method input_type
-	154, // [154:154] is the sub-list for extension type_name
-	154, // [154:154] is the sub-list for extension extendee
-	0,   // [0:154] is the sub-list for field type_name
+	80,  // 91: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	81,  // 92: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	82,  // 93: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	83,  // 94: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	84,  // 95: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	85,  // 96: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	86,  // 97: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 98: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	52,  // 99: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	55,  // 100: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	56,  // 101: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	87,  // 102: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	57,  // 103: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	59,  // 104: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	64,  // 105: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	65,  // 106: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	66,  // 107: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	67,  // 108: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	68,  // 109: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	69,  // 110: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	58,  // 111: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	50,  // 112: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	51,  // 113: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	88,  // 114: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	77,  // 115: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	78,  // 116: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	52,  // 117: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	55,  // 118: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	89,  // 119: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	78,  // 120: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	77,  // 121: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 122: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	53,  // 123: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	73,  // 124: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	73,  // 125: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	73,  // 126: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	73,  // 127: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	73,  // 128: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	73,  // 129: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	54,  // 130: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	74,  // 131: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	73,  // 132: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	73,  // 133: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	73,  // 134: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	90,  // 135: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	29,  // 136: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	91,  // 137: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	76,  // 138: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	73,  // 139: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	76,  // 140: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	77,  // 141: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	92,  // 142: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	77,  // 143: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	71,  // 144: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	60,  // 145: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	62,  // 146: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	63,  // 147: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	61,  // 148: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 149: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 150: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 151: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	93,  // 152: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 153: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	54,  // 154: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	78,  // 155: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 156: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 157: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	73,  // 158: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	78,  // 159: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	76,  // 160: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	76,  // 161: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	162, // [162:162] is the sub-list for method output_type
+	162, // [162:162] is the sub-list for method input_type
+	162, // [162:162] is the sub-list for extension type_name
+	162, // [162:162] is the sub-list for extension extendee
+	0,   // [0:162] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9680,6 +9884,7 @@ func file_state_proto_init() {
 		return
 	}
 	file_fact_proto_init()
+	file_journal_proto_init()
 	file_state_proto_msgTypes[39].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
@@ -9708,6 +9913,13 @@ func file_state_proto_init() {
 		(*Item_ExpiredMonitor)(nil),
 		(*Item_Note)(nil),
 		(*Item_ClientCallId)(nil),
+		(*Item_Subscriptions)(nil),
+		(*Item_Journal)(nil),
+		(*Item_JournalEntry)(nil),
+		(*Item_CallRecord)(nil),
+		(*Item_EndedCall)(nil),
+		(*Item_Webhook)(nil),
+		(*Item_KeyedOutcome)(nil),
 	}
 	file_state_proto_msgTypes[41].OneofWrappers = []any{
 		(*Record_Call)(nil),
@@ -9725,6 +9937,7 @@ func file_state_proto_init() {
 		(*Record_Link)(nil),
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
+		(*Record_Voicemail)(nil),
 	}
 	file_state_proto_msgTypes[44].OneofWrappers = []any{}
 	file_state_proto_msgTypes[51].OneofWrappers = []any{

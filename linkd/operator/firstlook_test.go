@@ -113,6 +113,15 @@ func TestAgentOfACall(t *testing.T) {
 
 func TestQueueAndAnswerTime(t *testing.T) {
 	m, _ := provisioned(t)
+	summary := func(changes ...*fsmpb.CallChange) *endedCall {
+		records, e := fsm.NewCallHistory(m.View()), &endedCall{EndedCall: new(apipb.EndedCall)}
+		for i, c := range changes {
+			c.Call, c.Heard = 1, []*fsmpb.Hearer{{Device: c.Device, State: fsmpb.ConnectionState_CONNECTED}}
+			records.Add(&fsm.Record{Switch: "pbx", TimeMs: int64(10 + i), Kind: &fsmpb.Record_Call{Call: c}})
+		}
+		e.summarise(records.Ended(1), trace.Mask{Own: func(id string) string { return id }})
+		return e
+	}
 	from := &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: "7000"}
 	for c, want := range map[*fsmpb.CallChange]string{
 		{Type: fsmpb.EventType_QUEUED, Device: "7001"}:                           "7001",
@@ -120,15 +129,14 @@ func TestQueueAndAnswerTime(t *testing.T) {
 		{Type: fsmpb.EventType_DELIVERED, Device: "1000", LastRedirection: from}: "7000",
 		{Type: fsmpb.EventType_DELIVERED, Device: "1000"}:                        "",
 	} {
-		if got := queueOf(m.View(), "pbx", c); got != want {
+		if got := summary(c).Queue; got != want {
 			t.Errorf("%v: queue %q, want %q", c, got, want)
 		}
 	}
-	e := &endedCall{EndedCall: &apipb.EndedCall{Id: 1}}
-	for i, typ := range []fsmpb.EventType{fsmpb.EventType_DELIVERED, fsmpb.EventType_ESTABLISHED, fsmpb.EventType_ESTABLISHED} {
-		e.happened(&fsm.Record{TimeMs: int64(10 + i), Kind: &fsmpb.Record_Call{Call: &fsmpb.CallChange{Type: typ}}}, trace.Mask{})
+	answer := func(device string) *fsmpb.CallChange {
+		return &fsmpb.CallChange{Type: fsmpb.EventType_ESTABLISHED, Device: device}
 	}
-	if e.AnsweredMs != 11 {
+	if e := summary(&fsmpb.CallChange{Type: fsmpb.EventType_DELIVERED, Device: "1000"}, answer("1000"), answer("1001")); e.AnsweredMs != 11 {
 		t.Errorf("answered at %d", e.AnsweredMs)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -98,12 +99,13 @@ func historyPage(r *apipb.CallHistoryResponse, ended []*endedCall, most int, for
 // replay builds the calls that the feed has records of, ended or not. It sets r.SinceMs and
 // r.Events.
 func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) (map[uint64]*endedCall, error) {
-	calls, agents := make(map[uint64]*endedCall), make(agentLog)
+	calls, agents, records := make(map[uint64]*endedCall), make(agentLog), fsm.NewCallHistory(v)
 	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
 		r.SinceMs = cmp.Or(r.SinceMs, x.TimeMs)
 		if q.Switch != "" && x.Switch != q.Switch {
 			return true
 		}
+		records.Add(x)
 		if a := x.GetAgent(); a != nil {
 			agents.changed(x.Switch, a)
 		}
@@ -116,9 +118,6 @@ func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistory
 			if e == nil {
 				e = &endedCall{EndedCall: &apipb.EndedCall{Id: id, Switch: x.Switch}}
 				calls[id] = e
-			}
-			if e.Agent == "" && c != nil {
-				e.Queue = cmp.Or(mask.Device(queueOf(v, x.Switch, c)), e.Queue)
 			}
 			if c.GetType() == fsmpb.EventType_ESTABLISHED {
 				agents.answered(e, c.Device)
@@ -135,22 +134,12 @@ func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistory
 		return true
 	})
 	agents.finish(v)
-	return calls, err
-}
-
-// queueOf returns the ACD queue that an event shows its call to pass, or "".
-func queueOf(v *fsm.State, sw string, c *fsmpb.CallChange) string {
-	if c.Type == fsmpb.EventType_QUEUED && c.Cause != "park" && c.Cause != "campOn" {
-		return c.Device
-	}
-	if c.Type == fsmpb.EventType_DELIVERED { // an agent was free, so the call was never queued
-		for _, id := range []string{c.Device, c.GetLastRedirection().GetId()} {
-			if d, ok := v.Device(sw, id); ok && d.Kind == fsmpb.DeviceKind_ACD {
-				return d.Id
-			}
+	for id, e := range calls {
+		if c := records.Ended(id); c != nil {
+			e.summarise(c, s.mask(v, e.Switch, q.Numbers))
 		}
 	}
-	return ""
+	return calls, err
 }
 
 const mostEnded = 1000 // calls, if nobody says how many
@@ -194,9 +183,7 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 			left++
 		}
 	}
-	if !e.answered && c.Type == fsmpb.EventType_ESTABLISHED {
-		e.answered, e.AnsweredMs = true, x.TimeMs
-	}
+	e.answered = e.answered || c.Type == fsmpb.EventType_ESTABLISHED
 	switch {
 	case c.ResultCall != 0 && c.ResultCall != e.Id:
 		e.Into, e.How = c.ResultCall, fmt.Sprintf("%s: it went on as call %d", standard(c.Type), c.ResultCall)
@@ -218,5 +205,42 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 		if !e.answered {
 			e.How = "not answered, " + e.How
 		}
+	}
+}
+
+// summarise adds the call's record, which applications receive too.
+func (e *endedCall) summarise(c *fsmpb.CallRecord, mask trace.Mask) {
+	e.Direction, e.Outcome = strings.ToLower(c.Direction.String()), strings.ToLower(c.Outcome.String())
+	e.Queue, e.AnsweredBy, e.HungUpBy, e.Cause = mask.Device(c.Queue), mask.Device(c.AnsweredBy), mask.Device(c.HungUpBy), c.Cause
+	e.AnsweredMs, e.WaitMs, e.TalkMs, e.HoldMs, e.Gap = c.AnsweredMs, c.WaitMs, c.TalkMs, c.HoldMs, c.Gap
+	if c.FirstEvent != 0 { // a journal's record has the agent as it was
+		e.Agent, e.BeganMs = c.Agent, c.BeganMs
+	}
+	e.Called = cmp.Or(mask.Device(c.Called), e.Called)
+	if !c.CallingWithheld && !slices.Contains(c.Withheld, c.Calling) {
+		e.Calling = cmp.Or(mask.Device(c.Calling), e.Calling)
+		if mask.Numbers {
+			e.CallingName = c.CallingName
+		}
+	}
+	cause := ""
+	if c.Cause != "" {
+		cause = " (" + c.Cause + ")"
+	}
+	switch c.Outcome {
+	case fsmpb.CallRecord_ANSWERED:
+		if e.HungUpBy != "" {
+			e.How = e.HungUpBy + " left" + cause
+		}
+	case fsmpb.CallRecord_ABANDONED:
+		e.How = "abandoned, " + cmp.Or(e.HungUpBy, "the caller") + " left" + cause
+	case fsmpb.CallRecord_BUSY:
+		e.How = "not answered, busy"
+	case fsmpb.CallRecord_NO_ANSWER:
+		e.How = "not answered"
+	case fsmpb.CallRecord_VOICEMAIL:
+		e.How = "not answered, voicemail"
+	case fsmpb.CallRecord_FAILED:
+		e.How = "not answered, failed" + cause
 	}
 }

@@ -14,10 +14,12 @@ const (
 	MaxClientItems = 1000 // per list
 )
 
-// Identity returns what identifies a client uniquely: the first that it has of applications,
-// certificates and addresses. The others only restrict it.
+// Identity returns what identifies a client uniquely: the first that it has of tokens,
+// applications, certificates and addresses. The others only restrict it.
 func Identity(c *fsmpb.Client) (what string, of []string) {
 	switch {
+	case len(c.GetTokens()) > 0:
+		return "token", c.Tokens
 	case len(c.GetApplications()) > 0:
 		return "application", c.Applications
 	case len(c.GetCertificates()) > 0:
@@ -36,12 +38,14 @@ func CheckClient(s *state.Data, p *fsmpb.PutClient) state.Result {
 	switch {
 	case s.Level < state.LevelOperators:
 		return state.Refuse("operation", "serviceNotSupported", "client %s: the cluster is at feature level %d and clients need %d; install the newer release on all nodes first", c.Name, s.Level, state.LevelOperators)
+	case s.Level < state.LevelApplicationRights && len(c.Tokens)+len(c.Destinations) > 0:
+		return state.Refuse("operation", "serviceNotSupported", "client %s: tokens and destinations need feature level %d; upgrade all nodes first", c.Name, state.LevelApplicationRights)
 	case len(own) == 0:
 		return state.Refuse("operation", "invalidParameterValue", "client %s can't be told apart: give it addresses, certificates or applications", c.Name)
 	case !exists && s.Clients.Len() >= maxClients:
 		return state.Refuse("systemResourceAvailibility", "resourceLimitExceeded", "client %s: there are %d already, and no more are allowed", c.Name, maxClients)
 	}
-	for _, list := range [][]string{c.Addresses, c.Applications, c.Certificates, c.May, c.Dns} {
+	for _, list := range [][]string{c.Addresses, c.Applications, c.Certificates, c.May, c.Dns, c.Tokens, c.Destinations} {
 		if i := slices.IndexFunc(list, func(s string) bool { return !state.ValidName(s) }); i >= 0 {
 			return state.Refuse("operation", "invalidParameterValue", "client %s has %.40q: give 1 to %d bytes without NUL", c.Name, list[i], state.MaxName)
 		}

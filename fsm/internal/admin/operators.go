@@ -40,6 +40,8 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	if t.Level >= state.LevelTokenSecrets {
 		secrets = slices.Clone(in.GetSecrets())
 	}
+	application := t.Level >= state.LevelApplicationRights && in.GetApplication() && in.Role == fsmpb.Role_NOBODY
+	hasRole := in.GetRole() >= fsmpb.Role_READER && in.Role <= fsmpb.Role_ADMIN
 	switch old, ok := t.Tokens.Get(in.GetName()); {
 	case !state.ValidName(in.GetName()):
 		return state.BadName("token", in.GetName())
@@ -48,7 +50,7 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 			t.tokenTable.Edit(old, func(n *fsmpb.Token) { n.Secrets = secrets })
 		}
 		return state.Result{}
-	case len(in.Hash) != tokenHash || in.Role < fsmpb.Role_READER || in.Role > fsmpb.Role_ADMIN || in.EndsMs <= t.TimeMS:
+	case len(in.Hash) != tokenHash || !hasRole && !application || in.EndsMs <= t.TimeMS:
 		return state.Refuse("operation", "invalidParameterValue", "token %s needs a hash, a role and an end that is to come", in.Name)
 	case ok && bytes.Equal(old.Hash, in.Hash): // proposed again
 		return state.Result{}
@@ -63,7 +65,7 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	if t.Tokens.Len() >= maxTokens {
 		return state.Refuse("operation", "resourceLimitExceeded", "there are %d tokens: no more are kept", maxTokens)
 	}
-	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs, Secrets: secrets})
+	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs, Secrets: secrets, Application: application})
 	return state.Result{}
 }
 

@@ -277,3 +277,11 @@ func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb
 	d, _ = src.DeviceByID(src.Switch, d.Id) // the relay has noted the event
 	return d
 }
+
+// AgentAfter is an agent's state according to one of its records.
+func AgentAfter(ch *fsmpb.AgentChange) *fsmpb.Agent {
+	return &fsmpb.Agent{
+		AgentId: ch.AgentId, Group: ch.Group, State: agentState(ch.Type), Pending: ch.Pending, Reason: ch.Reason,
+		LoggedOn: ch.Type != fsmpb.EventType_AGENT_LOGGED_OFF,
+	}
+}

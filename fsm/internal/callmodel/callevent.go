@@ -33,6 +33,11 @@ func (src *Source) callEvent(e *fsmpb.CallEvent) Verdict {
 	switch {
 	case IsMerger(e.Type):
 		return src.applyMerger(e)
+	case src.Level >= state.LevelVoicemail && e.Voicemail:
+		if c, ok := src.Calls.Get(src.CallFor(src.Link.Name, e.Subject.Call)); ok {
+			src.Emit(&fsmpb.Record{Switch: c.Switch, Kind: &fsmpb.Record_Voicemail{Voicemail: &fsmpb.Voicemail{Call: c.Id}}})
+		}
+		return Verdict{Class: DataOnly}
 	case src.Level >= state.LevelControl && e.Type == fsmpb.EventType_CALL_INFORMATION && e.Attach != nil:
 		src.calls.AttachData(src.CallFor(src.Link.Name, e.Subject.Call), e.Attach)
 		return Verdict{Class: DataOnly}

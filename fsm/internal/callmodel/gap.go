@@ -27,7 +27,7 @@ func (src *Source) TracksGaps() bool {
 func (src *Source) HasClients(d *fsmpb.Device) bool {
 	confirmed := func(m *fsmpb.Monitor) bool { return !m.Pending }
 	monitored := d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.Refused
-	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && state.Any(src.MonitorsOn(d.Switch, ""), confirmed)
+	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && (src.HasJournal(d.Switch) || state.Any(src.MonitorsOn(d.Switch, ""), confirmed))
 }
 
 // MonitorEnded notes in d, which the caller owns, that its monitor at the switch is gone. The gap is

@@ -27,3 +27,11 @@ func (r *Rig) Alarms() string {
 func PutDevices(seed bool, ds ...*fsmpb.DeviceSetup) *fsmpb.Command {
 	return &fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx", Devices: ds, Seed: seed}}}
 }
+
+// Subscribe returns the commands that register a node and replace its subscriptions.
+func Subscribe(node string, items ...*fsmpb.Subscription) []*fsmpb.Command {
+	return []*fsmpb.Command{
+		{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: node, Level: fsm.MaxLevel}}}},
+		{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: node, Items: items}}},
+	}
+}

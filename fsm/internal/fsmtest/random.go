@@ -82,6 +82,9 @@ func (h *History) SetUp() *fsmpb.Entry {
 	}
 	e.Commands = append(e.Commands, PutDevices(true, &fsmpb.DeviceSetup{Id: "1000", Aliases: []string{"+491000"}}, &fsmpb.DeviceSetup{Id: "1001"},
 		&fsmpb.DeviceSetup{Id: "9000", Kind: fsmpb.DeviceKind_ROUTE_POINT, DefaultRoute: "1001"}))
+	if level != 0 && h.N(2) == 0 {
+		e.Commands = append(e.Commands, Subscribe("n1", &fsmpb.Subscription{Switch: "pbx", Webhook: "crm", Backlog: 1000})...)
+	}
 	return e
 }
 
@@ -245,6 +248,19 @@ func (h *History) bend(c *fsmpb.Command) {
 			k.ChangeAlarms.Clear = append(k.ChangeAlarms.Clear, x.Id)
 			k.ChangeAlarms.Told = append(k.ChangeAlarms.Told, &fsmpb.Alarm{Id: x.Id, Told: uint32(h.N(3))})
 		}
+	case *fsmpb.Command_Subscribe:
+		if n, ok := DataOf(s).Nodes.First(); ok {
+			k.Subscribe.Node = n.Id
+		}
+		for _, x := range k.Subscribe.Items {
+			x.Switch, x.Backlog = "pbx", uint32(h.N(100))
+		}
+	case *fsmpb.Command_WebhookProgress:
+		if w, ok := DataOf(s).Webhooks.First(); ok {
+			k.WebhookProgress = &fsmpb.Webhook{Name: w.Name, Switch: w.Switch, Position: w.Position + uint64(h.N(3)), Term: DataOf(s).Term}
+		}
+	case *fsmpb.Command_KeyedRequest:
+		k.KeyedRequest.Switch, k.KeyedRequest.Client, k.KeyedRequest.AskedMs = "pbx", "crm", h.Now-int64(h.N(12_000))
 	case *fsmpb.Command_PutSettings:
 		k.PutSettings.Settings = &fsmpb.Settings{FeedRecords: 1024 + uint32(h.N(100)), Sessions: 8, MonitorsPerSession: 20, Intents: 20}
 	}

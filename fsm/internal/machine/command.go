@@ -10,6 +10,16 @@ import (
 
 // Apply applies one command. An error means that this build cannot apply the log.
 func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
+	before := t.Txn.Feed.Last()
+	r, err := t.dispatch(c)
+	t.Journals.Follow(before)
+	if r.Err == nil && !r.Again {
+		t.Journals.Applied(c)
+	}
+	return r, err
+}
+
+func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 	defer t.Routes.EndDequeued()
 	if r := t.Provisioning.RefuseOnIsland(c); r.Err != nil {
 		return r, nil
@@ -86,6 +96,12 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 		return t.Operators.Note(k.NoteAction.Action), nil
 	case *fsmpb.Command_ChangeAlarms:
 		return t.Alarms.Change(k.ChangeAlarms), nil
+	case *fsmpb.Command_Subscribe:
+		return t.Journals.Subscribe(k.Subscribe), nil
+	case *fsmpb.Command_WebhookProgress:
+		return t.Journals.Progress(k.WebhookProgress), nil
+	case *fsmpb.Command_KeyedRequest:
+		return t.Intents.Keyed(k.KeyedRequest), nil
 	case *fsmpb.Command_HashCheck: // only in old logs, and ignored: the proposer's hash may be the wrong one
 		return state.Result{}, nil
 	}

@@ -3,6 +3,7 @@ package machine
 import (
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
@@ -33,6 +34,7 @@ type Layers struct {
 	Operators    *admin.Operators
 	Alarms       *admin.Alarms
 	Provisioning *admin.Provisioning
+	Journals     *journal.Journals
 
 	src callmodel.Source // of the fact being applied; kept here so that a fact allocates none
 }
@@ -51,7 +53,7 @@ func NewLayers(store *state.Store) *Layers {
 	t.Relay = streams.New(txn, streams.Tables{RelayedCalls: w.RelayedCalls, Switches: w.Switches}, t.Calls, t.Devices)
 	t.SignOns = signon.New(txn, w.SignOns, t.Devices)
 	t.Intents, t.Routes, t.Routers = requests.New(txn,
-		requests.Tables{Intents: w.Intents, Routes: w.Routes, Registrations: w.Registrations},
+		requests.Tables{Intents: w.Intents, Routes: w.Routes, Registrations: w.Registrations, KeyedOutcomes: w.KeyedOutcomes},
 		t.Calls, t.Devices, t.Relay, t.Operators)
 	t.Sessions, t.Monitors = sessions.New(txn,
 		sessions.Tables{Sessions: w.Sessions, Monitors: w.Monitors, Expired: w.ExpiredMonitors, Switches: w.Switches},
@@ -62,7 +64,7 @@ func NewLayers(store *state.Store) *Layers {
 	t.Sites, t.Islands = sites.New(txn,
 		sites.Tables{
 			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,
-			OfClients: []interface{ Clear() }{w.Sessions, w.Monitors, w.Intents, w.Registrations, w.Routes},
+			OfClients: []interface{ Clear() }{w.Sessions, w.Monitors, w.Intents, w.Registrations, w.Routes, w.Subscriptions},
 		},
 		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Sessions: t.Sessions, Links: t.Links})
 	t.Provisioning = admin.NewProvisioning(txn,
@@ -71,6 +73,10 @@ func NewLayers(store *state.Store) *Layers {
 			Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes,
 			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,
 		})
+	t.Journals = journal.New(txn, journal.Tables{
+		Subscriptions: w.Subscriptions, Journals: w.Journals, Entries: w.JournalEntries,
+		CallRecords: w.CallRecords, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
+	}, t.Devices)
 
 	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms}
 	return t

@@ -24,13 +24,14 @@ const (
 // Intents changes the requests that have no outcome yet.
 type Intents struct {
 	*state.Txn
-	table    state.Writer[uint64, *fsmpb.Intent]
-	calls    *callmodel.Calls
-	devices  *callmodel.Devices
-	relay    *streams.Relay
-	routes   *Routes
-	effects  effects
-	auditLog AuditLog
+	table      state.Writer[uint64, *fsmpb.Intent]
+	keyedTable state.Writer[uint64, *fsmpb.KeyedOutcome]
+	calls      *callmodel.Calls
+	devices    *callmodel.Devices
+	relay      *streams.Relay
+	routes     *Routes
+	effects    effects
+	auditLog   AuditLog
 }
 
 // Request turns a client's request into an intent, unless it is certain to fail.
@@ -67,7 +68,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	}
 	return state.Result{ID: t.Add(&fsmpb.Intent{
 		Session: a.Session.Id, Attachment: a.Session.Attachment, Ordinal: a.Ordinal, Invoke: a.Invoke, Switch: sw, Request: r,
-		Action: t.audit(a.Session, r),
+		Action: t.audit(a.Session, r), Keyed: a.Keyed,
 	}, a.SentMS)}
 }
 
@@ -80,6 +81,7 @@ func (t *Intents) reject(a state.Requester, r *fsmpb.Request, category, value st
 	if isResponse(r) {
 		return state.Result{}
 	}
+	t.settleKeyed(a.Keyed, fsmpb.OutcomeResult_NOT_DONE, category, value, 0)
 	t.Reply(a, &fsmpb.Reply{Category: category, Value: value, Body: &fsmpb.Reply_Done{Done: &fsmpb.RequestDone{Request: r, Result: fsmpb.OutcomeResult_NOT_DONE}}})
 	return state.Result{}
 }
@@ -264,6 +266,7 @@ func (t *Intents) settle(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, 
 		return
 	}
 	t.Drop(i.Id)
+	t.settleKeyed(i.Keyed, result, category, value, cmp.Or(done.GetConnection().GetCall(), i.Request.GetFirst().GetCall()))
 	if i.Action != 0 {
 		t.auditOutcome(i, result, value)
 	}

@@ -55,6 +55,14 @@ type Data struct {
 	Notes           Table[string, *fsmpb.Note]           // by NoteKey
 	ClientCallIDs   Table[uint64, *fsmpb.ClientCallID]   // by call
 
+	Subscriptions  Table[string, *fsmpb.Subscriptions] // by node
+	Journals       Table[string, *fsmpb.Journal]
+	JournalEntries Table[string, *fsmpb.JournalEntry] // by JournalKey
+	CallRecords    Table[uint64, *fsmpb.CallRecord]   // of the live calls of switches with a journal
+	EndedCalls     Table[string, *fsmpb.EndedCall]    // by JournalKey
+	Webhooks       Table[string, *fsmpb.Webhook]
+	KeyedOutcomes  Table[uint64, *fsmpb.KeyedOutcome]
+
 	// Derived from the tables as they change.
 	Aliases         Tree[string, string]   // DeviceKey of an alias → device ID
 	spellings       Tree[string, string]   // DeviceKey of a spelling, and device → device ID
@@ -77,6 +85,8 @@ type Data struct {
 	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
 	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
+	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
+	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
 	Sited           int                    // number of switches and devices with a site
 	LastProbe       uint64                 // the newest Session.Asked
 	traits          Tree[string, uint64]   // trait and call ID → call ID; views do not read it
@@ -118,6 +128,14 @@ func (s *Data) init() {
 		ClientCallIDs:   newTable((*fsmpb.ClientCallID).GetCall, s.clientCallIDChanged),
 		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
 		Notes:           newTable(func(n *fsmpb.Note) string { return NoteKey(n.Switch, n.Key) }, nil),
+
+		Subscriptions:  newTable((*fsmpb.Subscriptions).GetNode, nil),
+		Journals:       newTable((*fsmpb.Journal).GetSwitch, nil),
+		JournalEntries: newTable(func(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }, nil),
+		CallRecords:    newTable((*fsmpb.CallRecord).GetId, nil),
+		EndedCalls:     newTable(func(c *fsmpb.EndedCall) string { return JournalKey(c.Switch, c.Number) }, s.endedCallChanged),
+		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
+		KeyedOutcomes:  newTable((*fsmpb.KeyedOutcome).GetNumber, s.keyedOutcomeChanged),
 	}
 	for _, x := range s.indexes() {
 		x.clear()
@@ -140,7 +158,8 @@ func (s *Data) tables() [tableCount]stored {
 	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
 		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
 		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors, &s.Notes,
-		&s.ClientCallIDs}
+		&s.ClientCallIDs,
+		&s.Subscriptions, &s.Journals, &s.JournalEntries, &s.CallRecords, &s.EndedCalls, &s.Webhooks, &s.KeyedOutcomes}
 }
 
 // index is derived from the tables.
@@ -152,10 +171,10 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [20]index {
+func (s *Data) indexes() [22]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.keyedByName}
 }
 
 // Plan returns the configuration plan, if there is one.

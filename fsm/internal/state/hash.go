@@ -40,6 +40,13 @@ const (
 	tableExpiredMonitor
 	tableNote
 	tableClientCallID
+	tableSubscriptions
+	tableJournal
+	tableJournalEntry
+	tableCallRecord
+	tableEndedCall
+	tableWebhook
+	tableKeyedOutcome
 	tableCount
 
 	// The kinds that are hashed besides the tables.

@@ -128,6 +128,18 @@ const (
 
 	// LevelAddedMonitorData: private data that only adds events can replace a monitor without any.
 	LevelAddedMonitorData = 12
+
+	// LevelJournal: a switch to which a node subscribes has a journal of call records and webhook queues.
+	LevelJournal = 12
+
+	// LevelVoicemail: the feed reports that a mailbox has answered a call.
+	LevelVoicemail = 12
+
+	// LevelKeyedRequests: a client without a session sends requests under idempotency keys.
+	LevelKeyedRequests = 12
+
+	// LevelApplicationRights: clients have tokens and destinations.
+	LevelApplicationRights = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -7,7 +7,8 @@ type Requester struct {
 	Session *fsmpb.Session // nil if it has ended
 	Ordinal uint64
 	Invoke  uint32
-	SentMS  int64 // when the client sent it, or 0
+	SentMS  int64  // when the client sent it, or 0
+	Keyed   uint64 // the KeyedOutcome that takes the place of a reply, or 0
 }
 
 // RequesterOf returns the requester of a pending monitor or route registration.
@@ -21,7 +22,7 @@ func (t *Txn) RequesterOf(w interface {
 
 // Reply emits a command's reply, unless its session has ended.
 func (t *Txn) Reply(q Requester, r *fsmpb.Reply) {
-	if s := q.Session; s != nil {
+	if s := q.Session; s != nil && q.Keyed == 0 {
 		r.Session, r.Attachment, r.Ordinal, r.Invoke = s.Id, s.Attachment, q.Ordinal, q.Invoke
 		t.Emit(&fsmpb.Record{Switch: s.Switch, Kind: &fsmpb.Record_Reply{Reply: r}})
 	}

@@ -129,6 +129,14 @@ type Writers struct {
 	ClientCallIDs   Writer[uint64, *fsmpb.ClientCallID]
 	ExpiredMonitors Writer[string, *fsmpb.ExpiredMonitor]
 	Notes           Writer[string, *fsmpb.Note]
+
+	Subscriptions  Writer[string, *fsmpb.Subscriptions]
+	Journals       Writer[string, *fsmpb.Journal]
+	JournalEntries Writer[string, *fsmpb.JournalEntry]
+	CallRecords    Writer[uint64, *fsmpb.CallRecord]
+	EndedCalls     Writer[string, *fsmpb.EndedCall]
+	Webhooks       Writer[string, *fsmpb.Webhook]
+	KeyedOutcomes  Writer[uint64, *fsmpb.KeyedOutcome]
 }
 
 // Writers returns the Writers of the store's tables.
@@ -160,6 +168,14 @@ func (st *Store) Writers() Writers {
 		ClientCallIDs:   writerOf(&s.ClientCallIDs),
 		ExpiredMonitors: writerOf(&s.ExpiredMonitors),
 		Notes:           writerOf(&s.Notes),
+
+		Subscriptions:  writerOf(&s.Subscriptions),
+		Journals:       writerOf(&s.Journals),
+		JournalEntries: writerOf(&s.JournalEntries),
+		CallRecords:    writerOf(&s.CallRecords),
+		EndedCalls:     writerOf(&s.EndedCalls),
+		Webhooks:       writerOf(&s.Webhooks),
+		KeyedOutcomes:  writerOf(&s.KeyedOutcomes),
 	}
 }
 

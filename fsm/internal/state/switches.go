@@ -58,10 +58,10 @@ func (s *Data) Emulates(sw string) bool {
 	return s.Level >= LevelControl && protocol != "" && protocol != "csta"
 }
 
-// MonitorsAll reports whether a switch's monitor_all setting is in force: its provisioned devices
-// are monitored whether or not a client requests it.
+// MonitorsAll reports whether a switch's provisioned devices are monitored whether or not a client
+// requests it: for its journal, or by its monitor_all setting.
 func (s *Data) MonitorsAll(sw *fsmpb.Switch) bool {
-	return s.Level >= LevelMonitorAll && slices.ContainsFunc(sw.GetSettings(), func(o *fsmpb.Option) bool {
+	return s.HasJournal(sw.GetName()) || s.Level >= LevelMonitorAll && slices.ContainsFunc(sw.GetSettings(), func(o *fsmpb.Option) bool {
 		return o.Name == "monitor_all" && o.Value == "true"
 	})
 }

@@ -15,7 +15,7 @@ const dialplanDevice = "dialplan"
 // maybeAnsweredByDialplan handles a channel that went Up. Pickups and queues answer first, too,
 // so the application counts only if the caller is still alone after meetingWait.
 func (p *picture) maybeAnsweredByDialplan(c *channel, exten string) {
-	if !p.inDialplan(c) {
+	if !p.inDialplan(c) && !p.leftToDialplan(c) {
 		return
 	}
 	device := address(exten)
@@ -31,6 +31,9 @@ func (p *picture) maybeAnsweredByDialplan(c *channel, exten string) {
 }
 
 func (p *picture) answeredByDialplan(c *channel, device string) {
+	if p.leftToDialplan(c) || p.inDialplan(c) && device == dialplanDevice {
+		p.tellVoicemail(c)
+	}
 	if p.inDialplan(c) {
 		c.app = device
 		c.call.reached(device, "")
@@ -42,11 +45,32 @@ func (p *picture) answeredByDialplan(c *channel, device string) {
 // inDialplan reports whether a channel runs the dialplan for a monitored caller who has reached no
 // other party.
 func (p *picture) inDialplan(c *channel) bool {
+	return p.aloneInDialplan(c) && p.wanted(c.call.talking("")[0])
+}
+
+// leftToDialplan reports whether a channel runs the dialplan for any caller after a party was tried in vain.
+func (p *picture) leftToDialplan(c *channel) bool {
+	return !p.asReleased() && p.aloneInDialplan(c) && (len(c.call.left) > 0 || len(c.call.parts) > 1)
+}
+
+// voicemailVariable is set when the VoiceMail application returns. It is the only sign of a mailbox
+// on a channel that was answered earlier.
+const voicemailVariable = "VMSTATUS"
+
+// tellVoicemail reports that a mailbox or an announcement has answered. CSTA clients get no event.
+func (p *picture) tellVoicemail(c *channel) {
+	if via := p.via(c.call, c.device); via != "" && !p.asReleased() {
+		p.tell(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
+			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.call.name, Device: c.device}, Voicemail: true,
+		}}})
+	}
+}
+
+func (p *picture) aloneInDialplan(c *channel) bool {
 	if c.call == nil || c.dialled && !c.caller || c.app != "" || !p.waits(c) || c.hanging || c.call.parked != "" {
 		return false
 	}
-	talking := c.call.talking("")
-	return len(talking) == 1 && p.wanted(talking[0]) && !slices.ContainsFunc(c.call.channels, func(x *channel) bool {
+	return len(c.call.talking("")) == 1 && !slices.ContainsFunc(c.call.channels, func(x *channel) bool {
 		return x.queue != "" || x.dialled && !x.wire() && !x.talks() && !x.hanging && x.desc != "Ringing" || x.ringing && !x.wire()
 	})
 }

@@ -50,6 +50,8 @@ func (p *picture) varSet(m *ami.Message) {
 		if c.visit != nil && value != "" {
 			c.visit.digits = strings.Clone(value)
 		}
+	case voicemailVariable:
+		p.tellVoicemail(c)
 	case transferVariable:
 		c.restricted = value == noTransfer
 	case clientVariable, modeVariable, mutedVariable:

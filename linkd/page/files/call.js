@@ -30,10 +30,11 @@ function summary(c) {
 }
 
 function endedSummary(c) {
-  const answered = c.answeredMs ? `answered at ${time(c.answeredMs)}${c.agent ? " by agent " + c.agent : ""}` : "not answered";
+  const answered = c.answeredMs ? `answered at ${time(c.answeredMs)}${c.agent ? " by agent " + c.agent : c.answeredBy ? " by " + c.answeredBy : ""}` : "not answered";
   return [
     `From ${c.calling || "unknown"} to ${c.called || "unknown"}`, c.queue && `queue ${c.queue}`, answered, `ended at ${time(c.endedMs, true)}`,
-    c.beganMs && `duration ${clock(number(c.endedMs) - number(c.beganMs))}`,
+    c.beganMs && `duration ${clock(number(c.endedMs) - number(c.beganMs))}`, c.direction, c.outcome && `outcome ${c.outcome.replace("_", " ")}`,
+    c.gap && "events may be missing",
   ].filter(Boolean).join(", ") + (c.how ? `: ${c.how}.` : ".");
 }
 

@@ -50,8 +50,9 @@ export async function ended(what, state, before = "") {
   const shown = (said.calls ?? []).filter(c => !state || !!c.answeredMs == (state == "answered"));
   return [
     await stale(), controls("ended", what, "DN or number", state, {answered: "Answered", unanswered: "Not answered"}),
-    table(["Call", "Ended", "Calling", "Called", "Queue", "Agent", "Answered after", "Duration", "Outcome"], shown.map(c => [
-      callLink(c.id), time(c.endedMs, true), c.calling, c.called, c.queue, c.agent, span(c.beganMs, c.answeredMs), span(c.beganMs, c.endedMs), c.how,
+    table(["Call", "Ended", "Direction", "Calling", "Called", "Queue", "Agent", "Waited", "Talked", "Duration", "Outcome", "Detail"], shown.map(c => [
+      callLink(c.id), time(c.endedMs, true), c.direction, c.calling, c.called, c.queue, c.agent, c.waitMs && clock(number(c.waitMs)),
+      c.talkMs && clock(number(c.talkMs)), span(c.beganMs, c.endedMs), (c.outcome ?? "").replace("_", " ") + (c.gap ? " (gap)" : ""), c.how,
     ]), what || state ? "No ended call on this page matches." : "No ended calls."),
     why(said.emptyBecause),
     el("p", {class: "more"}, said.sinceMs && `History is available since ${time(said.sinceMs, true)}. `, "External numbers are masked. ",

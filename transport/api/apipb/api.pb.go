@@ -7020,9 +7020,19 @@ type EndedCall struct {
 	Devices       []string               `protobuf:"bytes,8,rep,name=devices,proto3" json:"devices,omitempty"`
 	How           string                 `protobuf:"bytes,9,opt,name=how,proto3" json:"how,omitempty"`
 	Into          uint64                 `protobuf:"varint,10,opt,name=into,proto3" json:"into,omitempty"`                               // how: it ended, for people; into: the call that it became
-	AnsweredMs    int64                  `protobuf:"varint,21,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"` // of its first Established event; 0: none since since_ms
-	Queue         string                 `protobuf:"bytes,22,opt,name=queue,proto3" json:"queue,omitempty"`                              // the last ACD queue that it passed before an agent answered
+	AnsweredMs    int64                  `protobuf:"varint,21,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"` // when a person first answered; 0: none since since_ms
+	Queue         string                 `protobuf:"bytes,22,opt,name=queue,proto3" json:"queue,omitempty"`                              // the last ACD queue in which it waited
 	Agent         string                 `protobuf:"bytes,23,opt,name=agent,proto3" json:"agent,omitempty"`                              // the first agent who answered
+	Direction     string                 `protobuf:"bytes,24,opt,name=direction,proto3" json:"direction,omitempty"`                      // inbound, outbound or internal
+	Outcome       string                 `protobuf:"bytes,25,opt,name=outcome,proto3" json:"outcome,omitempty"`                          // answered, abandoned, busy, no_answer, voicemail, transferred, failed or unknown
+	AnsweredBy    string                 `protobuf:"bytes,26,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
+	HungUpBy      string                 `protobuf:"bytes,27,opt,name=hung_up_by,json=hungUpBy,proto3" json:"hung_up_by,omitempty"`
+	CallingName   string                 `protobuf:"bytes,28,opt,name=calling_name,json=callingName,proto3" json:"calling_name,omitempty"`
+	Cause         string                 `protobuf:"bytes,29,opt,name=cause,proto3" json:"cause,omitempty"`
+	WaitMs        int64                  `protobuf:"varint,30,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	TalkMs        int64                  `protobuf:"varint,31,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	HoldMs        int64                  `protobuf:"varint,32,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"` // talk includes hold
+	Gap           bool                   `protobuf:"varint,33,opt,name=gap,proto3" json:"gap,omitempty"`                     // events of it may be missing
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7146,6 +7156,76 @@ func (x *EndedCall) GetAgent() string {
 		return x.Agent
 	}
 	return ""
+}
+
+func (x *EndedCall) GetDirection() string {
+	if x != nil {
+		return x.Direction
+	}
+	return ""
+}
+
+func (x *EndedCall) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *EndedCall) GetAnsweredBy() string {
+	if x != nil {
+		return x.AnsweredBy
+	}
+	return ""
+}
+
+func (x *EndedCall) GetHungUpBy() string {
+	if x != nil {
+		return x.HungUpBy
+	}
+	return ""
+}
+
+func (x *EndedCall) GetCallingName() string {
+	if x != nil {
+		return x.CallingName
+	}
+	return ""
+}
+
+func (x *EndedCall) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *EndedCall) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *EndedCall) GetTalkMs() int64 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
+func (x *EndedCall) GetHoldMs() int64 {
+	if x != nil {
+		return x.HoldMs
+	}
+	return 0
+}
+
+func (x *EndedCall) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
 }
 
 // LogLevel shows or changes what nodes log, until that time is over or they end.
@@ -8060,7 +8140,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05older\x18\x10 \x01(\tR\x05older\x12\x12\n" +
 	"\x04more\x18\x11 \x01(\bR\x04more\x12$\n" +
 	"\x0ecursor_too_old\x18\x12 \x01(\bR\fcursorTooOld\x12#\n" +
-	"\rempty_because\x18\x13 \x01(\tR\femptyBecause\"\xd9\x02\n" +
+	"\rempty_because\x18\x13 \x01(\tR\femptyBecause\"\xe6\x04\n" +
 	"\tEndedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -8076,7 +8156,19 @@ const file_api_proto_rawDesc = "" +
 	"\vanswered_ms\x18\x15 \x01(\x03R\n" +
 	"answeredMs\x12\x14\n" +
 	"\x05queue\x18\x16 \x01(\tR\x05queue\x12\x14\n" +
-	"\x05agent\x18\x17 \x01(\tR\x05agent\"h\n" +
+	"\x05agent\x18\x17 \x01(\tR\x05agent\x12\x1c\n" +
+	"\tdirection\x18\x18 \x01(\tR\tdirection\x12\x18\n" +
+	"\aoutcome\x18\x19 \x01(\tR\aoutcome\x12\x1f\n" +
+	"\vanswered_by\x18\x1a \x01(\tR\n" +
+	"answeredBy\x12\x1c\n" +
+	"\n" +
+	"hung_up_by\x18\x1b \x01(\tR\bhungUpBy\x12!\n" +
+	"\fcalling_name\x18\x1c \x01(\tR\vcallingName\x12\x14\n" +
+	"\x05cause\x18\x1d \x01(\tR\x05cause\x12\x17\n" +
+	"\await_ms\x18\x1e \x01(\x03R\x06waitMs\x12\x17\n" +
+	"\atalk_ms\x18\x1f \x01(\x03R\x06talkMs\x12\x17\n" +
+	"\ahold_ms\x18  \x01(\x03R\x06holdMs\x12\x10\n" +
+	"\x03gap\x18! \x01(\bR\x03gap\"h\n" +
 	"\x0fLogLevelRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\tR\x05level\x12\x15\n" +

@@ -1,0 +1,89 @@
+package journal
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// A journal keeps keptEvents for streams to resume from, and older ones while a webhook needs them,
+// up to its backlog. Each limit also bounds the bytes, at bytesPerItem on average.
+const (
+	keptEvents   = 50_000
+	keptCalls    = 50_000
+	bytesPerItem = 512
+)
+
+// trimBatch bounds the entries that one new entry displaces.
+const trimBatch = 16
+
+func exceeds(s *fsmpb.Span, items uint64) bool {
+	return s.Last-s.Floor > items || s.Bytes > items*bytesPerItem
+}
+
+// append adds an event to a switch's journal.
+func (t *Journals) append(sw string, e *fsmpb.JournalEvent) {
+	e.TimeMs = t.TimeMS
+	j, encoded := t.Journals.At(sw), state.AppendEncoded(nil, e)
+	s := &fsmpb.Span{Floor: j.Events.Floor, Last: j.Events.Last + 1, Bytes: j.Events.Bytes + uint64(len(encoded))}
+	t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: j.Switch, Number: s.Last, Epoch: j.Epoch, Event: encoded})
+	for n := 0; n < trimBatch && exceeds(s, keptEvents) && !t.oldestNeeded(sw, s); n++ {
+		s.Floor++
+		key := state.JournalKey(sw, s.Floor)
+		s.Bytes -= uint64(len(t.JournalEntries.At(key).GetEvent()))
+		t.tables.Entries.Delete(key)
+	}
+	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: s, Ended: j.Ended, Down: j.Down})
+}
+
+// oldestNeeded reports whether a journal's oldest event is within the backlog of a webhook that has
+// not delivered it.
+func (t *Journals) oldestNeeded(sw string, s *fsmpb.Span) bool {
+	return state.Any(t.Webhooks.Values(), func(w *fsmpb.Webhook) bool {
+		return w.Switch == sw && Delivered(w) <= s.Floor && !exceeds(s, uint64(w.Backlog))
+	})
+}
+
+// Delivered is the number up to which a webhook has delivered every event.
+func Delivered(w *fsmpb.Webhook) uint64 {
+	if len(w.Pending) > 0 {
+		return w.Pending[0] - 1
+	}
+	return w.Position
+}
+
+// keep stores the record of an ended call.
+func (t *Journals) keep(c *fsmpb.CallRecord) {
+	j, encoded := t.Journals.At(c.Switch), state.AppendEncoded(nil, c)
+	s := &fsmpb.Span{Floor: j.Ended.Floor, Last: j.Ended.Last + 1, Bytes: j.Ended.Bytes + uint64(len(encoded))}
+	t.tables.EndedCalls.Put(&fsmpb.EndedCall{Switch: j.Switch, Number: s.Last, Call: c.Id, Record: encoded})
+	for exceeds(s, keptCalls) {
+		s.Floor++
+		key := state.JournalKey(j.Switch, s.Floor)
+		s.Bytes -= uint64(len(t.EndedCalls.At(key).GetRecord()))
+		t.tables.EndedCalls.Delete(key)
+	}
+	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: s, Down: j.Down})
+}
+
+// Ended returns the record of an ended call, or nil if it is not kept.
+func Ended(s *state.Data, sw string, id uint64) *fsmpb.CallRecord {
+	if c := s.EndedCall(sw, id); c != nil {
+		return RecordOf(c)
+	}
+	return nil
+}
+
+// RecordOf decodes an ended call.
+func RecordOf(c *fsmpb.EndedCall) *fsmpb.CallRecord {
+	r := new(fsmpb.CallRecord)
+	_ = proto.Unmarshal(c.Record, r) // keep encoded it
+	return r
+}
+
+// EventOf decodes an entry.
+func EventOf(x *fsmpb.JournalEntry) *fsmpb.JournalEvent {
+	e := new(fsmpb.JournalEvent)
+	_ = proto.Unmarshal(x.Event, e) // append encoded it
+	return e
+}

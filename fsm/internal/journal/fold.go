@@ -1,0 +1,142 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// store keeps the records that a fold changes: the journal's table, or a Replay's map.
+type store interface {
+	// get returns the record of a call that has not ended, or nil.
+	get(id uint64) *fsmpb.CallRecord
+	put(record)
+	// publish stores a record that an event has changed.
+	publish(r record, event fsmpb.JournalEvent_Type, device string)
+	// at lists a switch's live calls, or those of one of its devices.
+	at(sw, device string) []*fsmpb.CallRecord
+}
+
+// fold applies a feed record to the records of its calls.
+func fold(s *state.Data, calls store, x *fsmpb.Record) {
+	open := func(id uint64) record {
+		c := calls.get(id)
+		if c == nil {
+			c = &fsmpb.CallRecord{Id: id, Switch: x.Switch, BeganMs: x.TimeMs, ChangedMs: x.TimeMs, Outcome: fsmpb.CallRecord_ABANDONED}
+		}
+		return edit(s, c, x.TimeMs)
+	}
+	switch k := x.Kind.(type) {
+	case *fsmpb.Record_Call:
+		switch ch := k.Call; {
+		case ch.ResultCall != 0:
+			foldMerger(calls, ch, open)
+		case len(ch.Heard) > 0 || calls.get(ch.Call) != nil:
+			r := open(ch.Call)
+			if event, ok := r.apply(ch); ok {
+				calls.publish(r, event, ch.Device)
+			} else {
+				calls.put(r)
+			}
+		}
+	case *fsmpb.Record_Voicemail:
+		if calls.get(k.Voicemail.Call) != nil {
+			r := open(k.Voicemail.Call)
+			r.voicemail()
+			calls.put(r)
+		}
+	case *fsmpb.Record_Unsynced:
+		r := open(k.Unsynced.Call)
+		r.Gap = true
+		calls.put(r)
+	case *fsmpb.Record_Status:
+		if k.Status.Status == state.StatusMessagesLost {
+			for _, c := range calls.at(x.Switch, k.Status.Device) {
+				r := edit(s, c, c.ChangedMs)
+				r.Gap = true
+				calls.put(r)
+			}
+		}
+	}
+}
+
+// foldMerger applies a transfer or conference to its result, and points the other calls to it.
+func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
+	result, isNew := open(ch.ResultCall), calls.get(ch.ResultCall) == nil
+	for _, id := range slices.Compact([]uint64{ch.Call, ch.SecondaryCall}) {
+		if id == ch.ResultCall || calls.get(id) == nil {
+			continue
+		}
+		old := open(id)
+		consultation := result.Calling == ch.Device && result.BeganMs >= old.BeganMs && result.Id > old.Id
+		if isNew || consultation {
+			result.inherit(old.CallRecord, ch.Device)
+		}
+		if isNew && result.AnsweredBy == "" && old.AnsweredBy != "" {
+			result.AnsweredBy, result.AnsweredMs, result.Agent, result.Outcome = old.AnsweredBy, result.ChangedMs, old.Agent, fsmpb.CallRecord_ANSWERED
+		}
+		isNew = false
+		old.Into = ch.ResultCall
+		if ch.Type == fsmpb.EventType_TRANSFERRED || old.AnsweredBy == "" {
+			old.Outcome = fsmpb.CallRecord_TRANSFERRED
+		}
+		calls.put(old)
+	}
+	event, _ := result.apply(ch)
+	calls.publish(result, event, ch.Device)
+}
+
+// Replay builds call records from a feed, for switches without a journal.
+type Replay struct {
+	s     *state.Data
+	calls map[uint64]*fsmpb.CallRecord // never ranged over
+	open  []uint64                     // calls that may have parties, in order of their first records
+}
+
+// NewReplay returns a Replay that looks devices up in s.
+func NewReplay(s *state.Data) *Replay {
+	return &Replay{s: s, calls: make(map[uint64]*fsmpb.CallRecord)}
+}
+
+// Add applies the next record of the feed.
+func (p *Replay) Add(x *fsmpb.Record) { fold(p.s, p, x) }
+
+// Ended returns the record of a call that has ended, or nil.
+func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {
+	c := p.calls[id]
+	if c == nil {
+		return nil
+	}
+	if kept := Ended(p.s, c.Switch, id); kept != nil {
+		return kept
+	}
+	r := edit(p.s, c, c.ChangedMs)
+	r.end()
+	return r.CallRecord
+}
+
+func (p *Replay) get(id uint64) *fsmpb.CallRecord { return p.calls[id] }
+
+func (p *Replay) put(r record) {
+	if p.calls[r.Id] == nil {
+		p.open = append(p.open, r.Id)
+	}
+	p.calls[r.Id] = r.CallRecord
+}
+
+func (p *Replay) publish(r record, _ fsmpb.JournalEvent_Type, _ string) { p.put(r) }
+
+func (p *Replay) at(sw, device string) (list []*fsmpb.CallRecord) {
+	has := func(c *fsmpb.CallRecord, device string) bool {
+		return slices.ContainsFunc(c.Parties, func(x *fsmpb.CallParty) bool { return x.Left == 0 && x.Device == cmp.Or(device, x.Device) })
+	}
+	p.open = slices.DeleteFunc(p.open, func(id uint64) bool { return p.calls[id].Into != 0 || !has(p.calls[id], "") })
+	for _, id := range p.open {
+		if c := p.calls[id]; c.Switch == sw && has(c, device) {
+			list = append(list, c)
+		}
+	}
+	return list
+}

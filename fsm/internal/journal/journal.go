@@ -1,0 +1,240 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// Tables are the tables that this package changes.
+type Tables struct {
+	Subscriptions state.Writer[string, *fsmpb.Subscriptions]
+	Journals      state.Writer[string, *fsmpb.Journal]
+	Entries       state.Writer[string, *fsmpb.JournalEntry]
+	CallRecords   state.Writer[uint64, *fsmpb.CallRecord]
+	EndedCalls    state.Writer[string, *fsmpb.EndedCall]
+	Webhooks      state.Writer[string, *fsmpb.Webhook]
+}
+
+// Journals keeps the journals of the switches to which nodes subscribe.
+type Journals struct {
+	*state.Txn
+	tables  Tables
+	devices *callmodel.Devices
+	touched []uint64 // the calls that the present command has changed
+}
+
+// New returns the journal layer.
+func New(txn *state.Txn, w Tables, devices *callmodel.Devices) *Journals {
+	return &Journals{Txn: txn, tables: w, devices: devices}
+}
+
+// gapDelay is how long a gap's event waits, so that one covers the reports of many devices and
+// follows the resync.
+const gapDelay = state.Second
+
+// Follow applies the feed's records after a position, which are those of one command.
+func (t *Journals) Follow(before state.Position) {
+	if t.Journals.Len() == 0 {
+		return
+	}
+	_ = t.Feed.After(before, func(x *fsmpb.Record) bool { // fails only after a reset, which restart handles
+		if t.HasJournal(x.Switch) {
+			t.add(x)
+		}
+		return true
+	})
+	t.endTouched()
+}
+
+// Applied handles the effects of a command that the feed does not show.
+func (t *Journals) Applied(c *fsmpb.Command) {
+	if t.Journals.Len() == 0 {
+		return
+	}
+	switch k := c.Kind.(type) {
+	case *fsmpb.Command_Fact:
+		if sw := t.Links.At(k.Fact.Link).GetSwitch(); k.Fact.GetLost() != nil && t.HasJournal(sw) {
+			t.noteGap(sw)
+		}
+	case *fsmpb.Command_Expire:
+		if node := k.Expire.Key; k.Expire.Kind == fsmpb.DeadlineKind_ISLAND && !t.IslandArriving(node) {
+			for sw := range t.AloneOn(node) {
+				t.resync(sw.Name)
+			}
+		}
+	case *fsmpb.Command_BeginIsland:
+		t.restart()
+	case *fsmpb.Command_Recover:
+		t.restart()
+		t.dropStale()
+	case *fsmpb.Command_DeleteNode, *fsmpb.Command_DeleteSwitch, *fsmpb.Command_TakeStep:
+		t.dropStale()
+	}
+}
+
+func (t *Journals) add(x *fsmpb.Record) {
+	fold(t.Data, t, x)
+	switch k := x.Kind.(type) {
+	case *fsmpb.Record_Agent:
+		t.append(x.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: k.Agent.Device, Agent: callmodel.AgentAfter(k.Agent)})
+	case *fsmpb.Record_Status:
+		if k.Status.Status == state.StatusMessagesLost {
+			t.noteGap(x.Switch)
+		}
+	case *fsmpb.Record_Link:
+		if j := t.Journals.At(x.Switch); j.Down == k.Link.Up {
+			t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Down = !k.Link.Up })
+			event := fsmpb.JournalEvent_SWITCH_DOWN
+			if k.Link.Up {
+				event = fsmpb.JournalEvent_SWITCH_UP
+			}
+			t.append(x.Switch, &fsmpb.JournalEvent{Type: event})
+		}
+	}
+}
+
+func (t *Journals) get(id uint64) *fsmpb.CallRecord { return t.CallRecords.At(id) }
+
+func (t *Journals) at(sw, device string) (list []*fsmpb.CallRecord) {
+	if device == "" {
+		return state.OfSwitch(t.CallRecords.Values(), sw)
+	}
+	d, _ := t.DeviceByID(sw, device)
+	for _, id := range d.GetCalls() {
+		if c := t.get(id); c != nil {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// put stores a record. A call starts once its destination is known, so that dial tone alone starts none.
+func (t *Journals) put(r record) {
+	if r.Sequence == 0 && r.Called != "" {
+		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
+	}
+	t.tables.CallRecords.Put(r.CallRecord)
+	t.touched = append(t.touched, r.Id)
+}
+
+func (t *Journals) publish(r record, event fsmpb.JournalEvent_Type, device string) {
+	t.put(t.emit(r, event, device))
+}
+
+// emit appends an event of a call, after its start.
+func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) record {
+	if r.Sequence == 0 && event != fsmpb.JournalEvent_STARTED {
+		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
+	}
+	if r.Sequence++; r.Sequence == 1 {
+		r.FirstEvent = t.Journals.At(r.Switch).Events.Last + 1
+	}
+	if c, ok := t.Calls.Get(r.Id); ok {
+		if data := callmodel.AttachedData(c); (data != nil || r.Data != nil) && !proto.Equal(data, r.Data) {
+			r.Data, r.DataSequence = data, r.Sequence
+		}
+	}
+	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord})
+	return r
+}
+
+// endTouched ends the records of the calls that the command has ended.
+func (t *Journals) endTouched() {
+	for _, id := range t.touched {
+		if c := t.get(id); c != nil && t.Calls.At(id) == nil {
+			t.end(edit(t.Data, c, t.TimeMS))
+		}
+	}
+	t.touched = t.touched[:0]
+}
+
+func (t *Journals) end(r record) {
+	t.tables.CallRecords.Delete(r.Id)
+	if len(r.Parties) == 0 {
+		return // a call that only record 37205 has named
+	}
+	if r.Sequence == 0 {
+		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
+	}
+	r.end()
+	t.keep(t.emit(r, fsmpb.JournalEvent_ENDED, "").CallRecord)
+}
+
+func (t *Journals) noteGap(sw string) {
+	if !t.HasDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw) {
+		t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapDelay)
+	}
+}
+
+// ReportGap appends the event of a gap.
+func (t *Journals) ReportGap(sw string) {
+	if t.HasJournal(sw) {
+		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_GAP})
+	}
+}
+
+// restart begins a new epoch of each journal, because another history may have used the same numbers.
+func (t *Journals) restart() {
+	for _, j := range slices.Collect(t.Journals.Values()) {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Epoch = t.Index })
+		t.resync(j.Switch)
+	}
+}
+
+// resync follows a change of a switch's calls that the feed does not show.
+func (t *Journals) resync(sw string) {
+	if t.HasJournal(sw) {
+		t.adoptCalls(sw)
+		t.ReportGap(sw)
+	}
+}
+
+// adoptCalls ends the records of a switch that have no call, and starts those that are missing.
+func (t *Journals) adoptCalls(sw string) {
+	for _, c := range t.at(sw, "") {
+		if t.Calls.At(c.Id) == nil {
+			r := edit(t.Data, c, t.TimeMS)
+			r.lost()
+			t.end(r)
+		}
+	}
+	for _, c := range state.OfSwitch(t.Calls.Values(), sw) {
+		if len(c.Connections) == 0 || len(c.Deferred) > 0 {
+			continue // its records follow
+		}
+		known := t.get(c.Id)
+		if known == nil {
+			known = &fsmpb.CallRecord{Id: c.Id, Switch: sw, BeganMs: c.BeganMs, ChangedMs: t.TimeMS, Outcome: fsmpb.CallRecord_ABANDONED}
+		}
+		r := edit(t.Data, known, t.TimeMS)
+		r.adopt(c)
+		if r.Sequence == 0 {
+			t.publish(r, fsmpb.JournalEvent_STARTED, "")
+		} else {
+			t.publish(r, fsmpb.JournalEvent_UPDATED, "")
+		}
+	}
+	t.touched = t.touched[:0]
+}
+
+// adopt takes a call's present state in place of the changes that led to it.
+func (r record) adopt(c *fsmpb.Call) {
+	ch := &fsmpb.CallChange{Calling: callmodel.CallingOf(c), Called: c.Called, Withheld: c.WithheldParties, Data: c.Data}
+	for _, x := range c.Connections {
+		ch.Heard = append(ch.Heard, &fsmpb.Hearer{Device: x.Device, State: x.State})
+	}
+	r.setParties(ch)
+	r.identify(ch)
+	r.Gap = true
+	r.merged(false)
+	for _, x := range c.Connections {
+		talks := x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD
+		if c.Answered && talks && !state.IsParty(c.Calling, x.Device) {
+			r.answer(x.Device)
+		}
+	}
+}

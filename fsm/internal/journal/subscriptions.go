@@ -1,0 +1,158 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// Each node states what its listeners and webhooks need. A journal or a webhook's queue exists while
+// any member of the cluster needs it, so it outlasts restarts and a rolling change of the nodes' files.
+
+// Limits of a node's subscriptions and of a webhook's progress.
+const (
+	MaxSubscriptions = 4096
+	MaxPending       = 1000
+	maxBacklog       = 4_000_000
+)
+
+// Subscribe replaces a node's subscriptions.
+func (t *Journals) Subscribe(c *fsmpb.Subscriptions) state.Result {
+	switch {
+	case t.Level < state.LevelJournal:
+		return state.Refuse("operation", "serviceNotSupported", "subscribe: it needs feature level %d; upgrade all nodes first", state.LevelJournal)
+	case t.Nodes.At(c.Node) == nil:
+		return state.Refuse("operation", "objectNotKnown", "subscribe: node %.40q is no member", c.Node)
+	case len(c.Items) > MaxSubscriptions:
+		return state.Refuse("operation", "valueOutOfRange", "subscribe: node %s has more than %d subscriptions", c.Node, MaxSubscriptions)
+	}
+	for _, x := range c.Items {
+		valid := (x.Device == "" || state.ValidName(x.Device)) && (x.Webhook == "" || state.ValidName(x.Webhook)) && x.Backlog <= maxBacklog
+		if !valid || t.Switches.At(x.Switch) == nil {
+			return state.Refuse("operation", "invalidParameterValue", "subscribe to switch %.40q: it is unknown, or the subscription is invalid", x.Switch)
+		}
+	}
+	t.replace(proto.CloneOf(c))
+	t.match()
+	for _, x := range c.Items { // the newest file decides a queue's size
+		if w := t.Webhooks.At(x.Webhook); w.GetSwitch() == x.Switch && w.Backlog != x.Backlog {
+			t.tables.Webhooks.Edit(w, func(w *fsmpb.Webhook) { w.Backlog = x.Backlog })
+		}
+	}
+	return state.Result{}
+}
+
+// replace stores a node's subscriptions, and monitors their devices in place of the earlier ones'.
+func (t *Journals) replace(c *fsmpb.Subscriptions) {
+	was, now := deviceKeys(t.Subscriptions.At(c.Node)), deviceKeys(c)
+	for _, x := range c.Items {
+		if key := state.DeviceKey(x.Switch, x.Device); now[key] && !was[key] {
+			t.devices.Watch(x.Switch, x.Device, fsmpb.DeviceKind_STATION)
+			was[key] = true
+		}
+	}
+	for _, x := range t.Subscriptions.At(c.Node).GetItems() {
+		if key := state.DeviceKey(x.Switch, x.Device); was[key] && !now[key] {
+			t.devices.Unwatch(x.Switch, x.Device)
+			was[key] = false
+		}
+	}
+	if len(c.Items) == 0 {
+		t.tables.Subscriptions.Delete(c.Node)
+	} else {
+		t.tables.Subscriptions.Put(c)
+	}
+}
+
+// deviceKeys is the set of the devices that subscriptions name. It is never ranged over.
+func deviceKeys(c *fsmpb.Subscriptions) map[string]bool {
+	keys := make(map[string]bool)
+	for _, x := range c.GetItems() {
+		if x.Device != "" {
+			keys[state.DeviceKey(x.Switch, x.Device)] = true
+		}
+	}
+	return keys
+}
+
+// dropStale removes the subscriptions of deleted nodes, and those to deleted switches.
+func (t *Journals) dropStale() {
+	before, changed := t.Feed.Last(), false
+	for _, c := range slices.Collect(t.Subscriptions.Values()) {
+		kept := slices.DeleteFunc(slices.Clone(c.Items), func(x *fsmpb.Subscription) bool {
+			return t.Nodes.At(c.Node) == nil || t.Switches.At(x.Switch) == nil
+		})
+		if len(kept) < len(c.Items) {
+			t.replace(&fsmpb.Subscriptions{Node: c.Node, Items: kept})
+			changed = true
+		}
+	}
+	if changed {
+		t.match()
+		t.Follow(before) // calls end with their last monitor
+	}
+}
+
+// match creates and deletes journals and queues according to the subscriptions.
+func (t *Journals) match() {
+	var all []*fsmpb.Subscription
+	for c := range t.Subscriptions.Values() {
+		all = append(all, c.Items...)
+	}
+	for _, w := range slices.Collect(t.Webhooks.Values()) {
+		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Webhook == w.Name && x.Switch == w.Switch }) {
+			t.tables.Webhooks.Delete(w.Name)
+		}
+	}
+	for _, j := range slices.Collect(t.Journals.Values()) {
+		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Switch == j.Switch }) {
+			t.close(j)
+		}
+	}
+	for _, x := range all {
+		if !t.HasJournal(x.Switch) {
+			down := t.Switches.At(x.Switch).Epoch != 0 && !t.LinkUp(x.Switch)
+			t.tables.Journals.Put(&fsmpb.Journal{Switch: x.Switch, Epoch: t.Index, Events: new(fsmpb.Span), Ended: new(fsmpb.Span), Down: down})
+			t.devices.WatchAll(x.Switch)
+			t.adoptCalls(x.Switch)
+		}
+		if x.Webhook != "" && t.Webhooks.At(x.Webhook) == nil {
+			t.tables.Webhooks.Put(&fsmpb.Webhook{Name: x.Webhook, Switch: x.Switch, Backlog: x.Backlog, Position: t.Journals.At(x.Switch).Events.Last})
+		}
+	}
+}
+
+func (t *Journals) close(j *fsmpb.Journal) {
+	for n := j.Events.Floor + 1; n <= j.Events.Last; n++ {
+		t.tables.Entries.Delete(state.JournalKey(j.Switch, n))
+	}
+	for n := j.Ended.Floor + 1; n <= j.Ended.Last; n++ {
+		t.tables.EndedCalls.Delete(state.JournalKey(j.Switch, n))
+	}
+	for _, c := range t.at(j.Switch, "") {
+		t.tables.CallRecords.Delete(c.Id)
+	}
+	t.tables.Journals.Delete(j.Switch)
+	t.ClearDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, j.Switch)
+	if t.Switches.At(j.Switch) != nil {
+		t.devices.ReleaseAllLater(j.Switch)
+	}
+}
+
+// Progress stores what the present leader has delivered to a webhook.
+func (t *Journals) Progress(c *fsmpb.Webhook) state.Result {
+	w, ok := t.Webhooks.Get(c.Name)
+	inOrder := len(c.Pending) == 0 || slices.IsSorted(c.Pending) && c.Pending[0] > 0 && c.Pending[len(c.Pending)-1] <= c.Position
+	switch {
+	case !ok || w.Switch != c.Switch:
+		return state.Refuse("operation", "objectNotKnown", "progress of webhook %.40q: it has no queue", c.Name)
+	case c.Term != t.Term:
+		return state.Refuse(state.FactStale, "term", "progress of webhook %s: term %d is over", c.Name, c.Term)
+	case len(c.Pending) > MaxPending || !inOrder || c.Position > t.Journals.At(w.Switch).Events.Last:
+		return state.Refuse("operation", "valueOutOfRange", "progress of webhook %s: invalid position", c.Name)
+	}
+	t.tables.Webhooks.Edit(w, func(w *fsmpb.Webhook) { w.Position, w.Pending = c.Position, slices.Clone(c.Pending) })
+	return state.Result{}
+}

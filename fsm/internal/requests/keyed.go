@@ -1,0 +1,98 @@
+package requests
+
+import (
+	"bytes"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A keyed request has no session. Its outcome is stored under its client's idempotency key, so any
+// node can report it, and a retry finds it.
+
+// Outcomes are kept for maxKeyLife, or for minKeyLife while there are maxKeys of them.
+const (
+	minKeyLife     = 10 * state.Minute
+	maxKeyLife     = 24 * state.Hour
+	maxKeys        = 100_000
+	maxFingerprint = 32 // bytes
+)
+
+// Keyed runs a request unless its key has been used. Result.ID is the number of its KeyedOutcome.
+func (t *Intents) Keyed(c *fsmpb.KeyedRequest) state.Result {
+	supported := c.GetSetCallData() != nil || c.GetRequest() != nil && c.GetRequest().Relay == nil && !c.GetRequest().Audited
+	switch {
+	case t.Level < state.LevelKeyedRequests || !supported:
+		return state.Refuse("operation", "serviceNotSupported", "keyed request: it is not supported")
+	case !state.ValidName(c.Client) || !state.ValidName(c.Key) || len(c.Fingerprint) > maxFingerprint:
+		return state.Refuse("operation", "invalidParameterValue", "keyed request: invalid client, key or fingerprint")
+	}
+	t.forgetKeys()
+	o := &fsmpb.KeyedOutcome{Client: c.Client, Key: c.Key, Fingerprint: c.Fingerprint, AskedMs: c.AskedMs}
+	switch old := t.KeyedOutcome(c.Client, c.Key); {
+	case old == nil && t.KeyedOutcomes.Len() >= maxKeys:
+		return state.Refuse("subscribedResourceAvailability", "outstandingReqLimitExceeded", "keyed request: %d requests arrived within 10 minutes", maxKeys)
+	case old == nil:
+	case !Retryable(old) || c.AskedMs <= old.AskedMs || !bytes.Equal(c.Fingerprint, old.Fingerprint):
+		return state.Result{ID: old.Number}
+	default:
+		t.keyedTable.Delete(old.Number)
+	}
+	t.Counters.Keyed++
+	o.Number = t.Counters.Keyed
+	t.keyedTable.Put(o)
+	t.runKeyed(c, o.Number)
+	return state.Result{ID: o.Number}
+}
+
+func (t *Intents) runKeyed(c *fsmpb.KeyedRequest, number uint64) {
+	a := state.Requester{Session: &fsmpb.Session{Switch: c.Switch}, SentMS: c.AskedMs, Keyed: number}
+	switch {
+	case c.AskedMs+t.Settings.IntentMs <= t.TimeMS:
+		t.reject(a, nil, "performanceManagement", "generic")
+	case c.GetSetCallData() != nil:
+		if call := t.SetCallData(a, c.GetSetCallData()).ID; call != 0 {
+			t.settleKeyed(number, fsmpb.OutcomeResult_DONE, "", "", call)
+		}
+	default:
+		if intent := t.Request(a, c.GetRequest()).ID; intent != 0 {
+			t.keyedTable.Edit(t.KeyedOutcomes.At(number), func(o *fsmpb.KeyedOutcome) { o.Intent = intent })
+		} else { // unless it has been rejected for another reason
+			t.reject(a, nil, "operation", "serviceNotSupported")
+		}
+	}
+}
+
+// Retryable reports whether a request certainly did nothing, for a reason that may pass. A later
+// attempt under its key runs.
+func Retryable(o *fsmpb.KeyedOutcome) bool {
+	switch o.GetCategory() {
+	case "systemResourceAvailibility", "subscribedResourceAvailability", "performanceManagement":
+		return o.Result == fsmpb.OutcomeResult_NOT_DONE
+	}
+	return false
+}
+
+// settleKeyed stores the first outcome of a keyed request. Number 0 stands for any other request.
+func (t *Intents) settleKeyed(number uint64, result fsmpb.OutcomeResult, category, value string, call uint64) {
+	if o, ok := t.KeyedOutcomes.Get(number); ok && o.Result == fsmpb.OutcomeResult_OUTCOME_PENDING {
+		t.keyedTable.Edit(o, func(o *fsmpb.KeyedOutcome) {
+			o.Intent, o.Result, o.Category, o.Value, o.Call = 0, result, category, value, t.calls.Successor(call)
+		})
+	}
+}
+
+// forgetKeys drops a batch of the oldest outcomes.
+func (t *Intents) forgetKeys() {
+	for range state.BatchLimit {
+		life := int64(maxKeyLife)
+		if t.KeyedOutcomes.Len() >= maxKeys {
+			life = minKeyLife
+		}
+		o, ok := t.KeyedOutcomes.First()
+		if !ok || t.TimeMS < o.AskedMs+life {
+			return
+		}
+		t.keyedTable.Delete(o.Number)
+	}
+}

@@ -1,0 +1,86 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/journal"
+	"github.com/holdline/holdline/fsm/internal/requests"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// Limits of a node's subscriptions, and of the undelivered events below a webhook's position.
+const (
+	MaxSubscriptions = journal.MaxSubscriptions
+	MaxPending       = journal.MaxPending
+)
+
+// Subscriptions returns what a node has subscribed to, or nil.
+func (s *State) Subscriptions(node string) *fsmpb.Subscriptions {
+	return s.data().Subscriptions.At(node)
+}
+
+// Journal finds a switch's journal.
+func (s *State) Journal(sw string) (*fsmpb.Journal, bool) { return s.data().Journals.Get(sw) }
+
+// JournalAfter yields the entries of a switch's journal that have numbers above n.
+func (s *State) JournalAfter(sw string, n uint64) iter.Seq[*fsmpb.JournalEntry] {
+	return func(yield func(*fsmpb.JournalEntry) bool) {
+		for _, e := range s.data().JournalEntries.From(state.JournalKey(sw, n+1)) {
+			if e.Switch != sw || !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// EventOf decodes a journal entry.
+func EventOf(e *fsmpb.JournalEntry) *fsmpb.JournalEvent { return journal.EventOf(e) }
+
+// CallRecord finds the record of a live or ended call of a switch that has a journal.
+func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
+	c := s.data().CallRecords.At(id)
+	if c.GetSwitch() != sw {
+		c = journal.Ended(s.data(), sw, id)
+	}
+	return c, c != nil
+}
+
+// CallRecords yields the records of the live calls of all switches that have a journal, by ID.
+func (s *State) CallRecords() iter.Seq[*fsmpb.CallRecord] { return s.data().CallRecords.Values() }
+
+// EndedCall decodes the n-th call that has ended in a switch's journal, if it is kept.
+func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
+	c, ok := s.data().EndedCalls.Get(state.JournalKey(sw, n))
+	if !ok {
+		return nil, false
+	}
+	return journal.RecordOf(c), true
+}
+
+// Webhook finds a webhook's queue.
+func (s *State) Webhook(name string) (*fsmpb.Webhook, bool) { return s.data().Webhooks.Get(name) }
+
+// Webhooks yields the webhooks' queues by name.
+func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return s.data().Webhooks.Values() }
+
+// KeyedOutcome finds the outcome of a client's request by its idempotency key.
+func (s *State) KeyedOutcome(client, key string) (*fsmpb.KeyedOutcome, bool) {
+	o := s.data().KeyedOutcome(client, key)
+	return o, o != nil
+}
+
+// Retryable reports whether a keyed request certainly did nothing, so that a later attempt runs.
+func Retryable(o *fsmpb.KeyedOutcome) bool { return requests.Retryable(o) }
+
+// CallHistory builds the records of calls from a feed, by the journal's rules.
+type CallHistory journal.Replay
+
+// NewCallHistory returns an empty CallHistory for the feed of s.
+func NewCallHistory(s *State) *CallHistory { return (*CallHistory)(journal.NewReplay(s.data())) }
+
+// Add applies the next record of the feed.
+func (h *CallHistory) Add(r *Record) { (*journal.Replay)(h).Add(r) }
+
+// Ended returns the record of a call that has ended, or nil.
+func (h *CallHistory) Ended(id uint64) *fsmpb.CallRecord { return (*journal.Replay)(h).Ended(id) }
