@@ -4459,7 +4459,7 @@ type Intent struct {
 	OldLinkClosed bool                   `protobuf:"varint,14,opt,name=old_link_closed,json=oldLinkClosed,proto3" json:"old_link_closed,omitempty"`
 	LastCall      uint64                 `protobuf:"varint,15,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"` // calls with a higher ID began later
 	Shown         bool                   `protobuf:"varint,16,opt,name=shown,proto3" json:"shown,omitempty"`                       // level 4: the switch last said that an agent or a device's feature is as it is asked to be
-	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                // level 4: later calls that other requests made
+	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                // level 4: later calls that other requests made; level 12: its own call, if that shows the effect of something else
 	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                       // level 11: the durable dialogue whose selection it carries
 	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                     // level 11: its entry in the audit log
 	Keyed         uint64                 `protobuf:"varint,30,opt,name=keyed,proto3" json:"keyed,omitempty"`                       // level 12: the KeyedOutcome that gets its outcome, in place of a session

@@ -173,9 +173,14 @@ func (r *Stand) Call(name string, parts ...*fsmpb.Connection) uint64 {
 func (r *Stand) Change(id uint64, f func(*fsmpb.Call)) {
 	r.T.Helper()
 	r.In(func(t *machine.Layers) {
-		c, _ := t.Txn.Calls.Get(id)
-		c = proto.CloneOf(c)
+		was := t.Txn.Calls.At(id)
+		c := proto.CloneOf(was)
 		f(c)
+		for _, x := range c.Connections {
+			if x.SinceMs == 0 && x.State != state.ConnOf(was, x.Device).GetState() {
+				x.SinceMs = t.Txn.TimeMS
+			}
+		}
 		t.Calls.Put(c)
 	})
 }

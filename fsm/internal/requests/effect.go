@@ -6,6 +6,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // An intent that can no longer be sent, or that got no response in time, is settled from the state:
@@ -111,11 +112,24 @@ func (t *Intents) Expire(id uint64) {
 // changedSince reports whether an intent's connection has changed since the request. A connection
 // that stayed connected is no sign of a retrieval.
 func (t effects) changedSince(i *fsmpb.Intent) bool {
-	switch i.Request.GetService() {
+	return !changesState(i.Request) || t.conn(i.Request.GetFirst()).GetSinceMs() >= i.DueMs-t.Settings.IntentMs
+}
+
+// changesState reports whether a request leaves its connection in the call, in another state.
+func changesState(r *fsmpb.Request) bool {
+	switch r.GetService() {
 	case fsmpb.Service_ANSWER_CALL, fsmpb.Service_RETRIEVE_CALL, fsmpb.Service_HOLD_CALL, fsmpb.Service_ALTERNATE_CALL:
-		return t.conn(i.Request.GetFirst()).GetSinceMs() >= i.DueMs-t.Settings.IntentMs
+		return true
 	}
-	return true
+	return false
+}
+
+// discountPresentEffect marks a new intent whose effect is already there. For a change of state,
+// changedSince decides, because an earlier request may still undo it.
+func (t effects) discountPresentEffect(i *fsmpb.Intent) {
+	if call := i.Request.GetFirst().GetCall(); t.Level >= state.LevelOwnEffect && call != 0 && !changesState(i.Request) && t.inState(i) == visible {
+		i.Taken = append(i.Taken, call)
+	}
 }
 
 // unverify asks for snapshots of an intent's devices.
@@ -157,8 +171,18 @@ func (t effects) conn(x *fsmpb.Conn) *fsmpb.Connection {
 	return state.ConnOf(t.Calls.At(x.GetCall()), x.GetDevice())
 }
 
-// of looks for a request's effect in the state.
+// of looks for a request's effect. One that was there before, or that another request has caused,
+// says nothing about this one.
 func (t effects) of(i *fsmpb.Intent) effect {
+	what := t.inState(i)
+	if what == visible && t.Level >= state.LevelOwnEffect && (!t.changedSince(i) || slices.Contains(i.Taken, i.Request.GetFirst().GetCall())) {
+		return unclear
+	}
+	return what
+}
+
+// inState compares the state with the one that a request would leave.
+func (t effects) inState(i *fsmpb.Intent) effect {
 	r := i.Request
 	first, second := t.conn(r.GetFirst()).GetState(), t.conn(r.GetSecond()).GetState()
 	switch r.GetService() {
@@ -297,6 +321,19 @@ func (t *Intents) claimCall(by *fsmpb.Intent, call uint64) {
 			if callingDevice(i.Request) == device && beganAfter(call, i) {
 				t.table.Edit(i, func(i *fsmpb.Intent) { i.Taken = append(i.Taken, call) })
 			}
+		}
+	}
+}
+
+// claimEffect prevents the effect of one request from counting for an equal one.
+func (t *Intents) claimEffect(by *fsmpb.Intent) {
+	r := by.Request
+	if t.Level < state.LevelOwnEffect || r.GetFirst().GetCall() == 0 || callingDevice(r) != "" {
+		return
+	}
+	for _, i := range t.OfSwitch(by.Switch) {
+		if q := i.Request; q.GetService() == r.Service && proto.Equal(q.First, r.First) && q.Destination == r.Destination {
+			t.table.Edit(i, func(i *fsmpb.Intent) { i.Taken = append(i.Taken, r.First.Call) })
 		}
 	}
 }

@@ -109,3 +109,42 @@ func TestIslandCallIsNoEffectOfALaterRequest(t *testing.T) {
 		t.Errorf("with %d calls from the island, the request got %v", calls, replies)
 	}
 }
+
+// The leader dies with requests in flight, and the new one finds their effect in the state.
+func TestOnlyItsOwnEffectCompletesARequest(t *testing.T) {
+	const done, unknown = fsmpb.OutcomeResult_DONE, fsmpb.OutcomeResult_OUTCOME_UNKNOWN
+	const hold, retrieve, answer = fsmpb.Service_HOLD_CALL, fsmpb.Service_RETRIEVE_CALL, fsmpb.Service_ANSWER_CALL
+	const conference = fsmpb.Service_SINGLE_STEP_CONFERENCE
+	for name, c := range map[string]struct {
+		requests []fsmpb.Service
+		then     fsmpb.ConnectionState // of the requesting device, if it changes
+		want     []fsmpb.OutcomeResult
+	}{
+		"hold":                          {[]fsmpb.Service{hold}, fsmpb.ConnectionState_HOLD, []fsmpb.OutcomeResult{done}},
+		"two holds":                     {[]fsmpb.Service{hold, hold}, fsmpb.ConnectionState_HOLD, []fsmpb.OutcomeResult{done, unknown}},
+		"retrieval of a connected call": {[]fsmpb.Service{retrieve}, 0, []fsmpb.OutcomeResult{unknown}},
+		"answer of a connected call":    {[]fsmpb.Service{answer}, 0, []fsmpb.OutcomeResult{unknown}},
+		"conference with a party":       {[]fsmpb.Service{conference}, 0, []fsmpb.OutcomeResult{unknown}},
+	} {
+		r := fsmtest.NewStand(t)
+		fsmtest.Data(r.M).Level = fsm.MaxLevel
+		client := r.Connect("ts1", "n")
+		call := r.Call("N", fsmtest.Part("1000", fsmtest.Talking), fsmtest.Part("1001", fsmtest.Talking))
+		r.Wait(state.Second)
+		for _, service := range c.requests {
+			client.Request(&fsmpb.Request{Service: service, First: &fsmpb.Conn{Call: call, Device: "1000"}, Destination: "1001"})
+		}
+		if c.then != 0 {
+			r.Change(call, func(x *fsmpb.Call) { x.Connections[0].State = c.then })
+		}
+		r.Take()
+		r.Takeover("1000")
+		r.Verify("1000")
+		r.Wait(requests.EffectWaitMS)
+		var got []fsmpb.OutcomeResult
+		for _, x := range r.Replies() {
+			got = append(got, x.GetDone().GetResult())
+		}
+		fsmtest.Diff(t, name, got, c.want)
+	}
+}

@@ -162,6 +162,7 @@ func (t *Intents) Add(i *fsmpb.Intent, sentMS int64) uint64 {
 		i.DueMs = min(i.DueMs, sentMS+t.Settings.IntentMs)
 	}
 	i.LastCall = t.Counters.Call
+	t.effects.discountPresentEffect(i)
 	t.table.Put(i)
 	t.scheduleCheck(i)
 	return i.Id
@@ -274,6 +275,7 @@ func (t *Intents) settle(i *fsmpb.Intent, result fsmpb.OutcomeResult, category, 
 		t.routes.selectionSettled(i, result, category, value)
 	} else if result == fsmpb.OutcomeResult_DONE && (i.Session != 0 || i.Request.GetService() != fsmpb.Service_ASSOCIATE_DATA) {
 		t.claimCall(i, done.GetConnection().GetCall())
+		t.claimEffect(i)
 		for _, call := range t.affectedCalls(i.Request, done) {
 			t.calls.AddRequestData(call, i.Request.GetData(), callingDevice(i.Request) != "")
 		}

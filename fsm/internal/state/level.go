@@ -92,6 +92,10 @@ const (
 	// a new connection proves that they continued.
 	LevelContinuity = 12
 
+	// LevelOwnEffect: a request without a response succeeds only by a change that followed it, and
+	// that no equal request has caused.
+	LevelOwnEffect = 12
+
 	// LevelDroppedParties: a monitored party that a merger's list drops receives ConnectionCleared.
 	LevelDroppedParties = 12
 
