@@ -2873,6 +2873,7 @@ type RelayedCall struct {
 	KeepMs        int64                  `protobuf:"varint,7,opt,name=keep_ms,json=keepMs,proto3" json:"keep_ms,omitempty"` // it is kept until then even without a connection
 	Merger        *CallChange            `protobuf:"bytes,8,opt,name=merger,proto3" json:"merger,omitempty"`                // the transfer or conference that retired it
 	Sites         []string               `protobuf:"bytes,9,rep,name=sites,proto3" json:"sites,omitempty"`
+	Calling       string                 `protobuf:"bytes,10,opt,name=calling,proto3" json:"calling,omitempty"` // level 12: the calling party of its last event that named one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2968,6 +2969,13 @@ func (x *RelayedCall) GetSites() []string {
 		return x.Sites
 	}
 	return nil
+}
+
+func (x *RelayedCall) GetCalling() string {
+	if x != nil {
+		return x.Calling
+	}
+	return ""
 }
 
 // RelayedPart is what one device's stream has carried of a call.
@@ -8929,7 +8937,7 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"recordings\x18< \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
 	"recordings\x12\x16\n" +
-	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xac\x02\n" +
+	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xc6\x02\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12-\n" +
@@ -8939,7 +8947,9 @@ const file_state_proto_rawDesc = "" +
 	"\x05parts\x18\x06 \x03(\v2\x1c.holdline.fsm.v1.RelayedPartR\x05parts\x12\x17\n" +
 	"\akeep_ms\x18\a \x01(\x03R\x06keepMs\x123\n" +
 	"\x06merger\x18\b \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\x06merger\x12\x14\n" +
-	"\x05sites\x18\t \x03(\tR\x05sites\"\xfe\x02\n" +
+	"\x05sites\x18\t \x03(\tR\x05sites\x12\x18\n" +
+	"\acalling\x18\n" +
+	" \x01(\tR\acalling\"\xfe\x02\n" +
 	"\vRelayedPart\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +

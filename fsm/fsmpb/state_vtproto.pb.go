@@ -2294,6 +2294,13 @@ func (m *RelayedCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Calling) > 0 {
+		i -= len(m.Calling)
+		copy(dAtA[i:], m.Calling)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Calling)))
+		i--
+		dAtA[i] = 0x52
+	}
 	if len(m.Sites) > 0 {
 		for iNdEx := len(m.Sites) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Sites[iNdEx])
@@ -8912,6 +8919,10 @@ func (m *RelayedCall) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	l = len(m.Calling)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -11,6 +11,9 @@ func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
 	if t := e.GetType(); (Originates(t) || reachesCallee(t)) && src.DeviceID(src.Switch, e.Subject.GetDevice()) == src.via {
 		src.inferService(src.via)
 	}
+	if src.leavesUnknownCall(e) { // a snapshot that is under way may still list it
+		src.RequestSnapshots(src.via)
+	}
 	v := src.callEvent(e)
 	if v.Class == Unmatched || v.Class == Ambiguous {
 		src.beginGapIfUnidentified(src.via)
@@ -60,10 +63,12 @@ func (src *Source) applyMatch(m callMatch) Verdict {
 		if src.CallFor(src.Link.Name, e.Subject.Call) == 0 {
 			src.Counters.Illegal++
 		}
+		src.refuteCallID(e)
 		src.RequestSnapshots(dev, e.Via)
 		v.Deferred = true
 	case Ambiguous:
 		src.Counters.Ambiguous++
+		src.refuteCallID(e)
 		src.RequestSnapshots(dev, e.Via)
 		v.Deferred = true
 	case ReusedID, InProgress, NewCall:

@@ -125,7 +125,7 @@ func (src *Source) matchLive(c *fsmpb.Call, e *fsmpb.CallEvent) callMatch {
 	e = src.correctSubject(c, e)
 	m := callMatch{event: e, call: c, device: src.resolveExternal(c, e, src.subjectDevice(c, e))}
 	switch m.transition = src.findTransition(c, e.Type, m.device, e.Via); {
-	case m.transition >= 0:
+	case m.transition >= 0 && !src.showsAnotherCall(c, e):
 		m.class = Copy
 	case src.belongsToPreviousCall(c, e):
 		m.class = Late

@@ -106,27 +106,37 @@ func (r *resync) isLaterCall(c *fsmpb.Call, s *snapshotCall) bool {
 	return state.ConnOf(c, r.device) == nil || state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id
 }
 
-// IsAnotherCall reports whether a live call, which has the switch's ID of an ended one, differs from
-// it in its linkage ID or its caller. If neither is known, a gap at one of its parties decides.
-func (src *Source) IsAnotherCall(c *fsmpb.Call, ended uint64) bool {
-	b, ok := src.Tombstones.Get(ended)
-	switch linked := matchLinkage(c, b.GetLinkage()); {
-	case !ok:
-	case linked != 0:
-		return linked < 0
-	case b.Calling != "" && state.IsDevice(c.Calling):
-		return c.Calling.Id != b.Calling && state.ConnIn(b.Gone, c.Calling.Id) == nil
-	}
-	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.inGap(x.Device) })
+// endedInSpan reports whether a call ended after the snapshot was requested. An entry under its ID is
+// then out of date, even if it is about an earlier call.
+func (r *resync) endedInSpan(b *fsmpb.Tombstone) bool {
+	inSpan := func(x *fsmpb.Connection) bool { return x.EndHeard && touchedSince(r.Source, x, r.began) }
+	return r.TracksGaps() && b.Into == 0 && slices.ContainsFunc(b.Gone, inSpan)
 }
 
-// HasOtherCaller reports whether an event names another calling party than a live or ended call had.
-func (src *Source) HasOtherCaller(call uint64, e *fsmpb.CallEvent) bool {
-	caller := cmp.Or(src.Calls.At(call).GetCalling().GetId(), src.Tombstones.At(call).GetCalling())
-	return caller != "" && state.IsDevice(e.Calling) && src.DeviceID(src.Switch, e.Calling.Id) != caller
+// IsAnotherCall reports whether a live call, which has the switch's ID of an earlier one, differs from
+// it in its linkage ID or its caller. If neither is known, a gap at one of its parties decides. The
+// model may still have the earlier call, if it has yet to learn of its end.
+func (src *Source) IsAnotherCall(c *fsmpb.Call, earlier uint64) bool {
+	live, b := src.Calls.At(earlier), src.Tombstones.At(earlier)
+	linked, caller := matchLinkage(c, cmp.Or(live.GetLinkage(), b.GetLinkage())), cmp.Or(live.GetCalling().GetId(), b.GetCalling())
+	switch {
+	case linked != 0:
+		return linked < 0
+	case caller != "" && state.IsDevice(c.Calling):
+		wasParty := live != nil && wasInCall(live, c.Calling.Id) || state.ConnIn(b.GetGone(), c.Calling.Id) != nil
+		return c.Calling.Id != caller && !wasParty
+	}
+	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.inGap(x.Device) })
 }
 
 // namesNewCaller reports whether an event's calling party has never been in a call.
 func (src *Source) namesNewCaller(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
 	return differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id) && !src.calls.transferredBy(c, e.Calling)
+}
+
+// LeftSince reports whether a device has left an ended call with the present fact or a later one. It
+// was then still in that call when a held event occurred.
+func (src *Source) LeftSince(ended uint64, device string) bool {
+	gone := state.ConnIn(src.Tombstones.At(ended).GetGone(), device)
+	return gone.GetEndHeard() && touchedSince(src, gone, src.Ordinal-1)
 }

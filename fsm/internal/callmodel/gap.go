@@ -118,3 +118,17 @@ func (r *resync) report(d *fsmpb.Device) {
 		r.ReportGap(d, "the events of device "+d.Id+" had a gap")
 	}
 }
+
+// leavesUnknownCall reports whether a device in a gap reports its exit from a call that it joined unseen,
+// under an ID that the model has for a call of others or an earlier one.
+func (src *Source) leavesUnknownCall(e *fsmpb.CallEvent) bool {
+	if !Clears(e.GetType()) || !src.inGap(src.via) || src.DeviceID(src.Switch, e.Subject.GetDevice()) != src.via {
+		return false
+	}
+	id := src.CallFor(src.Link.Name, e.Subject.GetCall())
+	if c, ok := src.Calls.Get(id); ok {
+		return !src.mayReport(c.Connections, c.Gone, src.via)
+	}
+	b, ended := src.Tombstones.Get(id)
+	return ended && !src.mayReport(nil, b.Gone, src.via)
+}

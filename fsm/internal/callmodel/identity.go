@@ -104,10 +104,14 @@ func (d *draft) setCallID(name string) {
 // takeCallID removes a switch's call ID from another live call.
 func (d *draft) takeCallID(name string) {
 	if c, ok := d.Calls.Get(d.CallFor(d.Link.Name, name)); ok && c.Id != d.c.Id {
-		d.calls.Edit(c, func(c *fsmpb.Call) {
-			c.Names = slices.DeleteFunc(slices.Clone(c.Names), func(n *fsmpb.CallName) bool { return n.Link == d.Link.Name && n.Call == name })
-		})
+		d.removeCallID(c, name)
 	}
+}
+
+func (src *Source) removeCallID(c *fsmpb.Call, name string) {
+	src.calls.Edit(c, func(c *fsmpb.Call) {
+		c.Names = slices.DeleteFunc(slices.Clone(c.Names), func(n *fsmpb.CallName) bool { return n.Link == src.Link.Name && n.Call == name })
+	})
 }
 
 // callIDConfirmed reports whether an event's call ID means call c. A valid ID does. An ID from an
@@ -116,18 +120,43 @@ func (d *draft) takeCallID(name string) {
 func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
 	n, linked := findCallID(c.Names, src.Link.Name, e.Subject.Call), matchLinkage(c, e.Linkage)
 	switch {
-	case n == nil || n.Epoch == src.NameEpoch() || len(c.Connections) == 0:
+	case !CanStartCall(e.Type) && src.inGap(e.Via) && src.showsAnotherCall(c, e):
+		return false
+	case n == nil || n.Epoch == src.NameEpoch():
 		return true
+	case len(c.Connections) == 0: // it waits for its first event
+		return !src.TracksGaps() || linked > 0 || state.IsParty(c.Calling, cmp.Or(e.Calling.GetId(), dev))
 	case linked != 0:
 		return linked > 0
 	case state.BothKnown(c.Calling, e.Calling) && c.Calling.Id == e.Calling.Id:
 		return !src.inGap(e.Via) || c.Merged || !differentDevices(c.Called, e.Called)
 	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
-	case src.awaitsIdentity(c, e), src.inGap(e.Via) && state.ConnOf(c, e.Via) == nil && state.ConnIn(c.Gone, e.Via).GetEndHeard():
+	case src.awaitsIdentity(c, e), src.inGap(e.Via) && !src.mayReport(c.Connections, c.Gone, e.Via):
 		return false
 	}
 	return !slices.ContainsFunc(src.unidentifiedCalls(dev, e.Via), func(o *fsmpb.Call) bool { return o.Id != c.Id })
+}
+
+// mayReport reports whether a device in a gap is in a call, or has left it since its monitor started
+// and has yet to report that.
+func (src *Source) mayReport(conns, gone []*fsmpb.Connection, device string) bool {
+	left := state.ConnIn(gone, device)
+	return state.ConnIn(conns, device) != nil || left != nil && left.Epoch == src.Epoch && !left.EndHeard
+}
+
+// showsAnotherCall reports whether an event names a new caller under the ID of a call that can have
+// ended unseen.
+func (src *Source) showsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
+	return src.TracksGaps() && matchLinkage(c, e.Linkage) <= 0 && src.namesNewCaller(c, e) && (!src.observed(c) || !src.CallIDCurrent(c.Id, e.Subject.Call))
+}
+
+// refuteCallID takes an event's call ID from the call that had it, if the event shows another call.
+// Later events of that one, such as its end, are then not taken for the old call's.
+func (src *Source) refuteCallID(e *fsmpb.CallEvent) {
+	if c, ok := src.Calls.Get(src.CallFor(src.Link.Name, e.Subject.Call)); ok && src.showsAnotherCall(c, e) {
+		src.removeCallID(c, e.Subject.Call)
+	}
 }
 
 // unidentifiedCalls lists the devices' unidentified calls by ID.

@@ -174,6 +174,7 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 			s.skip, r.conflict = true, true
 		case current && r.isLaterCall(c, s):
 			s.skip, r.conflict, r.outdated[s.Call] = true, true, true
+		case current && !has && same == 0 && r.TracksGaps() && !r.observed(c) && r.lacksCaller(s, c): // c has ended unseen
 		case current && (has || same >= 0):
 			s.call = c
 		case current: // the ID now belongs to another call
@@ -198,6 +199,8 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 	}
 	if touchedSince(r.Source, state.ConnIn(b.Gone, r.device), r.began) {
 		s.skip, r.conflict = true, true
+	} else if r.endedInSpan(b) {
+		s.skip, r.conflict, r.outdated[s.Call] = true, true, true
 	} else if b.Into == 0 {
 		s.continues = b.Call
 	} else if c := r.Calls.At(r.calls.Successor(id)); state.ConnOf(c, r.device) != nil {

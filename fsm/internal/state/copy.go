@@ -48,6 +48,6 @@ func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 // CopyRelayed returns a shallow copy of a relayed call.
 func CopyRelayed(c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
 	return &fsmpb.RelayedCall{
-		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites,
+		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites, Calling: c.Calling,
 	}
 }

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -90,6 +91,12 @@ func (t *Relay) knows(name string) bool {
 	return t.current(t.byCallID(name)) || t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
 }
 
+// modelHas reports whether a switch's call ID is valid for a live call of the model.
+func (t *Relay) modelHas(name string) bool {
+	id := t.CallFor(t.src.Link.Name, name)
+	return t.Calls.At(id) != nil && t.src.CallIDCurrent(id, name)
+}
+
 // idOf is the clients' ID for a switch's call ID on the present fact's link.
 func (t *Relay) idOf(name string, unwatched bool) uint64 {
 	if !t.Relayed(t.src.Switch) { // it was turned off while the message was on its way
@@ -110,10 +117,10 @@ func (t *Relay) idOf(name string, unwatched bool) uint64 {
 func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	src := t.src
 	bearer, c := t.CallFor(src.Link.Name, name), t.byCallID(name)
-	if src.TracksGaps() && !t.current(c) { // an ID from before a gap may mean any call
-		if !src.CallIDCurrent(bearer, name) {
-			bearer = 0
-		}
+	if src.TracksGaps() && !src.CallIDCurrent(bearer, name) { // an ID from before a gap may mean any call
+		bearer = 0
+	}
+	if src.TracksGaps() && !t.current(c) {
 		ownEvent := e != nil && src.SubjectOf(e) == t.via // so its call has a monitored party
 		if (bearer == 0 || bearer != c.GetModel()) && (ownEvent || !t.followed(c)) && !t.foundAgain(c, t.Calls.At(bearer)) {
 			c = nil
@@ -125,6 +132,9 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	}
 	switch same := t.RelayedCalls.At(model); {
 	case c != nil && (model == 0 || model == c.Model || t.foundAgain(c, t.Calls.At(model))), c != nil && t.current(c) && !t.reused(c, model, e):
+		if src.TracksGaps() && c.Model != 0 && t.Calls.At(model) == nil {
+			model = 0 // held events may still show that the ended call was another
+		}
 		return t.bind(c, name, model)
 	case model != 0 && same == nil:
 		return t.bind(&fsmpb.RelayedCall{Id: model, Switch: src.Switch}, name, model)
@@ -152,7 +162,13 @@ func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
 	if linked := callmodel.CompareLinkage(c.Linkage, model.Linkage); linked != 0 {
 		return linked > 0
 	}
-	stays := func(p *fsmpb.RelayedPart) bool { return state.Present(p) && state.ConnOf(model, p.Device) != nil }
+	if c.Calling != "" && state.IsDevice(model.Calling) && model.Calling.Id != c.Calling {
+		return false
+	}
+	stays := func(p *fsmpb.RelayedPart) bool {
+		x := state.ConnOf(model, p.Device)
+		return state.Present(p) && x != nil && !callmodel.LeftAndReturned(p.State, x.State)
+	}
 	return slices.ContainsFunc(c.Parts, stays) && !t.Switches.At(c.Switch).GetInterrupted()
 }
 
@@ -179,8 +195,11 @@ func endedUnmodelled(c *fsmpb.RelayedCall) bool {
 // that returns, or a monitor that lags, keeps the binding.
 func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) bool {
 	unobserved := t.src.TracksGaps() && c.Model != 0 && !t.observed(c)
-	if state.Ongoing(c) && !unobserved || t.Calls.At(model) == nil {
+	if state.Ongoing(c) && !unobserved {
 		return false
+	}
+	if t.Calls.At(model) == nil { // the later call can have ended while its events were held
+		return t.src.TracksGaps() && callmodel.CanStartCall(e.GetType()) && t.src.LeftSince(model, t.via) && t.hasOtherCaller(c, e)
 	}
 	if t.src.TracksGaps() && (endedUnmodelled(c) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
 		return true
@@ -193,6 +212,12 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	}
 	lags := state.PartIn(c, t.via) == nil && state.ConnIn(t.Tombstones.At(c.Model).GetGone(), t.via) != nil && t.TimeMS < c.KeepMs
 	return !lags && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
+}
+
+// hasOtherCaller reports whether an event names another calling party than a call has had.
+func (t *Relay) hasOtherCaller(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
+	caller := cmp.Or(c.Calling, t.Calls.At(c.Model).GetCalling().GetId(), t.Tombstones.At(c.Model).GetCalling())
+	return caller != "" && state.IsDevice(e.Calling) && t.DeviceID(c.Switch, e.Calling.Id) != caller
 }
 
 // bind binds a switch's call ID to a call in the present fact's epoch, and unbinds it from any

@@ -336,3 +336,10 @@ func TestOwnEventAfterAGapIsNotOfAFollowedCall(t *testing.T) {
 	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
 }
+
+func TestIDIsReusedBeforeTheModelLearnsOfTheEnd(t *testing.T) {
+	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected").reclaim(nil)
+	r.Snapshot("200", r.Ordinal).Seen()
+	r.Copies("100: ConnectionCleared x/100 local=null\n200: Failed x/200 calling=+2 called=200 cause=busy local=fail")
+	r.want("100: connectioncleared 1/100", "200: failed 2/200")
+}

@@ -61,26 +61,44 @@ func (t *Relay) release(d *fsmpb.Device, all bool) bool {
 	return len(held) == 0
 }
 
-// releaseBeforeReuse delivers the held events of a call that their device has left, if e may start
-// another call under its ID. Later they would be taken for that one's.
-func (t *Relay) releaseBeforeReuse(e *fsmpb.CallEvent) {
-	name := e.GetSubject().GetCall()
-	if !callmodel.CanStartCall(e.Type) || !t.src.TracksGaps() {
+// releaseBeforeReuse delivers the held events whose call IDs may mean other calls once f is applied.
+// An ID keeps its meaning only while the device's monitor runs and the device is in the call.
+func (t *Relay) releaseBeforeReuse(f *fsmpb.Fact) {
+	if !t.src.TracksGaps() {
+		return
+	}
+	var outdates func(*fsmpb.Device) bool
+	switch e, s, m := f.GetCall(), f.GetDeviceSnapshot(), f.GetMonitor(); {
+	case f.GetLost() != nil:
+		outdates = func(*fsmpb.Device) bool { return true }
+	case m != nil:
+		outdates = func(d *fsmpb.Device) bool { return d.Id == t.DeviceID(d.Switch, m.Device) || !t.Reported(d) }
+	case e != nil && (callmodel.CanStartCall(e.Type) || !callmodel.Clears(e.Type) && !t.src.HasNoGap(t.via)):
+		outdates = func(d *fsmpb.Device) bool { return t.holdsExit(d, e.Subject.GetCall()) }
+	case s != nil && !t.src.HasNoGap(t.DeviceID(t.src.Switch, s.Device)): // a start may have been lost
+		outdates = func(d *fsmpb.Device) bool {
+			return slices.ContainsFunc(s.Calls, func(c *fsmpb.SnapshotCall) bool { return t.holdsExit(d, c.GetCall()) })
+		}
+	default:
 		return
 	}
 	for _, d := range slices.Collect(Holding(t.Data, t.src.Switch)) {
-		ends := func(f *fsmpb.Fact) bool {
-			h := f.GetCall()
-			if callmodel.IsMerger(h.GetType()) {
-				leaves := h.Type == fsmpb.EventType_TRANSFERRED && t.src.SubjectOf(h) == d.Id
-				return (leaves || name != callmodel.ResultCallID(h)) && (name == h.Subject.GetCall() || name == h.SecondaryOld.GetCall())
-			}
-			return callmodel.Clears(h.GetType()) && name == h.Subject.GetCall() && t.src.SubjectOf(h) == d.Id
-		}
-		if slices.ContainsFunc(d.HeldEvents, ends) {
+		if outdates(d) {
 			t.release(d, true)
 		}
 	}
+}
+
+// holdsExit reports whether a device's held events include its exit from the call with a switch's ID.
+func (t *Relay) holdsExit(d *fsmpb.Device, name string) bool {
+	return slices.ContainsFunc(d.HeldEvents, func(f *fsmpb.Fact) bool {
+		e := f.GetCall()
+		if callmodel.IsMerger(e.GetType()) {
+			leaves := e.Type == fsmpb.EventType_TRANSFERRED && t.src.SubjectOf(e) == d.Id
+			return (leaves || name != callmodel.ResultCallID(e)) && (name == e.Subject.GetCall() || name == e.SecondaryOld.GetCall())
+		}
+		return callmodel.Clears(e.GetType()) && name == e.Subject.GetCall() && t.src.SubjectOf(e) == d.Id
+	})
 }
 
 // bindEndedCall identifies the call of an event that no snapshot explained, because the call had ended
@@ -97,8 +115,8 @@ func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 		if !d.EventsLost || linked != 0 {
 			return ended && linked >= 0
 		}
-		knownParty := otherState(state.PartIn(c, d.Id), subject) != fsmpb.ConnectionState_NULL
-		sameID := c.Name.GetCall() == name && (subject == d.Id || knownParty) && !t.src.HasOtherCaller(c.Model, e)
+		knownParty := otherState(state.PartIn(c, d.Id), subject) != fsmpb.ConnectionState_NULL || subject != d.Id && subject != "" && subject == c.Calling
+		sameID := c.Name.GetCall() == name && (subject == d.Id || knownParty) && !t.hasOtherCaller(c, e)
 		return sameID || ended && knownParty
 	}
 	found := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool { return t.current(c) || !fits(c) })
@@ -151,9 +169,9 @@ func (t *Relay) endedCallsOf(e *fsmpb.CallEvent) (ended []*fsmpb.RelayedCall) {
 	for _, id := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
 		c := t.byCallID(id)
 		copied := c.GetMerger() != nil && c.Merger.Type == e.Type && c.KeepMs > t.TimeMS
-		live := state.Ongoing(c) || t.followed(c) || t.Calls.At(t.CallFor(t.src.Link.Name, id)) != nil
+		live := state.Present(state.PartIn(c, t.via)) || t.observed(c) || t.followed(c) || t.modelHas(id)
 		endsUnseen := callmodel.Clears(e.Type) && state.PartIn(c, t.via) == nil
-		if t.current(c) && len(c.Parts) > 0 && !live && !copied && !endsUnseen {
+		if t.current(c) && len(c.Parts) > 0 && !live && !copied && !endsUnseen && !t.src.LeftSince(c.Model, t.via) {
 			ended = append(ended, c)
 		}
 	}

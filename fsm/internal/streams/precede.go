@@ -27,7 +27,7 @@ func (t *Relay) GapBegan(d *fsmpb.Device) {
 
 // observed reports whether a stream would have carried the end of a call.
 func (t *Relay) observed(c *fsmpb.RelayedCall) bool {
-	return slices.ContainsFunc(c.Parts, func(p *fsmpb.RelayedPart) bool { return state.Present(p) && t.src.HasNoGap(p.Device) })
+	return slices.ContainsFunc(c.GetParts(), func(p *fsmpb.RelayedPart) bool { return state.Present(p) && t.src.HasNoGap(p.Device) })
 }
 
 // precede reconstructs what the stream of d lacks before an event that moves subject to a state. It

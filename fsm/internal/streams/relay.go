@@ -79,8 +79,10 @@ func (t *Relay) Receive(f *fsmpb.Fact) (subject string) {
 	t.verbatim, t.via = f.Verbatim, t.DeviceID(t.src.Switch, viaOf(f))
 	on := t.Relayed(t.src.Switch)
 	t.relaying = on && f.Verbatim != nil
+	if on {
+		t.releaseBeforeReuse(f)
+	}
 	if e := f.GetCall(); on && e != nil {
-		t.releaseBeforeReuse(e)
 		return t.src.SubjectOf(e)
 	}
 	return ""

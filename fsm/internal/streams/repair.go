@@ -270,6 +270,13 @@ func (t *Relay) Abandon(c *fsmpb.RelayedCall) {
 	t.edit(t.RelayedCalls.At(c.Id), func(c *fsmpb.RelayedCall) { c.Name = nil })
 }
 
+// hasEnded reports whether a snapshot after a gap lists the ID of a call that has ended, and the model
+// has not taken it for a later one.
+func (x repair) hasEnded(name string) bool {
+	c := x.byCallID(name)
+	return x.d.EventsLost && x.current(c) && len(c.Parts) > 0 && !state.Ongoing(c) && !x.modelHas(name)
+}
+
 // Repair compares a device's stream with a snapshot that the model has just applied, and synthesises
 // the events that the stream lacks.
 func (t *Relay) Repair(r callmodel.Comparison) {
@@ -292,6 +299,8 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 	for _, c := range s.Calls {
 		switch {
 		case c.GetState() == fsmpb.ConnectionState_NULL || !state.ValidName(c.Call) || r.Outdated[c.Call]:
+		case x.hasEnded(c.Call): // the model's next comparison decides
+			ambiguous = true
 		case t.knows(c.Call):
 			if id := t.resolve(c.Call, nil).Id; told[id] == nil {
 				there, told[id] = append(there, id), c

@@ -134,8 +134,19 @@ func (t *Relay) carry(d *fsmpb.Device, f *fsmpb.Fact, subject string) bool {
 	}
 	if moves || e.Type == fsmpb.EventType_CALL_CLEARED {
 		t.carryChange(d, t.RelayedCalls.At(c.Id), e, subject, to)
+		t.discardEmptyModel(t.RelayedCalls.At(c.Id), e)
 	}
 	return true
+}
+
+// discardEmptyModel removes the model's call if it has had no event, and the streams have carried the
+// call to its end. It would otherwise take the events of the next call with its ID.
+func (t *Relay) discardEmptyModel(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) {
+	m, ok := t.Calls.Get(c.Model)
+	if ok && t.src.TracksGaps() && callmodel.Clears(e.Type) && !state.Ongoing(c) && len(m.Connections)+len(m.Gone) == 0 {
+		t.calls.Discard(m)
+		t.edit(c, func(c *fsmpb.RelayedCall) { c.Model = 0 })
+	}
 }
 
 // carryChange records an event that moves subject to a state, or clears the call.
@@ -176,6 +187,9 @@ func (t *Relay) touch(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string) 
 	p.Reconstructed = false
 	if len(e.Linkage) <= state.MaxName {
 		c.Linkage = cmp.Or(e.Linkage, c.Linkage)
+	}
+	if t.src.TracksGaps() && state.IsDevice(e.Calling) && state.ValidName(e.Calling.Id) {
+		c.Calling = t.DeviceID(c.Switch, e.Calling.Id)
 	}
 	if t.Sited > 0 {
 		if m, ok := t.Calls.Get(c.Model); ok {

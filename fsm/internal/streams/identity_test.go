@@ -1,0 +1,257 @@
+package streams_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// reusingSwitch gives each call the lowest free ID and no linkage ID. Every call has an external
+// number of its own, by which the test tells the calls apart.
+type reusingSwitch struct {
+	gapRig
+	rnd       *rand.Rand
+	calls     []*externalCall // by ID; nil if the ID is free
+	numbers   int
+	monitored map[string]bool
+	snapshots map[string]*pendingSnapshot
+	known     map[uint64]knownCall // by the clients' call ID
+	exits     map[string]bool      // by external number and device
+	trace     []string
+}
+
+// externalCall is between a device and an external number.
+type externalCall struct {
+	id, number, device string
+	calling, called    string
+	state              string // of the device
+}
+
+// knownCall is the call that one of the clients' IDs stands for.
+type knownCall struct {
+	number  string
+	named   bool // an event has shown the number
+	guessed bool // the ID has passed to another call for lack of evidence
+}
+
+// pendingSnapshot is a snapshot between its request and its last response.
+type pendingSnapshot struct {
+	began uint64
+	calls []*externalCall // as SnapshotDevice has listed them; nil before that
+}
+
+const queue = "300"
+
+var reusingDevices = []string{"100", "200", queue}
+
+// send delivers an event about a party on the monitor of the call's device, if that has one.
+func (s *reusingSwitch) send(c *externalCall, typ, party, local, more string) {
+	c.state = local
+	s.exits[c.number+c.device] = local == "null"
+	switch typ {
+	case "Originated", "Delivered", "Queued", "Established", "Failed":
+		more += fmt.Sprintf(" calling=%s called=%s", c.calling, c.called)
+	}
+	line := fmt.Sprintf("%s: %s %s/%s local=%s %s", c.device, typ, c.id, party, local, more)
+	if !s.monitored[c.device] {
+		s.trace = append(s.trace, "(lost) "+line)
+		return
+	}
+	s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: s.Parse(line)}, Verbatim: &fsmpb.Verbatim{Text: []byte(c.number), Calls: []string{c.id}}})
+	s.trace = append(s.trace, fmt.Sprintf("%s (%s); the model has %q", line, c.number, s.Calls()))
+	s.check()
+}
+
+func (s *reusingSwitch) callsAt(device string) (calls []*externalCall) {
+	for _, c := range s.calls {
+		if c != nil && c.device == device {
+			copied := *c
+			calls = append(calls, &copied)
+		}
+	}
+	return calls
+}
+
+func (s *reusingSwitch) start(id int) {
+	s.numbers++
+	c := &externalCall{id: strconv.Itoa(id), number: fmt.Sprint("+", s.numbers), device: reusingDevices[s.rnd.IntN(3)]}
+	c.calling, c.called = c.number, c.device
+	busy := len(s.callsAt(c.device)) > 0
+	s.calls[id] = c
+	switch {
+	case c.device == queue:
+		s.send(c, "Queued", queue, "queued", "")
+	case busy:
+		s.send(c, "Failed", c.device, "fail", "cause=busy")
+	case s.rnd.IntN(2) == 0:
+		s.send(c, "Delivered", c.device, "alerting", "")
+	default:
+		c.calling, c.called = c.device, c.number
+		s.send(c, "ServiceInitiated", c.device, "initiated", "")
+		s.send(c, "Originated", c.device, "connected", "")
+		s.send(c, "Delivered", c.number, "connected", "")
+		s.send(c, "Established", c.number, "connected", "")
+	}
+}
+
+// act starts a call, or takes one a step further.
+func (s *reusingSwitch) act() {
+	id, agent := s.rnd.IntN(len(s.calls)), reusingDevices[s.rnd.IntN(2)]
+	switch c := s.calls[id]; {
+	case c == nil:
+		s.start(slices.Index(s.calls, nil))
+	case c.state == "fail" || s.rnd.IntN(2) == 0:
+		if s.rnd.IntN(3) > 0 {
+			s.send(c, "ConnectionCleared", c.number, c.state, "")
+		}
+		s.send(c, "ConnectionCleared", c.device, "null", "")
+		s.calls[id] = nil
+	case c.state == "queued" && len(s.callsAt(agent)) == 0:
+		s.send(c, "Diverted", queue, "null", "to="+agent)
+		c.device = agent
+		s.send(c, "Delivered", agent, "alerting", "last="+queue)
+	case c.state == "alerting":
+		s.send(c, "Established", c.device, "connected", "")
+	case c.state == "connected":
+		s.send(c, "Held", c.device, "hold", "")
+	case c.state == "hold":
+		s.send(c, "Retrieved", c.device, "connected", "")
+	}
+}
+
+// resync takes the next step of a device's resync: its monitor starts, or its snapshot is requested,
+// lists the calls, or gets the details of whichever calls have those IDs by now.
+func (s *reusingSwitch) resync(device string) {
+	d, _ := s.M.View().Device("pbx", device)
+	switch p := s.snapshots[device]; {
+	case !s.monitored[device]:
+		s.monitored[device] = true
+		s.trace = append(s.trace, "monitor "+device)
+		s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: device, Up: true}}})
+	case p == nil && d.VerifiedEpoch != s.Epoch:
+		s.snapshots[device] = &pendingSnapshot{began: s.Ordinal}
+		s.trace = append(s.trace, "request "+device)
+	case p == nil:
+	case p.calls == nil:
+		p.calls = append([]*externalCall{}, s.callsAt(device)...)
+	default:
+		var listed []string
+		for _, c := range p.calls {
+			line := c.id + ":" + c.state
+			if id, _ := strconv.Atoi(c.id); s.calls[id] != nil {
+				c = s.calls[id]
+				line += fmt.Sprintf(" calling=%s called=%s parties=%s:%s,%s:connected", c.calling, c.called, c.device, c.state, c.number)
+			}
+			listed = append(listed, line)
+		}
+		delete(s.snapshots, device)
+		s.Snapshot(device, p.began, listed...)
+		s.trace = append(s.trace, fmt.Sprintf("snapshot %s %q; the model has %q", device, listed, s.Calls()))
+	}
+	s.check()
+}
+
+// gap loses some events, and claims either link.
+func (s *reusingSwitch) gap() {
+	clear(s.monitored)
+	clear(s.snapshots)
+	for range s.rnd.IntN(8) {
+		s.act()
+	}
+	link := []string{"one", "two"}[s.rnd.IntN(2)]
+	s.trace = append(s.trace, "claim "+link)
+	s.Claim(link)
+	for _, device := range reusingDevices {
+		s.Change(device, func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+	}
+}
+
+func (s *reusingSwitch) pass(ms int64) {
+	if ms >= state.Second {
+		s.trace = append(s.trace, fmt.Sprint("pass ", ms))
+	}
+	s.Pass(ms)
+	s.check()
+}
+
+// check fails if the streams' new events give one ID to two calls.
+func (s *reusingSwitch) check() {
+	for _, rec := range s.Seen() {
+		e := rec.GetRelayed()
+		if e == nil {
+			continue
+		}
+		id, number := e.Rebuilt.GetCall(), ""
+		for _, p := range []*fsmpb.Party{e.Rebuilt.GetCalling(), e.Rebuilt.GetCalled()} {
+			if strings.HasPrefix(p.GetId(), "+") {
+				number = p.Id
+			}
+		}
+		if e.Rebuilt == nil {
+			id, number = e.Verbatim.Ids[0], string(e.Verbatim.Text)
+		}
+		s.trace = append(s.trace, fmt.Sprintf("\t%s receives %v %d (%s) rebuilt=%v", e.Device, e.Type, id, number, e.Rebuilt != nil))
+		names := e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED || e.Rebuilt != nil
+		switch first := s.known[id]; {
+		case number == "", first.guessed, e.Type == fsmpb.EventType_CONNECTION_CLEARED, e.Type == fsmpb.EventType_DIVERTED: // an exit suits either call
+		case first.number == "" || first.number == number:
+			s.known[id] = knownCall{number: number, named: first.named || names}
+		case s.exits[first.number+e.Device] && (!first.named || !names): // only the switch's ID was left to decide
+			s.known[id] = knownCall{guessed: true}
+		default:
+			s.Fatalf("ID %d stands for the calls of %s and %s:\n%s", id, first.number, number, strings.Join(s.trace, "\n"))
+		}
+	}
+}
+
+// TestNoTwoCallsShareAnID runs seeds that have each found a fault, or all below IDENTITY_SEEDS.
+func TestNoTwoCallsShareAnID(t *testing.T) {
+	fsmtest.SingleRun(t, "it sets its own level")
+	seeds := []uint64{22, 40, 46, 68, 85, 116, 126, 147, 163, 188, 204, 236, 264, 266, 296, 629, 693, 703, 757, 1498, 1906, 1993, 2022, 2196, 2266, 2329, 2377, 2397, 2560, 2737, 2974}
+	if n, err := strconv.ParseUint(os.Getenv("IDENTITY_SEEDS"), 10, 64); err == nil {
+		seeds = nil
+		for seed := range n {
+			seeds = append(seeds, seed)
+		}
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			s := &reusingSwitch{
+				gapRig: newGapRig(t, ""), rnd: rand.New(rand.NewPCG(seed, 0)), calls: make([]*externalCall, 4),
+				monitored: map[string]bool{"100": true, "200": true, queue: true}, snapshots: map[string]*pendingSnapshot{}, known: map[uint64]knownCall{}, exits: map[string]bool{},
+			}
+			for range 200 {
+				switch n := s.rnd.IntN(100); {
+				case n < 3:
+					s.gap()
+				case n < 4:
+					s.pass(2 * state.Second)
+				case n < 40:
+					s.act()
+				default:
+					s.resync(reusingDevices[n%3])
+				}
+				s.pass(int64(s.rnd.IntN(20)))
+			}
+			for i := range 300 {
+				s.resync(reusingDevices[i%3])
+				s.pass(100)
+			}
+			for _, device := range reusingDevices {
+				got := maps.Collect(fsmtest.Data(s.M).Stream("pbx", device))
+				if want := s.callsAt(device); len(got) != len(want) {
+					t.Fatalf("the stream of %s has %d calls, and the switch %d:\n%s", device, len(got), len(want), strings.Join(s.trace, "\n"))
+				}
+			}
+		})
+	}
+}
