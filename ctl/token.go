@@ -17,10 +17,12 @@ func tokenCommand() *cli.Command {
 				Name: "create", Usage: "create a token and print it once", ArgsUsage: "NAME",
 				Description: "A token authenticates to any node through LINKCTL_TOKEN or --token-file. A reader can view status,\n" +
 					"DNs and calls; an operator can also change DNs, links and leadership; an admin can do everything.\n" +
-					"The audit log records the token's actions under NAME.\n\n" +
-					examples("linkctl token create --role operator ada", "export LINKCTL_TOKEN=$(linkctl token create --days 1 bob)"),
+					"The audit log records the token's actions under NAME.\n" +
+					"An application token works only on an app_listener, with the rights of the client block that lists NAME\n" +
+					"in its tokens.\n\n" +
+					examples("linkctl token create --role operator ada", "linkctl token create --role application crm", "export LINKCTL_TOKEN=$(linkctl token create --days 1 bob)"),
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "role", Value: "reader", Usage: "reader, operator or admin"},
+					&cli.StringFlag{Name: "role", Value: "reader", Usage: "reader, operator, admin or application"},
 					&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
 				},
 				Action: do(createToken),

@@ -26,6 +26,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/host"
 	"github.com/holdline/holdline/linkd/internal/names"
 	"github.com/holdline/holdline/linkd/internal/vault"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
@@ -67,6 +68,7 @@ type Daemon struct {
 	writing   *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
 	service   *operator.Service
 	alarms    *alarms.Alarms
+	webhooks  *webhook.Webhooks
 	failover  *failover.Recorder
 	reload    Reload
 	faults    Faults
@@ -255,6 +257,9 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	if err := d.registry.Register(&operator.Gauges{Replica: served{d}, Leading: d.node.Role().Leading, Hears: d.node.Role().LeaderKnown, NoLeader: d.alarms.NoLeader}); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
+	if err := d.openWebhooks(); err != nil {
+		return errors.Join(err, d.node.Stop())
+	}
 	d.offerReach()
 	d.node.Duty(d.drive)
 	d.node.Duty(func(ctx context.Context, _ uint64) error {
@@ -303,7 +308,11 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		running.Go(func() { paceMemory(work) })
 	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
-	running.Go(func() { d.register(work) })
+	subscriber := d.serveApps(work, p, &running, failed)
+	running.Go(func() {
+		d.register(work)
+		subscriber.Run(work)
+	})
 	running.Go(func() { d.crossings.Watch(work, n.Replica()) })
 	running.Go(func() { d.serveSwitches(work, p, &running, failed) })
 	desk := signon.New(served{d}, d.c.Node.Site, d.log.Named("signon"))

@@ -19,7 +19,7 @@ import (
 // alarms have those of every node. Whom it reaches and hears, the others' answers tell. A
 // further source is one more function.
 func (d *Daemon) findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.clocks, d.room, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.untold} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.room, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.untold} {
 		out = append(out, source()...)
 	}
 	return out
@@ -258,6 +258,11 @@ func (d *Daemon) certificates() (out []*apipb.Finding) {
 	for _, l := range d.c.ClientPorts() {
 		if l.TLS != nil {
 			look(l.Block+" "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+		}
+	}
+	for _, l := range d.c.Apps {
+		if l.TLS != nil {
+			look("app_listener "+l.Name, l.TLS.Cert, l.TLS.Key, "")
 		}
 	}
 	for _, l := range d.c.IVRs {

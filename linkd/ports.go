@@ -18,10 +18,10 @@ import (
 // ports are all the ports of a node: opened before anything else, so that a
 // port that is taken is said at once.
 type ports struct {
-	raft, api, http net.Listener
-	clients, ivr    []net.Listener // of Config.ClientPorts, and so on
-	socket          net.Listener   // for operators on this host; nil: there is none
-	sip             []*sipnet.Sockets
+	raft, api, http    net.Listener
+	clients, ivr, apps []net.Listener // of Config.ClientPorts, and so on
+	socket             net.Listener   // for operators on this host; nil: there is none
+	sip                []*sipnet.Sockets
 }
 
 func (d *Daemon) open() (_ *ports, err error) {
@@ -66,6 +66,13 @@ func (d *Daemon) open() (_ *ports, err error) {
 		}
 		p.ivr = append(p.ivr, listener)
 	}
+	for _, l := range d.c.Apps {
+		listener, err := d.host.Listen(l.Address)
+		if err != nil {
+			return nil, fmt.Errorf("open app_listener %q: %w", l.Name, err)
+		}
+		p.apps = append(p.apps, listener)
+	}
 	for _, l := range d.c.SIP {
 		sockets, err := sipnet.Listen(l.Address, l.Secure())
 		if err != nil {
@@ -78,7 +85,7 @@ func (d *Daemon) open() (_ *ports, err error) {
 
 // close closes what is still open; each server has closed its own by then.
 func (p *ports) close() {
-	for _, l := range slices.Concat([]net.Listener{p.raft, p.api, p.http, p.socket}, p.clients, p.ivr) {
+	for _, l := range slices.Concat([]net.Listener{p.raft, p.api, p.http, p.socket}, p.clients, p.ivr, p.apps) {
 		if l != nil {
 			_ = l.Close()
 		}

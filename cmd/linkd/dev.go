@@ -29,7 +29,7 @@ func devCommand() *cli.Command {
 			&cli.BoolFlag{Name: "ber", Usage: "a simulated CSTA switch and one of the two CSTA clients speak BER instead of XML"},
 			&cli.BoolFlag{Name: "drill", Usage: "kill the leader, compare switch, node and client state, and exit (status 1 if they differ)"},
 			&cli.StringFlag{Name: "plant", Usage: "inject a `FAULT` that the drill must detect: skip-resync"},
-			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next three ports serve CSTA clients, the three after them GED-188 clients"},
+			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next ports serve CSTA clients, GED-188 clients and the JSON API, three each"},
 			&cli.Float64Flag{Name: "calls-per-second", Value: 20, Usage: "simulated call rate (0 to 200); without --drill the default is lower and calls last longer"},
 			&cli.IntFlag{Name: "agents", Value: 200, Usage: "simulated agents (10 to 800); without --drill the default is lower"},
 			&cli.IntFlag{Name: "sites", Value: 1, Usage: "1, or 3 to put each node at its own site, which you can partition"},

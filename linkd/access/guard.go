@@ -139,6 +139,8 @@ func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s ended at %s: linkctl token create makes a new one", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
 	case g.o.Secrets.Rotated(t):
 		return nil, g.refuse(q, rotated, t.Name, fmt.Errorf("token %s was invalidated by a secret rotation: create a new one with linkctl token create", t.Name))
+	case t.Application:
+		return nil, g.refuse(q, tooLittle, t.Name, fmt.Errorf("token %s is for an app_listener, not for the operator API", t.Name))
 	case t.Role < max(needs.role, reader):
 		err := fmt.Errorf("token %s is for role %s, and this needs role %s", t.Name, Word(t.Role), Word(needs.role))
 		return nil, g.refuse(q, tooLittle, t.Name, err)

@@ -14,6 +14,7 @@ type Peer struct {
 	Address      netip.Addr
 	Certificates []string // names in the certificate that it showed, if it was asked for one
 	Application  string   // what it calls itself, as by ECMA-354's applicationID; empty without: anybody can give any
+	Token        string   // name of the application token that it presented
 	Seat         string   // tells those of one name apart whom their protocol tells apart
 }
 
@@ -27,24 +28,32 @@ type Client struct {
 }
 
 // Known is a client that the configuration names: who has all that is given of addresses,
-// certificates and applications.
+// certificates, applications and tokens.
 type Known struct {
 	Name         string   `hcl:"name,label" form:"name"`
 	Addresses    []string `hcl:"addresses" form:"prefix"`
 	Certificates []string `hcl:"certificates" form:"text"`
 	Applications []string `hcl:"applications" form:"text"` // ECMA-354 application IDs
+	Tokens       []string `hcl:"tokens" form:"text"`       // names of application tokens
 	May          []string `hcl:"may" oneof:"monitor|control|route|record|listen"`
 	DNs          []string `hcl:"dns" form:"numbers"`
+	Destinations []string `hcl:"destinations" form:"numbers"`
 }
 
 // Setup is what a file says of a client as the cluster's state has it.
 func (k Known) Setup() *fsm.Client {
-	return &fsm.Client{Name: k.Name, Addresses: k.Addresses, Certificates: k.Certificates, Applications: k.Applications, May: k.May, Dns: k.DNs}
+	return &fsm.Client{
+		Name: k.Name, Addresses: k.Addresses, Certificates: k.Certificates, Applications: k.Applications, May: k.May, Dns: k.DNs,
+		Tokens: k.Tokens, Destinations: k.Destinations,
+	}
 }
 
 // KnownAs is the way back: a client of the state as a file has it.
 func KnownAs(c *fsm.Client) Known {
-	return Known{Name: c.Name, Addresses: c.Addresses, Certificates: c.Certificates, Applications: c.Applications, May: c.May, DNs: c.Dns}
+	return Known{
+		Name: c.Name, Addresses: c.Addresses, Certificates: c.Certificates, Applications: c.Applications, May: c.May, DNs: c.Dns,
+		Tokens: c.Tokens, Destinations: c.Destinations,
+	}
 }
 
 // What makes one client fit better than another, beside the length of an address's prefix.
@@ -56,6 +65,12 @@ const (
 
 // fit is how well a client fits a peer; 0: that is somebody else.
 func fit(c *fsm.Client, p Peer) (how int) {
+	if len(c.Tokens) > 0 || p.Token != "" { // a token never gets the rights of a client that does not name it
+		if !slices.Contains(c.Tokens, p.Token) {
+			return 0
+		}
+		how |= fitsForSure
+	}
 	if len(c.Applications) > 0 {
 		if !slices.Contains(c.Applications, p.Application) {
 			return 0

@@ -33,11 +33,9 @@ func (c *Conn) AtRoutePoint(x *fsmpb.Conn) bool {
 // allowRequest says why the client may not send a request; nil: it may. A request to record or
 // listen is marked for the audit log.
 func (c *Conn) allowRequest(r *fsmpb.Request) error {
-	right, all := c.RightFor(r), objects(r)
-	if v, sw := c.View(), c.l.place.Switch; r.Service == fsmpb.Service_SET_AGENT_STATE && v.Emulates(sw) {
-		if guest, ok := v.Device(sw, r.AgentId); ok { // hot desking changes that user too
-			all = append(all, Object{Device: guest.Id})
-		}
+	right, all := c.RightFor(r), ObjectsOn(c.View(), c.l.place.Switch, r)
+	if err := c.allowCall(r); err != nil {
+		return err
 	}
 	if r.Audited = right == MayRecord || right == MayListen; !r.Audited {
 		return c.allow(right, all...)
@@ -49,6 +47,15 @@ func (c *Conn) allowRequest(r *fsmpb.Request) error {
 		all = append(all, c.overheard(r.First)...)
 	}
 	return c.allow(right, all...)
+}
+
+// ObjectsOn lists the objects of a switch for which a request needs its right.
+func ObjectsOn(v *fsm.State, sw string, r *fsmpb.Request) []Object {
+	all := objects(r)
+	if guest, ok := v.Device(sw, r.AgentId); ok && r.Service == fsmpb.Service_SET_AGENT_STATE && v.Emulates(sw) {
+		all = append(all, Object{Device: guest.Id}) // hot desking changes that user too
+	}
+	return all
 }
 
 // overheard lists the stations in a connection's call, or in all of a device's calls if the

@@ -212,9 +212,7 @@ func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Re
 // reaches says why an object is none of the client's, which has only some DNs; nil: it is. A
 // call is if one of the DNs has a part in it.
 func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
-	own := func(device string) bool {
-		return slices.ContainsFunc(c.Setup.Dns, func(numbers string) bool { return hasNumber(numbers, device) || v.DeviceID(sw, numbers) == device })
-	}
+	own := func(device string) bool { return Covers(v, sw, c.Setup.Dns, device) }
 	device := v.DeviceID(sw, o.Device)
 	if o.Call != 0 && !own(device) { // a relayed connection has the switch's spelling
 		device = v.PartyID(sw, device)
@@ -259,6 +257,11 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: fmt.Sprintf("no DN of %s has a part in call %d", c.Name, o.Call)}
 }
 
+// Covers reports whether a device is among some DNs, which are written as in a client block.
+func Covers(v *fsm.State, sw string, dns []string, device string) bool {
+	return slices.ContainsFunc(dns, func(numbers string) bool { return hasNumber(numbers, device) || v.DeviceID(sw, numbers) == device })
+}
+
 // hasNumber tells whether a number is one of those that a text says: 1000, 1000-1999 or 70*.
 func hasNumber(numbers, number string) bool {
 	if prefix, ok := strings.CutSuffix(numbers, "*"); ok {
@@ -284,12 +287,15 @@ func (c *Conn) judge(ask *fsmpb.ClientCommand) error {
 	case *fsmpb.ClientCommand_RegisterRouter:
 		return c.allow(MayRoute, Object{Device: b.RegisterRouter.Device})
 	case *fsmpb.ClientCommand_CancelRouter, *fsmpb.ClientCommand_RouteAnswer:
-		return c.allow(MayRoute) // for what it could register for
+		if err := c.allow(MayRoute); err != nil { // for what it could register for
+			return err
+		}
+		return c.allowDestination(ask.GetRouteAnswer().GetDestination())
 	}
 	return &fsm.Refusal{Category: "operation", Value: "serviceNotSupported"}
 }
 
-// objects are what a request to the switch is about. Where it leads to, anybody may call.
+// objects are what a request to the switch is about. Its destination is none of them.
 func objects(r *fsmpb.Request) (all []Object) {
 	for i, x := range []*fsmpb.Conn{r.First, r.Second} {
 		if x == nil {

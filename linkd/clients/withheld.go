@@ -18,8 +18,8 @@ type mask struct {
 	sees     func(device string) bool
 }
 
-// pseudonym names the connection of a call's i-th withheld party.
-func pseudonym(i int) string {
+// Pseudonym names the connection of a call's i-th withheld party.
+func Pseudonym(i int) string {
 	if i == 0 {
 		return "withheld"
 	}
@@ -33,7 +33,7 @@ func (m mask) hides(device string) bool {
 func (m mask) devices(all ...*string) {
 	for _, device := range all {
 		if m.hides(*device) {
-			*device = pseudonym(slices.Index(m.withheld, *device))
+			*device = Pseudonym(slices.Index(m.withheld, *device))
 		}
 	}
 }
@@ -156,7 +156,7 @@ func (c *Conn) unmask(ask *fsmpb.ClientCommand) {
 		}
 		call, _ := c.View().Call(x.Call)
 		for i, device := range withheldIn(call) {
-			if x.Device == pseudonym(i) {
+			if x.Device == Pseudonym(i) {
 				x.Device = device
 			}
 		}

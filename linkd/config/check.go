@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
@@ -18,6 +19,7 @@ func (d *decoder) check(c *Config) {
 	d.checkPeers(c)
 	d.checkAddresses(c)
 	d.checkSIP(c)
+	d.checkWebhooks(c, (*webhook.Options).Check)
 	d.checkShared(c)
 }
 
@@ -94,6 +96,9 @@ func (c *Config) listenAddresses() (all []listenAddress) {
 	for i := range c.IVRs {
 		take(fmt.Sprintf("address of ivr_listener %q", c.IVRs[i].Name), &c.IVRs[i].Address)
 	}
+	for i := range c.Apps {
+		take(fmt.Sprintf("address of app_listener %q", c.Apps[i].Name), &c.Apps[i].Address)
+	}
 	for i := range c.SIP {
 		l := &c.SIP[i]
 		take(fmt.Sprintf("address of sip_listener %q", l.Name), &l.Address)
@@ -119,6 +124,15 @@ func (d *decoder) checkSIP(c *Config) {
 	}
 }
 
+// checkWebhooks reports what one of the checks of the webhooks finds.
+func (d *decoder) checkWebhooks(c *Config, check func(*webhook.Options) (field any, err error)) {
+	for i := range c.Webhooks {
+		if field, err := check(&c.Webhooks[i]); err != nil {
+			d.errorf(d.at[field], "%v", err)
+		}
+	}
+}
+
 // checkClients: an identity must lead to one client.
 func (d *decoder) checkClients(c *Config) {
 	owners := make(map[string]string)
@@ -128,14 +142,14 @@ func (d *decoder) checkClients(c *Config) {
 		if len(own) == 0 {
 			d.errorf(d.at[cl], "client %q can't be told apart: set addresses, certificates or applications", cl.Name)
 		}
-		at := map[string]any{"application": &cl.Applications, "certificate": &cl.Certificates, "address": &cl.Addresses}[what]
+		at := map[string]any{"token": &cl.Tokens, "application": &cl.Applications, "certificate": &cl.Certificates, "address": &cl.Addresses}[what]
 		for _, id := range own {
 			if other, ok := owners[what+id]; ok {
 				d.errorf(d.at[at], "client %q has the %s %q of client %q: it must lead to one client", cl.Name, what, id, other)
 			}
 			owners[what+id] = cl.Name
 		}
-		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs} {
+		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs, "destinations": &cl.Destinations} {
 			if *list != nil && len(*list) == 0 {
 				d.errorf(d.at[list], "client %q has an empty %s, which would mean all: leave it out for that, or take the client out", cl.Name, name)
 			}

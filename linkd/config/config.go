@@ -12,14 +12,16 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/appserver"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/registrar"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-// Config is a node's whole file. Node, TLS, HTTPS, Cluster, Listeners, Cisco, IVRs, SIP, SIPCheck
-// and Alarms are the node's own; Clients, Switches, Limits and Timers seed an empty cluster, but for a few limits.
+// Config is a node's whole file. Node, TLS, HTTPS, Cluster, Listeners, Cisco, IVRs, Apps, Webhooks, SIP,
+// SIPCheck and Alarms are the node's own; Clients, Switches, Limits and Timers seed an empty cluster, but for a few limits.
 //
 // Package setting says what the tags mean. Durations are written as text like "250ms" or "30s".
 type Config struct {
@@ -30,6 +32,8 @@ type Config struct {
 	Listeners []cstaserver.Options    `hcl:"csta_listener,block"`
 	Cisco     []ciscoserver.Options   `hcl:"cisco_listener,block"`
 	IVRs      []ivr.Options           `hcl:"ivr_listener,block"`
+	Apps      []appserver.Options     `hcl:"app_listener,block"`
+	Webhooks  []webhook.Options       `hcl:"webhook,block"`
 	SIP       []registrar.Options     `hcl:"sip_listener,block"`
 	SIPCheck  *registrar.CheckOptions `hcl:"sip_check,block"`
 	Clients   []clients.Known         `hcl:"client,block"`

@@ -15,6 +15,8 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/appserver"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/links/cstalink"
@@ -58,6 +60,8 @@ func TestFullFile(t *testing.T) {
 				MaxClients: 1000, MaxPerAddress: 100, QueueRecords: 20000, QueueBytes: 16 << 20, WriteTimeout: 10 * time.Second,
 			},
 		}},
+		Apps:     []appserver.Options{},
+		Webhooks: []webhook.Options{},
 		IVRs: []ivr.Options{{
 			Place: clients.Place{Name: "desk", Address: ":7411", Switch: "pbx"}, Strangers: clients.ServeStrangers, MaxConnections: 5000,
 			TLS: &clients.TLS{Cert: "/etc/holdline/ivr.pem", Key: "/etc/holdline/ivr.key", CA: "/etc/holdline/clients.pem"},
@@ -169,7 +173,7 @@ func TestErrors(t *testing.T) {
 	for _, tc := range []struct{ name, in, want string }{
 		{"syntax", "limits {", `x.hcl:10:8: Unclosed configuration block: There is no closing brace for this block before the end of the file. This may be caused by incorrect brace nesting elsewhere in this file.`},
 		{"unknown setting", "limits {\n  sesions = 5\n}", `x.hcl:11:3: limits has no setting "sesions": did you mean sessions? Allowed: entry_bytes, feed_records, feed_bytes, sessions, monitors_per_session, intents, call_data_bytes, handshakes_pending`},
-		{"unknown block", "swtch \"a\" {\n}", `x.hcl:10:1: the file has no block "swtch": did you mean switch? Allowed: node, tls, https, cluster, csta_listener, cisco_listener, ivr_listener, sip_listener, sip_check, client, switch, limits, timers, alarms`},
+		{"unknown block", "swtch \"a\" {\n}", `x.hcl:10:1: the file has no block "swtch": did you mean switch? Allowed: node, tls, https, cluster, csta_listener, cisco_listener, ivr_listener, app_listener, webhook, sip_listener, sip_check, client, switch, limits, timers, alarms`},
 		{"syslog without a network", "alarms {\n  syslog = \"10.0.0.9:514\"\n}\n", `x.hcl:11:12: syslog is "10.0.0.9:514", but must be udp://host:port, tcp://host:port or tls://host:port`},
 		{"setting at top", "log_level = \"info\"", `x.hcl:10:1: the file has no setting "log_level": none is allowed here`},
 		{"setting twice", "limits {\n  sessions = 5\n  sessions = 6\n}", `x.hcl:12:3: Attribute redefined: The argument "sessions" was already set at x.hcl:11,3-11. Each argument may be set only once.`},

@@ -141,6 +141,11 @@ func (d *decoder) checkAdmission(c *Config) {
 		l := &c.IVRs[i]
 		check("ivr_listener", &l.Place, l.Strangers, l.TLS)
 	}
+	for i := range c.Apps {
+		if l := &c.Apps[i]; !slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 }) {
+			check("app_listener", &l.Place, l.Strangers, l.TLS)
+		}
+	}
 }
 
 // checkFileModes warns of secrets, keys and passwords that every user of the host can read, or that any
@@ -165,6 +170,14 @@ func (d *decoder) checkFileModes(c *Config) {
 		if l.TLS != nil {
 			files = append(files, l.TLS.Key)
 		}
+	}
+	for _, l := range c.Apps {
+		if l.TLS != nil {
+			files = append(files, l.TLS.Key)
+		}
+	}
+	for _, w := range c.Webhooks {
+		files = append(files, w.SecretFile)
 	}
 	for _, l := range c.SIP {
 		if l.TLS != nil {

@@ -7,6 +7,8 @@ import (
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/ciscoserver"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/appserver"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/ivr"
 	"github.com/holdline/holdline/linkd/registrar"
 	"github.com/holdline/holdline/linkd/setting"
@@ -48,6 +50,8 @@ type nodeFile struct {
 	Listeners []cstaserver.Options    `hcl:"csta_listener,block"`
 	Cisco     []ciscoserver.Options   `hcl:"cisco_listener,block"`
 	IVRs      []ivr.Options           `hcl:"ivr_listener,block"`
+	Apps      []appserver.Options     `hcl:"app_listener,block"`
+	Webhooks  []webhook.Options       `hcl:"webhook,block"`
 	SIP       []registrar.Options     `hcl:"sip_listener,block"`
 	SIPCheck  *registrar.CheckOptions `hcl:"sip_check,block"`
 	Alarms    *Alarms                 `hcl:"alarms,block"`

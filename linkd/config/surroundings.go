@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/webhook"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -84,6 +85,15 @@ func (d *decoder) surroundings(c *Config) {
 	}
 	for i := range c.IVRs {
 		listener("ivr_listener", &c.IVRs[i].Place, c.IVRs[i].TLS)
+	}
+	for i := range c.Apps {
+		listener("app_listener", &c.Apps[i].Place, c.Apps[i].TLS)
+	}
+	d.checkWebhooks(c, (*webhook.Options).CheckFiles)
+	for i := range c.Webhooks {
+		if w := &c.Webhooks[i]; len(names) > 0 && !slices.Contains(names, w.Switch) {
+			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which the file doesn't have%s", w.Name, w.Switch, hint(w.Switch, names))
+		}
 	}
 	for i := range c.SIP {
 		l := &c.SIP[i]

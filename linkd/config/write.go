@@ -15,7 +15,7 @@ import (
 // Write returns a file with the same content. Settings at their defaults are left out.
 func (s *Shared) Write() []byte { return write(reflect.ValueOf(s).Elem(), false) }
 
-// String returns the node's file without the settings at their defaults. No setting holds a secret.
+// String returns the node's file without the settings at their defaults. A setting that may hold a secret is masked.
 func (c *Config) String() string { return string(write(reflect.ValueOf(c).Elem(), true)) }
 
 // write formats a struct as HCL. own includes the settings that belong to one node.
@@ -115,6 +115,8 @@ func sameValue(a, b reflect.Value) bool {
 // literal is a setting's value in HCL.
 func literal(f setting.Field) string {
 	switch v := f.Value; {
+	case f.Tag.Get("secret") != "":
+		return quote("(secret)")
 	case f.IsDuration():
 		return quote(shortly(time.Duration(v.Int())))
 	case v.Kind() == reflect.Bool:

@@ -94,9 +94,10 @@ takes two of the ports %s as its sides A and B. In another terminal:
   go run ./cmd/linkctl status
   curl http://%s/active                 # as a load balancer asks: docs/guides/ivr.md
   curl -N -d ready http://%[5]s/agent/%s # an agent signs on for a DN
+  curl -N http://%[8]s/v1/events        # call events as JSON: docs/guides/applications.md
 
-%sCtrl-C ends everything.
-`, port, strings.Join(ports, ", "), strings.Join(cisco, ", "), strings.Join(sockets, ","), d.scene.Cluster.Nodes[0].IVR, drill.AgentsDN, sites)
+%[7]sCtrl-C ends everything.
+`, port, strings.Join(ports, ", "), strings.Join(cisco, ", "), strings.Join(sockets, ","), d.scene.Cluster.Nodes[0].IVR, drill.AgentsDN, sites, d.scene.Cluster.Nodes[0].App)
 }
 
 // downtime is how long a node stays down that somebody killed.

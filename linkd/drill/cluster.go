@@ -39,6 +39,7 @@ type Process struct {
 	Raft, API, HTTP   string
 	CSTA              map[string]string // by listener
 	IVR               string            // where IVRs ask
+	App               string            // the app_listener; empty: it has none
 	Cisco             string            // where applications for Cisco CTI Server connect
 	Site, Cut         string            // where it is; while the file Cut is there, it is cut off
 	Config, Log, Data string
@@ -96,6 +97,16 @@ ivr_listener "ivr" {
   address   = "{{.Node.IVR}}"
   switch    = "pbx"
   strangers = "serve"
+}
+{{end}}
+{{- with .Node.App}}
+app_listener "apps" {
+  address   = "{{.}}"
+  switch    = "pbx"
+  strangers = "serve"
+}
+client "demo" {
+  tokens = ["demo"]
 }
 {{end}}
 {{- if .Applications}}
@@ -177,7 +188,8 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		}
 		if o.Ports != 0 {
 			n.CSTA[o.Listeners[0]], n.Cisco = fmt.Sprintf("127.0.0.1:%d", o.Ports+i), fmt.Sprintf("127.0.0.1:%d", o.Ports+3+i)
-			for _, address := range []string{n.CSTA[o.Listeners[0]], n.Cisco} {
+			n.App = fmt.Sprintf("127.0.0.1:%d", o.Ports+6+i)
+			for _, address := range []string{n.CSTA[o.Listeners[0]], n.Cisco, n.App} {
 				l, err := c.Platform.Listen(address)
 				if err != nil {
 					return nil, fmt.Errorf("open a port for clients: %w", err)

@@ -53,6 +53,7 @@ const (
 	SettingIgnored
 	SecretUnusable
 	ServersDiffer
+	WebhookFailing
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -98,6 +99,7 @@ var kinds = [...]struct{ name, cause string }{
 	SiteUnknown:        {"site_unknown", "configurationOrCustomizationError"},
 	MonitorsRefused:    {"monitors_refused", "informationMissing"},
 	ServersDiffer:      {"servers_differ", "configurationOrCustomizationError"},
+	WebhookFailing:     {"webhook_failing", "communicationsSubsystemFailure"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 

@@ -17,6 +17,9 @@ import (
 // most is how many days a token may last.
 const most = 3650
 
+// applicationRole is the role of a token for an app_listener. It has no rights on this API.
+const applicationRole = "application"
+
 // Tokens implements the call of this name.
 func (s *Service) Tokens(context.Context, *connect.Request[apipb.TokensRequest]) (*connect.Response[apipb.TokensResponse], error) {
 	v := s.o.Replica.View()
@@ -29,6 +32,9 @@ func (s *Service) Tokens(context.Context, *connect.Request[apipb.TokensRequest])
 
 func (s *Service) tokenInfo(t *fsm.Token) *apipb.TokenInfo {
 	i := &apipb.TokenInfo{Name: t.Name, Role: word(roles, t.Role), State: "valid", MadeMs: t.MadeMs, EndsMs: t.EndsMs}
+	if t.Application {
+		i.Role = applicationRole
+	}
 	if t.Revoked {
 		i.State = "revoked"
 	} else if !fsm.Counts(t, time.Now().UnixMilli()) {
@@ -59,17 +65,23 @@ func (s *Service) atLevel(ctx context.Context, level uint32, which string) (*fsm
 // CreateToken implements the call of this name.
 func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.CreateTokenRequest]) (*connect.Response[apipb.CreateTokenResponse], error) {
 	q := req.Msg
-	role, err := number(roles, q.Role, "role")
-	if err != nil || role == 0 || q.Days == 0 || q.Days > most {
-		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("a token needs a role (reader, operator or admin) and 1 to %d days", most))
+	role, _ := number(roles, q.Role, "role")
+	application := q.Role == applicationRole
+	if role == 0 && !application || q.Days == 0 || q.Days > most {
+		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("a token needs a role (reader, operator, admin or application) and 1 to %d days", most))
 	}
 	v, err := s.atLevel(ctx, fsm.LevelOperators, "knows nothing of tokens")
+	if err == nil && application {
+		v, err = s.atLevel(ctx, fsm.LevelApplicationRights, "has no application tokens")
+	}
 	if err != nil {
 		return nil, err
 	}
-	pin, err := s.o.Pin()
-	if err != nil {
-		return nil, api.Refused("%v", err)
+	var pin []byte
+	if !application { // an app_listener has a certificate of its own
+		if pin, err = s.o.Pin(); err != nil {
+			return nil, api.Refused("%v", err)
+		}
 	}
 	if old, ok := v.Token(q.Name); ok && s.o.Secrets.Rotated(old) { // its name is free
 		if _, err := s.RevokeToken(ctx, connect.NewRequest(&apipb.RevokeTokenRequest{Name: q.Name})); err != nil {
@@ -78,7 +90,7 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	}
 	token := api.NewToken(pin)
 	hash := sha256.Sum256(token.Secret)
-	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
+	put := &fsm.Token{Name: q.Name, Role: fsmpb.Role(role), Application: application, Hash: hash[:], Secrets: s.o.Secrets.ForNewToken(v), EndsMs: time.Now().UnixMilli() + int64(q.Days)*(24*time.Hour).Milliseconds()}
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: &fsmpb.PutToken{Token: put}}}); err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
 	}

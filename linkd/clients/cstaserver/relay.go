@@ -48,6 +48,9 @@ func isBookkeeping(m csta.Message) bool {
 // relayRequest sends a request to the switch as the client wrote it.
 func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	what := relay.Inspect(in.body, in.info.Namespace)
+	if what.Kind != relay.Query && c.HasDestinations() {
+		return c.handle(in) // only a request that Holdline writes itself has no destination but the one checked
+	}
 	q, body, code := c.cut(in)
 	if code != nil {
 		return code

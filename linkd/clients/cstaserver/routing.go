@@ -61,7 +61,7 @@ func (c *conn) routing(in inbound) *csta.ErrorCode {
 	}
 	switch a := command.Ask.GetRouteAnswer(); {
 	case code != nil:
-	case a != nil && c.Relayed():
+	case a != nil && c.Relayed() && !c.HasDestinations():
 		var body []byte
 		if a.Relay, body, code = c.cut(in); code == nil {
 			c.Session.Relay(command, body)

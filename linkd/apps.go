@@ -1,0 +1,66 @@
+package linkd
+
+import (
+	"context"
+	"sync"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/appserver"
+	"github.com/holdline/holdline/linkd/internal/subscriber"
+	"github.com/holdline/holdline/linkd/internal/webhook"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/crowd"
+)
+
+// openWebhooks makes sending the webhooks a duty of the cluster's leader. An island sends none.
+func (d *Daemon) openWebhooks() (err error) {
+	d.webhooks, err = webhook.New(d.c.Webhooks, webhook.Deps{
+		Replica: d.node.Replica(), Log: d.node.Log(), Dial: d.host.Connect, Metrics: d.registry, Logger: d.log.Named("webhook"),
+	})
+	if err == nil {
+		d.node.Duty(d.webhooks.Lead)
+	}
+	return err
+}
+
+// serveApps serves the application listeners, and returns the subscriber that they share with the webhooks.
+func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGroup, failed func(string, error)) *subscriber.Subscriber {
+	var needs []*fsmpb.Subscription
+	for _, l := range d.c.Apps {
+		needs = append(needs, &fsmpb.Subscription{Switch: l.Switch})
+	}
+	for _, w := range d.c.Webhooks {
+		needs = append(needs, w.Subscription())
+	}
+	logger := d.log.Named("apps")
+	s := subscriber.New(d.c.Node.ID, needs, served{d}, served{d}, logger)
+	deps := appserver.Deps{
+		Node: d.c.Node.ID, Replica: served{d}, Log: served{d}, Live: roleServed{d}.Live, Hold: s.Hold, Known: d.c.Clients,
+		Secrets: d.secrets, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,
+	}
+	for i, l := range d.c.Apps {
+		running.Go(func() {
+			server, err := appserver.New(l, deps)
+			if err == nil {
+				err = server.Serve(ctx, p.apps[i])
+			}
+			failed("app_listener "+l.Name, err)
+		})
+	}
+	return s
+}
+
+func (d *Daemon) appFindings() (out []*apipb.Finding) {
+	v := d.node.Replica().View()
+	for _, l := range d.c.Apps {
+		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
+			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
+				"has app_listener %s for switch %s, which the cluster lacks", l.Name, l.Switch))
+		}
+	}
+	for _, t := range d.webhooks.Troubles(d.node.Role().Leading()) {
+		out = append(out, operator.WebhookFailing.Finding(operator.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
+	}
+	return out
+}

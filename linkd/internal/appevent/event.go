@@ -1,0 +1,162 @@
+package appevent
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// The types of events that other packages act on.
+const (
+	Started  = "call.started"
+	Answered = "call.answered"
+	Ended    = "call.ended"
+	Reset    = "reset"
+)
+
+// The reasons for a reset.
+const (
+	ReasonStart    = "start"          // the reader has no cursor
+	ReasonTooOld   = "cursor_too_old" // the journal has dropped events after it
+	ReasonUnknown  = "unknown_cursor" // it is from another cluster, switch or epoch
+	ReasonOutage   = "outage"         // events of the switch may be missing
+	ReasonOverflow = "overflow"       // a webhook's backlog has dropped events
+)
+
+var types = map[fsmpb.JournalEvent_Type]string{
+	fsmpb.JournalEvent_GAP: Reset, fsmpb.JournalEvent_STARTED: Started, fsmpb.JournalEvent_QUEUED: "call.queued",
+	fsmpb.JournalEvent_RINGING: "call.ringing", fsmpb.JournalEvent_ANSWERED: Answered, fsmpb.JournalEvent_HELD: "call.held",
+	fsmpb.JournalEvent_RETRIEVED: "call.retrieved", fsmpb.JournalEvent_TRANSFERRED: "call.transferred",
+	fsmpb.JournalEvent_CONFERENCED: "call.conferenced", fsmpb.JournalEvent_DIVERTED: "call.diverted", fsmpb.JournalEvent_FAILED: "call.failed",
+	fsmpb.JournalEvent_LEFT: "call.left", fsmpb.JournalEvent_UPDATED: "call.updated", fsmpb.JournalEvent_ENDED: Ended,
+	fsmpb.JournalEvent_AGENT: "agent.changed", fsmpb.JournalEvent_SWITCH_DOWN: "switch.down", fsmpb.JournalEvent_SWITCH_UP: "switch.up",
+}
+
+// Types lists the types of the journal's events.
+func Types() []string { return slices.Sorted(maps.Values(types)) }
+
+// Event is the body of a stream's event or of a webhook.
+type Event struct {
+	ID       string `json:"id"`
+	Type     string `json:"type"`
+	Time     string `json:"time"`
+	Switch   string `json:"switch"`
+	Sequence uint32 `json:"sequence,omitempty"`
+	Device   string `json:"device,omitempty"`
+	Call     *Call  `json:"call,omitempty"`
+	Agent    *Agent `json:"agent,omitempty"`
+	Reason   string `json:"reason,omitempty"`
+	State    *State `json:"state,omitempty"`
+}
+
+// JSON encodes the event on one line.
+func (e *Event) JSON() []byte {
+	b, _ := json.Marshal(e) // its types cannot fail
+	return b
+}
+
+// Agent is an agent's state at a DN.
+type Agent struct {
+	DN      string `json:"dn"`
+	Agent   string `json:"agent,omitempty"`
+	Group   string `json:"group,omitempty"`
+	State   string `json:"state"`
+	Pending string `json:"pending,omitempty"`
+	Reason  string `json:"reason,omitempty"`
+}
+
+// State is everything that a viewer sees now.
+type State struct {
+	SwitchUp bool     `json:"switch_up"`
+	Calls    []*Call  `json:"calls"`
+	Agents   []*Agent `json:"agents"`
+}
+
+// Events returns a viewer's events for the journal entry at a cursor: none, one, or two if the call
+// starts for the viewer with this entry. A reset has no State yet.
+func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event {
+	e := &Event{Type: types[x.Type], Switch: w.Switch}
+	first, last := uint32(0), uint32(0)
+	switch c := x.Call; {
+	case c != nil:
+		if first, last = w.span(v, c); first == 0 || c.Sequence < first || c.Sequence > last && !c.Ended {
+			return nil
+		}
+		e.Sequence, e.Device, e.Call = c.Sequence, w.names(v, c, last)(x.Device), w.Call(v, c)
+	case x.Agent != nil:
+		if !w.has(v, x.Device, x.Agent.AgentId) {
+			return nil
+		}
+		e.Agent = agentOf(x.Device, x.Agent)
+	case e.Type == Reset:
+		e.Reason = ReasonOutage
+	}
+	e.ID, e.Time = at.String(), Time(x.TimeMs)
+	if first <= 1 || e.Sequence != first {
+		return []*Event{e}
+	}
+	start := *e
+	start.ID, start.Type = Cursor{Origin: at.Origin, Number: at.Number - 1, Started: true}.String(), Started
+	start.Sequence, start.Device = first-1, ""
+	return []*Event{&start, e}
+}
+
+// Calls returns the viewer's live calls that have started up to a journal entry.
+func (w Viewer) Calls(v *fsm.State, upTo uint64) []*Call {
+	calls := []*Call{}
+	for c := range v.CallRecords() {
+		if c.FirstEvent > upTo {
+			continue
+		}
+		if call := w.Live(v, c); call != nil {
+			calls = append(calls, call)
+		}
+	}
+	return calls
+}
+
+// LoggedOn returns the viewer's agents that are logged on.
+func (w Viewer) LoggedOn(v *fsm.State) []*Agent {
+	agents := []*Agent{}
+	add := func(d *fsm.Device) {
+		for _, a := range d.GetAgents() {
+			if a.LoggedOn && w.has(v, d.Id, a.AgentId) {
+				agents = append(agents, agentOf(d.Id, a))
+			}
+		}
+	}
+	if len(w.Devices) > 0 && len(w.Agents) == 0 { // the usual desktop, on a switch that may be large
+		for _, id := range w.Devices {
+			d, _ := v.Device(w.Switch, id)
+			add(d)
+		}
+		return agents
+	}
+	for d := range v.Devices(w.Switch) {
+		add(d)
+	}
+	return agents
+}
+
+// State returns the state for a reset at a journal entry.
+func (w Viewer) State(v *fsm.State, upTo uint64) *State {
+	sw, _ := v.Switch(w.Switch)
+	return &State{SwitchUp: sw.GetLinkUp(), Calls: w.Calls(v, upTo), Agents: w.LoggedOn(v)}
+}
+
+var agentStates = map[fsmpb.AgentState]string{
+	fsmpb.AgentState_AGENT_NULL: "logged_off", fsmpb.AgentState_AGENT_NOT_READY: "not_ready", fsmpb.AgentState_AGENT_READY: "ready",
+	fsmpb.AgentState_AGENT_BUSY: "busy", fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: "wrap_up",
+}
+
+func agentOf(device string, a *fsmpb.Agent) *Agent {
+	out := &Agent{DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off"}
+	if a.LoggedOn {
+		out.State, out.Pending, out.Reason = cmp.Or(agentStates[a.State], "logged_on"), agentStates[a.Pending], a.Reason
+	}
+	return out
+}

@@ -1,0 +1,180 @@
+package appserver
+
+import (
+	"crypto/sha256"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/transport/api"
+	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/tlsfiles"
+	"golang.org/x/time/rate"
+)
+
+// request is an admitted request.
+type request struct {
+	*http.Request
+	v       *fsm.State
+	sw      string
+	journal *fsmpb.Journal
+	peer    clients.Peer
+	token   *fsm.Token // nil: it has none
+	client  clients.Client
+}
+
+// admit authenticates a request, and checks the right that its method needs.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *problem) {
+	q := &request{Request: r, v: s.d.Replica.View(), sw: s.o.Switch, peer: clients.Peer{Listener: s.o.Name, Switch: s.o.Switch}}
+	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
+		q.peer.Address = from.Addr().Unmap()
+	}
+	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
+		q.peer.Certificates = tlsfiles.Names(r.TLS.PeerCertificates[0])
+	}
+	credential := credentialOf(r)
+	if credential != "" {
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+	}
+	if p := s.serving(q.v); p != nil { // an old state may not know the client
+		return nil, p
+	}
+	if p := s.authorise(q, credential); p != nil {
+		if s.d.Notices.Due(r.RemoteAddr, p.Code) {
+			s.log.Warn("application rejected; further rejections of this kind are only counted", "peer", r.RemoteAddr, "reason", p.Detail)
+		}
+		return nil, p
+	}
+	q.journal, _ = q.v.Journal(q.sw)
+	return q, nil
+}
+
+// serving returns the reason why this node cannot serve, or nil.
+func (s *Server) serving(v *fsm.State) *problem {
+	node, _ := v.Node(s.d.Node)
+	_, hasSwitch := v.Switch(s.o.Switch)
+	switch _, hasJournal := v.Journal(s.o.Switch); {
+	case !s.d.Live():
+		return unavailable("node %s is partitioned or starting: try another node", s.d.Node)
+	case node.GetDrained():
+		return unavailable("node %s is drained: try another node", s.d.Node)
+	case v.Level() < fsm.LevelJournal:
+		return unavailable("the cluster is at feature level %d and this API needs %d: upgrade all nodes", v.Level(), fsm.LevelJournal)
+	case !hasSwitch:
+		return unavailable("the cluster has no switch %s: add it with linkctl apply", s.o.Switch)
+	case !hasJournal:
+		return unavailable("node %s is starting: try again", s.d.Node)
+	}
+	return nil
+}
+
+// credentialOf returns a request's token. A browser's EventSource cannot set a header, so a stream
+// may have it in its URL.
+func credentialOf(r *http.Request) string {
+	if header := r.Header.Get("Authorization"); header != "" {
+		if scheme, token, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") && token != "" {
+			return token
+		}
+		return header
+	}
+	if r.Pattern == "/v1/events" {
+		return r.URL.Query().Get("access_token")
+	}
+	return ""
+}
+
+func (s *Server) authorise(q *request, credential string) *problem {
+	right := clients.MayMonitor
+	if q.Method != http.MethodGet {
+		right = clients.MayControl
+	}
+	switch {
+	case credential != "":
+		if p := s.findToken(q, credential); p != nil {
+			return p
+		}
+	case right == clients.MayControl:
+		return unauthorised("control needs a token: create one with linkctl token create --role application")
+	case s.mayBeFromPage(q.Request):
+		return unauthorised("a request from a web page, or to a host name that is not in host_names, needs a token")
+	}
+	q.client = clients.Recognise(q.v, s.known, q.peer)
+	switch {
+	case q.token != nil && q.client.Setup == nil:
+		return forbidden("no client block admits token %s from %s: list it in a client's tokens, and run linkctl apply", q.token.Name, q.peer)
+	case q.client.Stranger && s.o.Strangers != clients.ServeStrangers:
+		return unauthorised("unknown client %s: send a token, or add its address to a client block", q.peer)
+	}
+	if refusal := q.client.May(q.v, q.sw, right); refusal != nil {
+		return forbidden("%s", refusal.Text)
+	}
+	if c, ok := q.Context().Value(connKey{}).(net.Conn); ok && !q.client.Stranger {
+		crowd.Keep(c)
+	}
+	return nil
+}
+
+func (s *Server) findToken(q *request, credential string) *problem {
+	token, err := api.ParseToken(credential)
+	if err != nil {
+		return unauthorised("send \"Authorization: Bearer\" with a token from linkctl token create --role application")
+	}
+	hash := sha256.Sum256(token.Secret)
+	t, ok := q.v.TokenOf(hash[:])
+	switch {
+	case !ok:
+		return unauthorised("unknown token")
+	case !t.Application:
+		return unauthorised("token %s is an operator's: create one with --role application", t.Name)
+	case !s.valid(t):
+		return unauthorised("token %s is revoked, expired or invalidated by a secret rotation: create a new one", t.Name)
+	}
+	q.token, q.peer.Token = t, t.Name
+	return nil
+}
+
+func (s *Server) valid(t *fsm.Token) bool {
+	return fsm.Counts(t, time.Now().UnixMilli()) && !s.d.Secrets.Rotated(t)
+}
+
+// mayBeFromPage reports whether a web page may have made its visitor's browser send a request, with
+// the visitor's address or certificate. A page on another origin marks it. A page whose own name was
+// rebound to this node does not, but the Host header has that name, for which TLS would have failed.
+func (s *Server) mayBeFromPage(r *http.Request) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); r.Header.Get("Origin") != "" || site != "" && site != "none" {
+		return true
+	}
+	host := r.Host
+	if h, _, err := net.SplitHostPort(host); err == nil {
+		host = h
+	}
+	_, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	named := func(name string) bool { return strings.EqualFold(name, host) }
+	return r.TLS == nil && err != nil && !named("localhost") && !slices.ContainsFunc(s.o.HostNames, named)
+}
+
+// share is the name under which limits count a request's client.
+func (q *request) share() string {
+	if q.client.Stranger {
+		return crowd.Host(q.RemoteAddr)
+	}
+	return q.client.Identity
+}
+
+func (s *Server) limitRate(q *request) *problem {
+	limiter, ok := s.rates.Get(q.share())
+	if !ok {
+		limiter = rate.NewLimiter(rate.Limit(s.o.RequestsPerSecond), 2*s.o.RequestsPerSecond)
+		s.rates.Add(q.share(), limiter)
+	}
+	if !limiter.(*rate.Limiter).Allow() {
+		return fail(http.StatusTooManyRequests, "too_many_requests", "a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)
+	}
+	return nil
+}

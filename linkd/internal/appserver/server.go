@@ -1,0 +1,257 @@
+package appserver
+
+import (
+	"context"
+	"crypto/tls"
+	_ "embed" // the OpenAPI description
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	lru "github.com/hashicorp/golang-lru"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/transport/crowd"
+	"github.com/holdline/holdline/transport/tlsfiles"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Options are one listener's settings.
+type Options struct {
+	clients.Place `hcl:",inline"`
+	// Strangers says whether clients that match no client block may read.
+	Strangers clients.Strangers `hcl:"strangers" oneof:"refuse|serve" default:"refuse"`
+	// HostNames are the names by which clients without a token may address a listener without TLS.
+	HostNames           []string      `hcl:"host_names" form:"text"`
+	MaxStreams          int           `hcl:"max_streams" range:"1..20000" default:"4000"`
+	MaxStreamsPerClient int           `hcl:"max_streams_per_client" range:"1..20000" default:"2000"`
+	RequestsPerSecond   int           `hcl:"requests_per_second" range:"1..10000" default:"100"` // of one client
+	WriteTimeout        time.Duration `hcl:"write_timeout" range:"100ms..5m" default:"10s"`
+	TLS                 *clients.TLS  `hcl:"tls,block"`
+}
+
+// Limits that are no setting.
+const (
+	maxBody          = 64 << 10 // bytes
+	maxHeader        = 16 << 10
+	otherConnections = 1000 // beside the streams
+	ratedClients     = 4096
+)
+
+// Replica is the node's copy of the state.
+type Replica interface {
+	View() *fsm.State
+	Changed() <-chan struct{}
+	NowMS() int64
+}
+
+// Deps is what a Server needs of its node.
+type Deps struct {
+	Node    string
+	Replica Replica
+	Log     proposer.Log
+	Live    func() bool // the node's state is current
+	// Hold has an unprovisioned device monitored: see subscriber.Subscriber.Hold.
+	Hold    func(sw, device string) (release func(), ok bool)
+	Known   []clients.Known // the clients of this node's file
+	Secrets access.Secrets
+	Notices *crowd.Notices
+	Metrics prometheus.Registerer
+	Logger  hclog.Logger
+}
+
+// Server serves one switch at one address.
+type Server struct {
+	o     Options
+	d     Deps
+	log   hclog.Logger
+	known []*fsm.Client
+	tls   *tlsfiles.Latest[*tls.Config] // nil: plain HTTP
+	hub   *hub
+	rates *lru.Cache // client → *rate.Limiter
+
+	mu      sync.Mutex
+	streams map[string]int // open ones, by client
+	open    int
+
+	requests *prometheus.CounterVec
+	dropped  prometheus.Counter
+}
+
+//go:embed openapi.json
+var description []byte
+
+// New makes a Server.
+func New(o Options, d Deps) (*Server, error) {
+	labels := prometheus.Labels{"listener": o.Name}
+	s := &Server{
+		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch), hub: newHub(o.Switch, d.Replica), streams: make(map[string]int),
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: "holdline", Subsystem: "app", Name: "requests_total", ConstLabels: labels, Help: "Requests of applications, by HTTP status.",
+		}, []string{"status"}),
+		dropped: prometheus.NewCounter(prometheus.CounterOpts{
+			Namespace: "holdline", Subsystem: "app", Name: "streams_dropped_total", ConstLabels: labels, Help: "Event streams that were closed because their reader stalled.",
+		}),
+	}
+	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "holdline", Subsystem: "app", Name: "streams", ConstLabels: labels, Help: "Open event streams.",
+	}, func() float64 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return float64(s.open)
+	})
+	s.rates, _ = lru.New(ratedClients) // fails only for a size of 0
+	for _, k := range d.Known {
+		s.known = append(s.known, k.Setup())
+	}
+	err := errors.Join(d.Metrics.Register(s.requests), d.Metrics.Register(s.dropped), d.Metrics.Register(open))
+	if err == nil && o.TLS != nil {
+		s.tls, err = o.TLS.Follow(s.log)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("set up app_listener %q: %w", o.Name, err)
+	}
+	return s, nil
+}
+
+type connKey struct{}
+
+// Serve serves until ctx ends, and closes l.
+func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	l = crowd.Bounded(l, s.o.MaxStreams+otherConnections)
+	if s.tls != nil {
+		l = tls.NewListener(l, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			c := s.tls.Now().Clone()
+			c.NextProtos = []string{"h2", "http/1.1"} // without HTTP/2 a browser opens six streams at most
+			return c, nil
+		}})
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	server := &http.Server{
+		Handler:           s.routes(),
+		BaseContext:       func(net.Listener) context.Context { return ctx },
+		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+		ReadHeaderTimeout: 5 * time.Second,
+		ReadTimeout:       10 * time.Second,
+		IdleTimeout:       time.Minute,
+		MaxHeaderBytes:    maxHeader,
+		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+	}
+	running.Go(func() { s.hub.run(ctx) })
+	running.Go(func() {
+		<-ctx.Done()
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		if server.Shutdown(last) != nil {
+			_ = server.Close()
+		}
+	})
+	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// handler answers an admitted request with a body or a problem.
+type handler func(*request) (any, *problem)
+
+// endpoints maps each path and method to its handler. GET needs the right monitor, and any other control.
+func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
+	get := func(h handler) map[string]http.HandlerFunc { return map[string]http.HandlerFunc{"GET": s.handle(h)} }
+	post := func(b builder) map[string]http.HandlerFunc {
+		return map[string]http.HandlerFunc{"POST": s.handle(s.control(b))}
+	}
+	return map[string]map[string]http.HandlerFunc{
+		"/v1/openapi.json":          {"GET": s.describe},
+		"/v1/events":                {"GET": s.events},
+		"/v1/calls":                 {"GET": s.handle(s.calls), "POST": s.handle(s.control(makeCall))},
+		"/v1/calls/{id}":            get(s.call),
+		"/v1/calls/{id}/answer":     post(answer),
+		"/v1/calls/{id}/hold":       post(hold),
+		"/v1/calls/{id}/retrieve":   post(retrieve),
+		"/v1/calls/{id}/consult":    post(consult),
+		"/v1/calls/{id}/transfer":   post(transfer),
+		"/v1/calls/{id}/conference": post(conference),
+		"/v1/calls/{id}/end":        post(end),
+		"/v1/calls/{id}/data":       {"PATCH": s.handle(s.control(setData))},
+		"/v1/ended-calls":           get(s.endedCalls),
+		"/v1/agents":                get(s.agents),
+		"/v1/agents/{dn}":           {"PUT": s.handle(s.control(setAgent))},
+	}
+}
+
+func (s *Server) routes() http.Handler {
+	mux := http.NewServeMux()
+	for path, methods := range s.endpoints() {
+		allowed := strings.Join(slices.Sorted(maps.Keys(methods)), ", ")
+		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
+			switch h := methods[r.Method]; {
+			case h != nil:
+				h(w, r)
+			case r.Method == http.MethodOptions: // any page may try with a token, which it cannot get from the visitor
+				w.Header().Set("Access-Control-Allow-Origin", "*")
+				w.Header().Set("Access-Control-Allow-Methods", allowed)
+				w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Cache-Control")
+				w.Header().Set("Access-Control-Max-Age", "600")
+				w.WriteHeader(http.StatusNoContent)
+			default:
+				w.Header().Set("Allow", allowed)
+				s.reject(w, fail(http.StatusMethodNotAllowed, "method_not_allowed", "%s takes %s", path, allowed))
+			}
+		})
+	}
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		s.reject(w, fail(http.StatusNotFound, "not_found", "there is no path %.80q: see /v1/openapi.json", r.URL.Path))
+	})
+	return mux
+}
+
+func (s *Server) handle(h handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		q, p := s.admit(w, r)
+		if p == nil {
+			p = s.limitRate(q)
+		}
+		var body any
+		if p == nil {
+			body, p = h(q)
+		}
+		if p != nil {
+			s.reject(w, p)
+		} else {
+			s.respond(w, http.StatusOK, "application/json", encode(body))
+		}
+	}
+}
+
+func (s *Server) describe(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Access-Control-Allow-Origin", "*")
+	s.respond(w, http.StatusOK, "application/json", description)
+}
+
+func (s *Server) respond(w http.ResponseWriter, status int, contentType string, body []byte) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(s.o.WriteTimeout))
+	s.begin(w, status, contentType)
+	_, _ = w.Write(body) // fails only if the client is gone
+}
+
+func (s *Server) begin(w http.ResponseWriter, status int, contentType string) {
+	s.requests.WithLabelValues(strconv.Itoa(status)).Inc()
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+}

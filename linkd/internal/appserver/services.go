@@ -1,0 +1,275 @@
+package appserver
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+)
+
+const maxText = 255 // bytes of a destination, a name or a reason
+
+// decode reads a body that has only the fields of a value.
+func decode(body []byte, into any) *problem {
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.DisallowUnknownFields()
+	err := d.Decode(into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return invalid("the body has a JSON %s at byte %d, where it needs another type: see /v1/openapi.json", wrong.Value, wrong.Offset)
+	} else if err != nil {
+		return invalid("the body is invalid: %.200s", strings.TrimPrefix(err.Error(), "json: "))
+	}
+	if _, err := d.Token(); err != io.EOF {
+		return invalid("the body has more than one JSON value")
+	}
+	return nil
+}
+
+func isText(s string) bool { return len(s) <= maxText && !strings.ContainsFunc(s, unicode.IsControl) }
+
+// attached is attached data in a body. An empty or null value removes a variable.
+type attached map[string]string
+
+func (a attached) callData() (*fsmpb.CallData, *problem) {
+	if len(a) == 0 {
+		return nil, nil
+	}
+	set := new(fsmpb.VariableSet)
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		if !isName(name) {
+			return nil, invalid("variable %.70q: a name has 1 to 64 printable ASCII characters without spaces", name)
+		}
+		set.Variables = append(set.Variables, &fsmpb.Variable{Name: name, Value: []byte(a[name])})
+	}
+	return &fsmpb.CallData{Named: set}, nil
+}
+
+func command(r *fsmpb.Request) *fsmpb.KeyedRequest {
+	return &fsmpb.KeyedRequest{Body: &fsmpb.KeyedRequest_Request{Request: r}}
+}
+
+// sendTo completes a request with its destination and data.
+func sendTo(r *fsmpb.Request, to string, data attached) (*fsmpb.KeyedRequest, *problem) {
+	if strings.TrimSpace(to) == "" || !isText(to) {
+		return nil, invalid("to: give the destination, in at most %d bytes", maxText)
+	}
+	var p *problem
+	r.Destination = to
+	r.Data, p = data.callData()
+	return command(r), p
+}
+
+func makeCall(_ *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN         string   `json:"dn"`
+		To         string   `json:"to"`
+		AutoAnswer bool     `json:"auto_answer"`
+		Data       attached `json:"data"`
+	}
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	if !isName(b.DN) {
+		return nil, invalid("dn: give the DN that makes the call")
+	}
+	r := &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: b.DN}
+	if b.AutoAnswer {
+		r.Option = "doNotPrompt"
+	}
+	return sendTo(r, b.To, b.Data)
+}
+
+// connections returns those of a live call whose DNs the client may control.
+func (q *request) connections(call string) (id uint64, own []*fsmpb.Connection) {
+	id, _ = strconv.ParseUint(call, 10, 64)
+	c, _ := q.v.Call(id)
+	for _, x := range c.GetConnections() {
+		d, isDN := q.v.Device(q.sw, x.Device)
+		if c.Switch == q.sw && isDN && d.Kind != fsmpb.DeviceKind_TRUNK && q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: x.Device}) == nil {
+			own = append(own, x)
+		}
+	}
+	return id, own
+}
+
+// connection finds the connection of a call that a request is about: that of dn, or else the only
+// one of the client's that has the first fitting of some states.
+func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (*fsmpb.Conn, fsmpb.ConnectionState, *problem) {
+	id, own := q.connections(call)
+	if len(own) == 0 {
+		return nil, 0, noCall(call)
+	}
+	if dn != "" {
+		if refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: dn}); refusal != nil {
+			return nil, 0, forbidden("%s", refusal.Text)
+		}
+		own = slices.DeleteFunc(own, func(x *fsmpb.Connection) bool { return x.Device != q.v.DeviceID(q.sw, dn) })
+	}
+	for _, state := range states {
+		if fit := slices.DeleteFunc(slices.Clone(own), func(x *fsmpb.Connection) bool { return x.State != state }); len(fit) > 0 {
+			own = fit
+			break
+		}
+	}
+	switch len(own) {
+	case 0:
+		return nil, 0, fail(http.StatusConflict, "rejected", "DN %.70q is not in call %d", dn, id)
+	case 1:
+		return &fsmpb.Conn{Call: id, Device: own[0].Device}, own[0].State, nil
+	}
+	return nil, 0, invalid("call %d has several of the client's DNs: name one as dn", id)
+}
+
+// onConnection builds a request that needs nothing but a connection.
+func (q *request) onConnection(body []byte, service fsmpb.Service, states ...fsmpb.ConnectionState) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN string `json:"dn"`
+	}
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	if id, own := q.connections(q.PathValue("id")); service == fsmpb.Service_CLEAR_CONNECTION && b.DN == "" && len(own) > 0 {
+		if c, _ := q.v.Call(id); len(own) > 1 || len(c.Connections) > 2 || own[0].State == fsmpb.ConnectionState_QUEUED_STATE {
+			return command(&fsmpb.Request{Service: fsmpb.Service_CLEAR_CALL, First: &fsmpb.Conn{Call: id, Device: own[0].Device}}), nil
+		}
+	}
+	x, _, p := q.connection(q.PathValue("id"), b.DN, states...)
+	return command(&fsmpb.Request{Service: service, First: x}), p
+}
+
+func answer(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	return q.onConnection(body, fsmpb.Service_ANSWER_CALL, fsmpb.ConnectionState_ALERTING, fsmpb.ConnectionState_INITIATED)
+}
+
+func hold(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	return q.onConnection(body, fsmpb.Service_HOLD_CALL, fsmpb.ConnectionState_CONNECTED)
+}
+
+func retrieve(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	return q.onConnection(body, fsmpb.Service_RETRIEVE_CALL, fsmpb.ConnectionState_HOLD)
+}
+
+// end clears a DN's connection, or without a DN the whole call. Not every switch has ClearCall, so
+// it is used only where one ClearConnection would not end the call.
+func end(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	return q.onConnection(body, fsmpb.Service_CLEAR_CONNECTION)
+}
+
+func consult(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN   string   `json:"dn"`
+		To   string   `json:"to"`
+		Data attached `json:"data"`
+	}
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	x, _, p := q.connection(q.PathValue("id"), b.DN, fsmpb.ConnectionState_CONNECTED)
+	if p != nil {
+		return nil, p
+	}
+	return sendTo(&fsmpb.Request{Service: fsmpb.Service_CONSULTATION_CALL, First: x}, b.To, b.Data)
+}
+
+// transfer sends a call to a destination, or completes a consultation.
+func transfer(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN   string   `json:"dn"`
+		To   string   `json:"to"`
+		Call string   `json:"call"`
+		Data attached `json:"data"`
+	}
+	switch p := decode(body, &b); {
+	case p != nil:
+		return nil, p
+	case (b.To == "") == (b.Call == ""), b.Call != "" && len(b.Data) > 0:
+		return nil, invalid("give either to, with optional data, or the consultation's ID as call")
+	case b.Call != "":
+		return q.join(fsmpb.Service_TRANSFER_CALL, b.DN, b.Call)
+	}
+	x, state, p := q.connection(q.PathValue("id"), b.DN, fsmpb.ConnectionState_QUEUED_STATE, fsmpb.ConnectionState_ALERTING, fsmpb.ConnectionState_CONNECTED)
+	if p != nil {
+		return nil, p
+	}
+	service := fsmpb.Service_SINGLE_STEP_TRANSFER
+	if state == fsmpb.ConnectionState_ALERTING || state == fsmpb.ConnectionState_QUEUED_STATE {
+		service = fsmpb.Service_DEFLECT_CALL
+	}
+	return sendTo(&fsmpb.Request{Service: service, First: x}, b.To, b.Data)
+}
+
+func conference(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN   string `json:"dn"`
+		Call string `json:"call"`
+	}
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	if b.Call == "" {
+		return nil, invalid("call: give the consultation's ID")
+	}
+	return q.join(fsmpb.Service_CONFERENCE_CALL, b.DN, b.Call)
+}
+
+// join builds the request that joins the path's call, which a DN holds, with its active one.
+func (q *request) join(service fsmpb.Service, dn, active string) (*fsmpb.KeyedRequest, *problem) {
+	held, _, p := q.connection(q.PathValue("id"), dn, fsmpb.ConnectionState_HOLD)
+	if p != nil {
+		return nil, p
+	}
+	first, _, p := q.connection(active, held.Device)
+	return command(&fsmpb.Request{Service: service, First: first, Second: held}), p
+}
+
+func setData(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b attached
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	id, own := q.connections(q.PathValue("id"))
+	data, p := b.callData()
+	switch {
+	case p != nil:
+		return nil, p
+	case data == nil:
+		return nil, invalid("give at least one variable")
+	case len(own) == 0:
+		return nil, noCall(q.PathValue("id"))
+	}
+	return &fsmpb.KeyedRequest{Body: &fsmpb.KeyedRequest_SetCallData{SetCallData: &fsmpb.SetCallData{Connection: &fsmpb.Conn{Call: id}, Data: data}}}, nil
+}
+
+// agentStates maps the API's agent states to ECMA-323's requestedAgentState.
+var agentStates = map[string]string{
+	"logged_on": "loggedOn", "logged_off": "loggedOff", "ready": "ready", "not_ready": "notReady", "wrap_up": "workingAfterCall",
+}
+
+func setAgent(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		State  string `json:"state"`
+		Agent  string `json:"agent"`
+		Group  string `json:"group"`
+		Reason string `json:"reason"`
+	}
+	switch p := decode(body, &b); {
+	case p != nil:
+		return nil, p
+	case agentStates[b.State] == "":
+		return nil, invalid("state: give one of %q", slices.Sorted(maps.Keys(agentStates)))
+	case !isName(q.PathValue("dn")) || !isText(b.Agent) || !isText(b.Group) || !isText(b.Reason):
+		return nil, invalid("the DN, agent, group or reason is too long or has control characters")
+	}
+	return command(&fsmpb.Request{
+		Service: fsmpb.Service_SET_AGENT_STATE, Device: q.PathValue("dn"), Option: agentStates[b.State], AgentId: b.Agent, Group: b.Group, Reason: b.Reason,
+	}), nil
+}

@@ -1,0 +1,123 @@
+package subscriber
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/replica"
+	"google.golang.org/protobuf/proto"
+)
+
+const (
+	maxDevices = fsm.MaxSubscriptions / 2 // that a node's streams hold
+	deviceLife = 5 * time.Minute          // a device stays monitored after its last stream, which may return
+	checkEvery = time.Second
+	proposeFor = 10 * time.Second
+)
+
+// Subscriber proposes a node's subscriptions whenever the state has others.
+type Subscriber struct {
+	node    string
+	fixed   []*fsmpb.Subscription
+	log     proposer.Log
+	state   replica.Changing
+	logger  hclog.Logger
+	changed chan struct{}
+
+	mu      sync.Mutex
+	devices map[device]*hold
+}
+
+type device struct{ sw, id string }
+
+type hold struct {
+	streams  int
+	released time.Time
+}
+
+// New returns the Subscriber of a node whose file asks for fixed.
+func New(node string, fixed []*fsmpb.Subscription, log proposer.Log, state replica.Changing, logger hclog.Logger) *Subscriber {
+	return &Subscriber{node: node, fixed: fixed, log: log, state: state, logger: logger, changed: make(chan struct{}, 1), devices: make(map[device]*hold)}
+}
+
+// Hold has a device monitored until some time after release is called. ok is false if the node
+// holds too many.
+func (s *Subscriber) Hold(sw, id string) (release func(), ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h := s.devices[device{sw, id}]
+	if h == nil {
+		if len(s.devices) >= maxDevices {
+			return nil, false
+		}
+		h = new(hold)
+		s.devices[device{sw, id}] = h
+		select {
+		case s.changed <- struct{}{}:
+		default:
+		}
+	}
+	h.streams++
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		h.streams, h.released = h.streams-1, time.Now()
+	}, true
+}
+
+// Run keeps the subscriptions until ctx ends. Call it once the node is registered.
+func (s *Subscriber) Run(ctx context.Context) {
+	_, err := replica.WaitFor(ctx, s.state, func(v *fsm.State) bool { return v.Level() >= fsm.LevelJournal && !v.Seeding() })
+	tick := time.NewTicker(checkEvery)
+	defer tick.Stop()
+	for err == nil {
+		if stored := s.propose(ctx); stored && len(s.fixed) == 0 {
+			return // it has no listener, so nothing can change
+		}
+		select {
+		case <-s.changed:
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// propose reports whether the state has the node's subscriptions.
+func (s *Subscriber) propose(ctx context.Context) bool {
+	v := s.state.View()
+	want := s.wanted(v)
+	if slices.EqualFunc(want, v.Subscriptions(s.node).GetItems(), func(a, b *fsmpb.Subscription) bool { return proto.Equal(a, b) }) {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, proposeFor)
+	defer cancel()
+	_, err := s.log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: s.node, Items: want}}})
+	if err != nil {
+		s.logger.Debug("subscriptions not stored yet", "error", err)
+	}
+	return err == nil
+}
+
+// wanted lists the subscriptions to the switches that exist.
+func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.devices, func(_ device, h *hold) bool { return h.streams == 0 && time.Since(h.released) > deviceLife })
+	all := slices.Clone(s.fixed)
+	for _, d := range slices.SortedFunc(maps.Keys(s.devices), func(a, b device) int { return cmp.Or(cmp.Compare(a.sw, b.sw), cmp.Compare(a.id, b.id)) }) {
+		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: d.id})
+	}
+	return slices.DeleteFunc(all, func(x *fsmpb.Subscription) bool {
+		_, ok := v.Switch(x.Switch)
+		return !ok
+	})
+}

@@ -1,0 +1,43 @@
+package subscriber
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/group/instant"
+)
+
+func TestSubscriptionsWaitForTheLevelAndTheSwitch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := instant.NewPBX(t, 0, fsm.LevelJournal-1)
+		fixed := []*fsmpb.Subscription{{Switch: instant.Switch}, {Switch: "later"}}
+		go New("n1", fixed, p.Member, p.Member, hclog.NewNullLogger()).Run(t.Context())
+		want := func(n int) {
+			t.Helper()
+			time.Sleep(2 * checkEvery)
+			if got := p.View().Subscriptions("n1").GetItems(); len(got) != n {
+				t.Fatalf("got %v, want %d", got, n)
+			}
+		}
+		want(0)
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: fsm.LevelJournal}}}})
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.LevelJournal}}})
+		want(1)
+		p.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: "later"}}}})
+		want(2)
+	})
+}
+
+func TestNodeWithoutListenersDropsItsOldSubscriptions(t *testing.T) {
+	p := instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel)
+	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: instant.Switch}}}}})
+	New("n1", nil, p.Member, p.Member, hclog.NewNullLogger()).Run(t.Context())
+	p.Wait("no journal", func(v *fsm.State) bool {
+		_, ok := v.Journal(instant.Switch)
+		return !ok
+	})
+}

@@ -1,0 +1,119 @@
+package webhook
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/proposer"
+	"github.com/holdline/holdline/linkd/replica"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// alarmAfter is how long a message may fail before that needs a person.
+const alarmAfter = 10 * time.Second
+
+// Deps is what Webhooks needs of its node.
+type Deps struct {
+	Replica replica.Changing
+	Log     proposer.Log
+	Dial    func(ctx context.Context, address string) (net.Conn, error)
+	Metrics prometheus.Registerer
+	Logger  hclog.Logger
+}
+
+// Webhooks are those of a node's file.
+type Webhooks struct {
+	all        []Options
+	d          Deps
+	failures   []atomic.Pointer[failure]
+	deliveries *prometheus.CounterVec
+}
+
+// New registers the webhooks' metrics.
+func New(all []Options, d Deps) (*Webhooks, error) {
+	w := &Webhooks{all: all, d: d, failures: make([]atomic.Pointer[failure], len(all)), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Namespace: "holdline", Subsystem: "webhook", Name: "attempts_total", Help: "Attempts to deliver a webhook, by result.",
+	}, []string{"webhook", "result"})}
+	err := d.Metrics.Register(w.deliveries)
+	for _, o := range all {
+		err = errors.Join(err, d.Metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Namespace: "holdline", Subsystem: "webhook", Name: "backlog", ConstLabels: prometheus.Labels{"webhook": o.Name}, Help: "Events that wait for a webhook's receiver.",
+		}, func() float64 { return float64(backlog(d.Replica.View(), o.Name)) })))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("set up webhook metrics: %w", err)
+	}
+	return w, nil
+}
+
+func backlog(v *fsm.State, name string) uint64 {
+	w, ok := v.Webhook(name)
+	if !ok {
+		return 0
+	}
+	j, _ := v.Journal(w.Switch)
+	return j.Events.Last - max(w.Position, j.Events.Floor) + uint64(len(w.Pending))
+}
+
+// Lead sends the webhooks until ctx ends. It is a duty of the leader of a term.
+func (w *Webhooks) Lead(ctx context.Context, term uint64) error {
+	var running sync.WaitGroup
+	for i := range w.all {
+		o := &w.all[i]
+		running.Go(func() {
+			for ctx.Err() == nil {
+				deliveries := w.deliveries.MustCurryWith(prometheus.Labels{"webhook": o.Name})
+				s := &sender{o: o, d: w.d, log: w.d.Logger.With("webhook", o.Name), deliveries: deliveries, failure: &w.failures[i]}
+				s.run(ctx, term)
+			}
+		})
+	}
+	running.Wait()
+	<-ctx.Done()
+	return nil
+}
+
+// Trouble is a webhook that needs a person.
+type Trouble struct{ Webhook, Condition, Remedy string }
+
+// Troubles lists the webhooks that this node cannot deliver, or could not if it led.
+func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
+	v := w.d.Replica.View()
+	for i, o := range w.all {
+		_, err := o.CheckFiles()
+		_, hasSwitch := v.Switch(o.Switch)
+		switch f := w.failures[i].Load(); {
+		case err != nil:
+			all = append(all, Trouble{o.Name, "cannot use " + err.Error(), "correct the file; it is read again without a restart"})
+		case !hasSwitch && v.ClusterID() != "" && !v.Seeding():
+			all = append(all, Trouble{o.Name, fmt.Sprintf("has webhook %s for switch %s, which the cluster lacks", o.Name, o.Switch), "add the switch with linkctl apply, or correct the webhook block"})
+		case f != nil && time.Since(f.since) >= alarmAfter:
+			condition := fmt.Sprintf("cannot deliver webhook %s (%v)", o.Name, f.err)
+			if q, ok := v.Webhook(o.Name); ok && overflowed(v, q) {
+				condition += ", and its backlog has dropped events"
+			}
+			all = append(all, Trouble{o.Name, condition, "check the receiver; events wait in the backlog meanwhile"})
+		}
+	}
+	for q := range v.Webhooks() {
+		if leading && !slices.ContainsFunc(w.all, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
+			all = append(all, Trouble{q.Name, fmt.Sprintf("leads, and its file lacks webhook %s of other nodes, so events wait", q.Name),
+				"put the webhook block into every voter's file, or remove it from all, and restart those nodes"})
+		}
+	}
+	return all
+}
+
+func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
+	j, _ := v.Journal(w.Switch)
+	return w.Position < j.Events.Floor
+}
