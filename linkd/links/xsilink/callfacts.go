@@ -192,7 +192,7 @@ func (m *mapping) holdsAnother() bool {
 // answered: a user who was called answers for themselves; one who called learns that
 // the other end did, and so does one whose call was sent on to somebody else.
 func (m *mapping) answered() {
-	again := m.was != nil && m.was.answered
+	again := m.was != nil && m.was.answered || m.was == nil && m.talksInState()
 	if m.h.personality == xsi.Terminator && !again {
 		m.moves.note(m.h.tracking, m.device)
 	}
@@ -206,6 +206,11 @@ func (m *mapping) answered() {
 		return
 	}
 	m.add(fsmpb.EventType_ESTABLISHED, m.h.far)
+}
+
+// talksInState reports whether the replicated state has the user connected or on hold in the call.
+func (m *mapping) talksInState() bool {
+	return slices.ContainsFunc(m.o.State.Parts(m.device), func(p driver.Part) bool { return p.Talking > 0 && slices.Contains(p.Tracking, m.h.tracking) })
 }
 
 // held: this user holds the call, or the other end does.

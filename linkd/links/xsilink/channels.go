@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -167,6 +168,9 @@ func (c *channels) reopen(priority int, why error) *xsi.EventChannel {
 		if final(why) || len(c.alive()) == 0 {
 			break
 		}
+		if priority == leadPriority && !c.commits() {
+			break
+		}
 		channel, err := c.open(c.Context(), priority)
 		if err == nil {
 			return channel
@@ -178,6 +182,26 @@ func (c *channels) reopen(priority int, why error) *xsi.EventChannel {
 	}
 	c.End(fmt.Errorf("event channel lost: %w", why))
 	return nil
+}
+
+// commits waits for proof that the link's facts still take effect. A partitioned leader that its
+// successor has fenced must not open another channel: it would receive half of the events.
+func (c *channels) commits() bool {
+	applied := make(chan bool, 1)
+	c.InTurn(func() {
+		if c.Sink == nil {
+			applied <- false
+			return
+		}
+		c.Tell(new(fsmpb.Fact))
+		c.Sink.Settled(func(ok bool) { applied <- ok })
+	})
+	select {
+	case ok := <-applied:
+		return ok
+	case <-c.Done():
+		return false
+	}
 }
 
 // final tells whether another channel of the set would end for the same reason.

@@ -148,13 +148,14 @@ func (m *mapping) transfer(halves []*half, to string) {
 }
 
 // farItem lists the far end of a half, which goes on in a call. Who is watched and has
-// no part there has left, or its own events are yet to come.
+// no part there has left, or its own events are yet to come, or a snapshot has shown its part
+// under a tracking ID that the transfer gave it.
 func (vs *views) farItem(h *half, now, before string) *fsmpb.ListItem {
 	i := item(now, before, h.far)
 	vs.checkSoon(h.far)
 	switch there, known := vs.hasPart(h.far, now, before); {
 	case there:
-	case known:
+	case known && (vs.byDevice[h.far].hasLeft(now, before) || len(vs.byDevice[h.far].live()) == 0):
 		i.HasState, i.State = true, fsmpb.ConnectionState_NULL
 	default:
 		i.HasState, i.State = true, fsmpb.ConnectionState_STATE_UNKNOWN

@@ -67,3 +67,45 @@ func TestTransferredWithoutAView(t *testing.T) {
 	r.want(r.say("1000", told(xsi.CallTransferred, call("a1", "t3", xsi.Originator, xsi.CallActive, "1002"))), "callinformation t3/1000 was=t2")
 	r.want(r.say("1001", told(xsi.CallTransferred, call("b1", "t3", xsi.Originator, xsi.CallActive, "1002"))), "") // no telling which
 }
+
+// A user that was called and then transferred receives CallAnswered again when its new far end answers.
+func TestAnsweredAgainWithoutAView(t *testing.T) {
+	r := newRig(t)
+	r.watch("1000", "1001")
+	r.parts["1000"] = []driver.Part{{Tracking: []string{"t1"}, Talking: 1}}
+	r.want(r.say("1000", told(xsi.CallAnswered, call("a1", "t1", xsi.Terminator, xsi.CallActive, "+15550100"))), "established t1/+15550100")
+	r.parts["1001"] = []driver.Part{{Tracking: []string{"t2"}}}
+	r.want(r.say("1001", told(xsi.CallAnswered, call("b1", "t2", xsi.Terminator, xsi.CallActive, "+15550101"))), "established t2/1001 calling=+15550101 called=1001")
+}
+
+// The far end's view lacks the call, because it began with a snapshot after the transfer, or has a gap.
+func TestTransferKeepsAFarEndInDoubt(t *testing.T) {
+	for name, doubt := range map[string]func(*rig){
+		"snapshot": func(r *rig) {
+			r.say("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription, Calls: []xsi.Call{call("a1", "t3", xsi.Originator, xsi.CallActive, "1002")}})
+		},
+		"gap": func(r *rig) {
+			r.say("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription})
+			r.c.views.noteGap("1000")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.watch("1000", "1001")
+			doubt(r)
+			c := call("b1", "t1", xsi.Terminator, xsi.CallDetached, "1000")
+			c.Redirect = &xsi.Redirect{Address: xsi.Address{URI: "tel:1002"}, Reason: xsi.RedirectTransfer}
+			r.want(r.say("1001", &xsi.CallsRedirected{Calls: []xsi.Call{c}}), "transferred t1/1001 other=1002 t1/1000<t1?")
+		})
+	}
+}
+
+// The state, and so the client, may still have the call that has just ended.
+func TestRequestForAnEndedCallFindsNoOther(t *testing.T) {
+	r := newRig(t)
+	r.say("1000", told(xsi.CallWasReleased, call("a1", "t1", xsi.Terminator, xsi.CallReleased, "+15550100")))
+	r.say("1000", told(xsi.CallAnswered, call("a2", "t2", xsi.Terminator, xsi.CallActive, "+15550101")))
+	if h := r.c.views.halfOf(&fsmpb.SwitchConn{Call: "t1", Device: "1000"}); h != nil {
+		t.Errorf("a request for the ended call would act on %s", h.id)
+	}
+}

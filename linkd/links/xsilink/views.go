@@ -133,10 +133,16 @@ func (vs *views) halfOf(x *fsmpb.SwitchConn) *half {
 	if i := slices.IndexFunc(live, func(h *half) bool { return h.goesBy(x.Call) }); i >= 0 {
 		return live[i]
 	}
-	if len(live) == 1 {
+	if len(live) == 1 && !v.hasLeft(x.Call) && vs.mayBe(live[0], x.Call) {
 		return live[0]
 	}
 	return nil
+}
+
+// mayBe reports whether a half can belong to a call: the state does not know it as another one.
+func (vs *views) mayBe(h *half, tracking string) bool {
+	known := vs.o.liveCall(h.tracking).Tracking
+	return len(known) == 0 || slices.Contains(known, tracking)
 }
 
 // inConference tells whether a half is in a conference that the device controls.
