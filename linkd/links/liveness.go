@@ -154,9 +154,18 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	if !v.standing.IsZero() {
 		p.Standby = time.Since(v.standing)
 	}
+	keeper, keeps := l.conn.(driver.Keeper)
+	if keeps {
+		p.Standby = max(time.Since(l.normal), 1)
+	}
 	p.Limited = l.standby != nil && v.limited
 	sink, ok := v.sink, !v.mute()
 	l.mu.Unlock()
+	if needed && keeps {
+		if oldest := keeper.Uncommitted(); !oldest.IsZero() {
+			p.Uncommitted = max(time.Since(oldest), 1)
+		}
+	}
 	if needed && sink != nil {
 		sink.beforeClaim(func(b buffer) {
 			if oldest := b.Oldest(); !oldest.IsZero() {

@@ -146,7 +146,8 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 		p.keepHolds(known)
 		p.takeCalls(known, p.confirmed(known))
 	}
-	p.tell, c.picture, c.kept.facts = c.told, p, nil
+	p.tell, c.picture = c.told, p
+	c.kept.forget()
 	for _, m := range o.events[len(l.span):] {
 		if x := p.channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.id] {
 			x.withheld = true

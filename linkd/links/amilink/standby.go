@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -27,6 +28,7 @@ const (
 
 // kept are the facts of events while this connection isn't driven.
 type kept struct {
+	mu     sync.Mutex // for Uncommitted, which runs out of turn
 	facts  []keptFact
 	claims [2]uint64 // the last two of the switch that were seen
 }
@@ -35,6 +37,7 @@ type keptFact struct {
 	fact  *fsmpb.Fact
 	at    time.Time // of its event
 	claim uint64    // of the switch, when it came
+	came  time.Time // on this node's clock
 }
 
 // eventID is the same on every connection, and no other event's: no two have the same text.
@@ -59,18 +62,26 @@ func numbered(facts []*fsmpb.Fact, m *ami.Message) {
 
 // keep keeps the facts of an event, if it has any, and forgets those that are old.
 func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	claim := k.claim(state)
 	if len(facts) == 0 {
 		return
 	}
 	for _, f := range facts {
-		k.facts = append(k.facts, keptFact{f, now, claim})
+		k.facts = append(k.facts, keptFact{f, now, claim, time.Now()})
 	}
 	old := max(0, len(k.facts)-keepMost)
 	for now.Sub(k.facts[old].at) > keepFor {
 		old++
 	}
 	k.facts = slices.Delete(k.facts, 0, old)
+}
+
+func (k *kept) forget() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.facts = nil
 }
 
 func (k *kept) claim(state driver.State) uint64 {
@@ -80,26 +91,42 @@ func (k *kept) claim(state driver.State) uint64 {
 	return k.claims[1]
 }
 
-// left takes those that the log lacks, after a claim for this connection: what follows the last event
-// that the state has heard. If it has heard none of them, those from before the claim before count no
-// more if anything was compared since: who was driven then began with Asterisk's lists, which knew them.
+// left takes those that the log lacks, after a claim for this connection.
 func (k *kept) left(state driver.State) (facts []*fsmpb.Fact) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	k.claim(state)
-	from := 0
-	if state.Compared(k.claims[0]) {
-		from = slices.IndexFunc(k.facts, func(x keptFact) bool { return x.claim >= k.claims[0] })
-	}
-	for i, x := range slices.Backward(k.facts) {
-		if _, all := state.Heard(x.fact.Event); all {
-			from = i + 1
-			break
-		}
-	}
-	if from >= 0 {
-		for _, x := range k.facts[from:] {
-			facts = append(facts, x.fact)
-		}
+	for _, x := range k.uncommitted(state, k.claims[0]) {
+		facts = append(facts, x.fact)
 	}
 	k.facts = nil
 	return facts
+}
+
+// uncommitted is what follows the last event that the state has heard. If it has heard none of them,
+// those from before the last other connection's claim count no more if anything was compared since:
+// that connection began with Asterisk's lists, which knew them.
+func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
+	for i, x := range slices.Backward(k.facts) {
+		if _, all := state.Heard(x.fact.Event); all {
+			return k.facts[i+1:]
+		}
+	}
+	if !state.Compared(claim) {
+		return k.facts
+	}
+	if from := slices.IndexFunc(k.facts, func(x keptFact) bool { return x.claim >= claim }); from >= 0 {
+		return k.facts[from:]
+	}
+	return nil
+}
+
+// Uncommitted implements driver.Keeper.
+func (c *Conn) Uncommitted() time.Time {
+	c.kept.mu.Lock()
+	defer c.kept.mu.Unlock()
+	if left := c.kept.uncommitted(c.o.State, c.kept.claims[1]); len(left) > 0 {
+		return left[0].came
+	}
+	return time.Time{}
 }

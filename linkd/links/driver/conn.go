@@ -81,6 +81,13 @@ type Readier interface {
 	Ready(done func(error))
 }
 
+// Keeper is implemented by a Conn that receives all events while it stands by, and hands on those
+// that the Raft log lacks when it begins to lead.
+type Keeper interface {
+	// Uncommitted returns when the oldest of those arrived; zero if there is none. It never waits.
+	Uncommitted() time.Time
+}
+
 // Querier is a Conn that relays clients' queries.
 type Querier interface {
 	// Query is Execute for a request that changes nothing. It waits for requests that do.
