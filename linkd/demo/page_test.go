@@ -121,28 +121,18 @@ func TestPage_CountsAsLinkctl(t *testing.T) {
 	b := openBrowser(t)
 	b.open(url)
 	b.until("/[1-9][0-9]* calls, 0 lost, 0 stuck/.test(said.textContent)")
-	s.Switch.SetRate(0)
-	same := 0
-	for deadline := time.Now().Add(3 * time.Minute); same < 3; time.Sleep(lookEvery) {
-		count := func() string {
-			r, err := s.Cluster.Operators()["n1"].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{}))
-			if err != nil {
-				t.Fatal(err)
-			}
-			return strconv.FormatUint(r.Msg.Calls, 10)
-		}
-		before := count()
-		time.Sleep(2 * time.Second)
-		page := regexp.MustCompile(`(\d+) calls`).FindStringSubmatch(b.eval("said.textContent"))
-		if before != count() {
-			continue // it changed meanwhile
-		}
-		if same++; page == nil || page[1] != before {
-			t.Errorf("linkctl counts %s calls, the page %v", before, page)
-		}
+	s.Switch.Locked(s.Switch.Model.Pause)
+	var status, page string
+	for deadline := time.Now().Add(time.Minute); status == "" || status == "0" || page != status; time.Sleep(lookEvery) {
 		if time.Now().After(deadline) {
-			t.Fatal("the calls never stand still")
+			t.Fatalf("linkctl counts %s calls, the page %q", status, page)
 		}
+		r, err := s.Cluster.Operators()["n1"].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		status = strconv.FormatUint(r.Msg.Calls, 10)
+		page = strings.TrimSuffix(regexp.MustCompile(`\d+ calls`).FindString(b.eval("said.textContent")), " calls")
 	}
 }
 

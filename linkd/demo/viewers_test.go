@@ -44,16 +44,8 @@ func TestPage_ManyViewers(t *testing.T) {
 		if _, err := s.Switch.Do(switchsim.Move{Action: "inbound", Device: fmt.Sprintf("+1900%07d", i), To: strconv.Itoa(1901 + i%19)}); err != nil {
 			t.Fatal(err)
 		}
-		if i%100 == 0 {
-			time.Sleep(200 * time.Millisecond) // the switch's clients have to follow
-		}
-	}
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(time.Second) {
-		if r, err := s.Cluster.Operators()["n1"].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{Local: true})); err == nil && r.Msg.Calls >= calls {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the node never has all calls")
+		if (i+1)%100 == 0 { // or the switch would drop the link as too slow
+			awaitCalls(t, s, uint64(i+1))
 		}
 	}
 	const watched = 20 * time.Second
@@ -143,4 +135,18 @@ func resident(t *testing.T, pid int) int {
 	}
 	pages, _ := strconv.Atoi(strings.Fields(string(text))[1])
 	return pages * os.Getpagesize()
+}
+
+// awaitCalls waits until the first node has at least so many calls.
+func awaitCalls(t *testing.T, s *drill.Scene, calls uint64) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		r, err := s.Cluster.Operators()["n1"].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{Local: true}))
+		if err == nil && r.Msg.Calls >= calls {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("the node has fewer than %d calls: %v", calls, err)
+		}
+	}
 }

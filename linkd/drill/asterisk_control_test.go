@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/drill/asterisk"
 	"github.com/holdline/holdline/linkd/internal/fixture"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // centre is a real Asterisk with the shipped dialplan, and a cluster.
@@ -70,6 +71,24 @@ func newCentre(t *testing.T) *centre {
 	return c
 }
 
+// await waits until the leader's status of the switch meets a condition.
+func (c *centre) await(t *testing.T, what string, ok func(*apipb.SwitchStatus) bool) {
+	t.Helper()
+	for limit := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+		var status *apipb.StatusResponse
+		leader, err := c.cluster.Leader(c.ctx)
+		if err == nil {
+			status, err = leader.status(c.ctx)
+		}
+		if err == nil && ok(status.Switches[0]) {
+			return
+		}
+		if time.Now().After(limit) {
+			t.Fatalf("waiting until %s: %v, %v", what, status.GetSwitches(), err)
+		}
+	}
+}
+
 // The tones that the phones send, in Hz.
 const (
 	callerTone = 400
@@ -121,7 +140,8 @@ func TestRealAsteriskControl(t *testing.T) {
 						l.HangUp()
 					}
 				}
-				time.Sleep(500 * time.Millisecond)
+				c.await(t, "no call is left", func(sw *apipb.SwitchStatus) bool { return sw.Calls == 0 })
+				d.do("RequestSystemStatus", "") // its response follows the events of those calls
 				d.mu.Lock()
 				d.received = nil
 				d.mu.Unlock()
@@ -276,7 +296,7 @@ func TestRealAsteriskControl(t *testing.T) {
 		hears(t, "the agent", agent, map[float64]bool{callerTone: true, thirdTone: false})
 		d.do("SingleStepTransferCall", connection("activeCall", call, "1004")+"<transferredTo>700</transferredTo>")
 		d.next("<TransferedEvent", `name="TICKET">FIRST<`)
-		time.Sleep(time.Second)
+		hears(t, "the parked caller", caller, map[float64]bool{asterisk.MusicTone: true})
 		third.Call("701")
 		d.next("<EstablishedEvent", "<answeringDevice>1005", "CAFE", `name="TICKET">FIRST<`)
 	})
@@ -299,12 +319,16 @@ func TestRealAsteriskControl(t *testing.T) {
 		d.do("Stop", at)
 		d.next("<StopEvent", name)
 		d.refused("invalidConnectionState", "Stop", at)
-		time.Sleep(time.Second)
-		samples, err := c.pbx.Recording(name)
-		length := time.Duration(len(samples)) * time.Second / 8000
 		for _, hz := range []float64{callerTone, agentTone} {
-			if heard := asterisk.ToneTime(samples, hz); err != nil || heard < time.Second || heard > length-time.Second {
-				t.Errorf("the recording of %v has %v of %v Hz, want all but the pause: %v", length, heard, hz, err)
+			for limit := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) { // Asterisk closes the file after the event
+				samples, err := c.pbx.Recording(name)
+				length, heard := time.Duration(len(samples))*time.Second/8000, asterisk.ToneTime(samples, hz)
+				if err == nil && heard >= time.Second && heard <= length-time.Second {
+					break
+				}
+				if time.Now().After(limit) {
+					t.Fatalf("the recording of %v has %v of %v Hz, want all but the pause: %v", length, heard, hz, err)
+				}
 			}
 		}
 	})
@@ -353,7 +377,10 @@ func TestRealAsteriskControl(t *testing.T) {
 		d.next("<AgentNotReadyEvent", "<agentID>alice", ">lunch</reason>")
 		d.do("SetAgentState", state("1006", "loggedOn", "<group>7002</group>"))
 		d.do("SetAgentState", state("1006", "loggedOff", "<group>7001</group>"))
-		time.Sleep(300 * time.Millisecond)
+		const bob = "<agentID>bob</agentID><group>7001</group>" // his event follows those of the requests before
+		d.do("SetAgentState", state("1005", "loggedOn", bob))
+		d.next("<AgentLoggedOnEvent", "<agentID>bob")
+		d.do("SetAgentState", state("1005", "loggedOff", bob))
 		if response := d.do("GetAgentState", "<device>1006</device>"); !strings.Contains(response, "agentNotReady") {
 			t.Errorf("in its second queue: %s", response)
 		}

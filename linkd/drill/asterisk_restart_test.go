@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/asterisk"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
 // Every node restarts during consultations, one at a time and then all at once. The calls keep their
@@ -82,6 +83,13 @@ func TestRealAsteriskRollingRestart(t *testing.T) {
 	}
 	want := calls()
 	restart := func(nodes ...*Process) {
+		var epoch uint64 // that the restart ends, if any
+		c.await(t, "the link is claimed", func(sw *apipb.SwitchStatus) bool {
+			if slices.ContainsFunc(nodes, func(n *Process) bool { return n.ID == sw.Node }) {
+				epoch = sw.Epoch
+			}
+			return sw.Status == "normal"
+		})
 		for _, n := range nodes {
 			n.Kill()
 		}
@@ -91,7 +99,7 @@ func TestRealAsteriskRollingRestart(t *testing.T) {
 		for _, n := range nodes {
 			check(n.WaitReady(c.ctx))
 		}
-		time.Sleep(time.Second) // a new leader claims the link
+		c.await(t, "the link is claimed again", func(sw *apipb.SwitchStatus) bool { return sw.Epoch > epoch && sw.Status == "normal" })
 		if got := calls(); len(want) != 12 || !slices.Equal(got, want) {
 			t.Fatalf("after the restart of %d nodes from %s on, the calls are\n%q, want\n%q", len(nodes), nodes[0].ID, got, want)
 		}

@@ -189,6 +189,19 @@ func (c *Cluster) Settled(ctx context.Context, slow func(missing string)) (*Node
 	}
 }
 
+// Covered waits until a failover would continue every monitored device without a gap.
+func (c *Cluster) Covered(ctx context.Context, leader *Node) error {
+	for {
+		r, err := leader.operator.Status(ctx, connect.NewRequest(new(apipb.StatusRequest)))
+		if err == nil && r.Msg.Switches[0].Covered >= r.Msg.Switches[0].Monitored {
+			return nil
+		}
+		if err := wait(ctx, 20*time.Millisecond); err != nil {
+			return fmt.Errorf("wait until a standby covers every device: %w", err)
+		}
+	}
+}
+
 // unsettled says what is missing; empty if nothing is.
 func (c *Cluster) unsettled(ctx context.Context, leader *Node) string {
 	s := leader.status(ctx)

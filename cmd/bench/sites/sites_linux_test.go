@@ -21,9 +21,7 @@ const (
 	stations  = 40
 	eventGap  = 20 * time.Millisecond
 	roundTrip = 30 * time.Millisecond
-	// aligned is how long a hot standby needs before it can fill any gap.
-	aligned = 6 * time.Second
-	lasts   = 10 * time.Second // each fault
+	lasts     = 10 * time.Second // each fault
 )
 
 // roles are the addresses of the nodes when a fault begins.
@@ -143,7 +141,7 @@ func run(t *testing.T, name string) {
 			sw.Next(int(sent.Add(1))%stations, 0)
 		}
 	})
-	time.Sleep(aligned)
+	must(cluster.Covered(ctx, leader))
 	heard.Watch()
 	c.inject(wan, r)
 	time.Sleep(lasts)
