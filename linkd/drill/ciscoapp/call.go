@@ -224,6 +224,10 @@ func (a *Application) merged(m Message) string {
 			into = f.number()
 		case tagPartyDevice:
 			s, known := parts[f.text()]
+			if s == null && a.o.PerDevice && a.devices[f.text()] { // its own events are yet to come
+				whole = false
+				continue
+			}
 			if s == null {
 				s = connected // outside, where nobody tells how it is
 			}
@@ -231,6 +235,9 @@ func (a *Application) merged(m Message) string {
 				now[f.text()] = s
 			}
 		}
+	}
+	if into == 0 { // the other parties' events have overtaken it, and none is left
+		return controller
 	}
 	for _, id := range ids {
 		if c := a.calls[id]; c != nil && id.call == into {

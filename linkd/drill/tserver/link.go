@@ -155,6 +155,11 @@ func (l *link) read(t *TServer) error {
 		switch {
 		case invoke == "9999":
 			t.event(e)
+		case e.name() == "RouteRequest":
+			t.route(l, e)
+		case e.name() == "RouteRegisterAbort":
+			t.register(l)
+		case e.name() == "RouteEnd", e.name() == "ReRoute", e.name() == "RouteUsed": // their invoke IDs are the server's
 		case e.name() == "SystemStatus":
 			if err := l.respond(invoke, "SystemStatusResponse"); err != nil {
 				return err

@@ -23,6 +23,8 @@ type Options struct {
 	// PerDevice says that the switch keeps the order of one device's events only: what
 	// a caller did may be told after what the called one made of it.
 	PerDevice bool
+	// Rejoins says that the switch can add a device to a call without ringing it, also to a call that it has left.
+	Rejoins bool
 	// Pair is shared with the T-Server beside it on one host, if there is one.
 	Pair *Pair
 	// Journal keeps every call event that was told, repetitions included.
@@ -35,6 +37,8 @@ type Options struct {
 	Tap func(device string, connection int, event []byte)
 	// TapLost, if set, is called for each messagesLost, with the number of the connection.
 	TapLost func(connection int)
+	// Router, if set, makes it a router too.
+	Router *Router
 	// Patience is how long a link may say nothing before it is asked, and then before it is
 	// left; 0: for ever.
 	Patience time.Duration
@@ -116,7 +120,7 @@ func New(o Options) *TServer {
 	t := &TServer{o: o, monitors: map[string]*monitor{}, byXref: map[string]*monitor{}, journal: map[string][]Entry{}, changed: make(chan struct{})}
 	for _, d := range o.Devices {
 		t.monitors[d] = newMonitor(d)
-		t.monitors[d].perDevice = o.PerDevice
+		t.monitors[d].perDevice, t.monitors[d].rejoins = o.PerDevice, o.Rejoins
 	}
 	return t
 }
@@ -197,6 +201,9 @@ func (t *TServer) use(ctx context.Context, l *link) error {
 			func(e *element) { t.monitorStarted(l, d, e) }); err != nil {
 			return err
 		}
+	}
+	if t.o.Router != nil {
+		t.register(l)
 	}
 	return l.read(t)
 }

@@ -15,6 +15,7 @@ type heard struct {
 type monitor struct {
 	device    string
 	perDevice bool // the order of other devices' events says nothing
+	rejoins   bool // Established can bring the device back into a call
 	xref      string
 	parts     map[string]string // call → state of the device's own part in it
 	offers    map[string]bool   // calls that were offered, and don't ring yet
@@ -148,7 +149,11 @@ func (m *monitor) apply(h heard) (fault string) {
 	// answered; an agent, by another transfer. It is then told that it joins, or that
 	// it was tried again and is busy.
 	joins := merges(h.event) || h.subject == m.device && slices.Contains([]string{"OfferedEvent", "DeliveredEvent", "QueuedEvent", "FailedEvent"}, h.event)
+	joins = joins || m.rejoins && h.subject == m.device && h.event == "EstablishedEvent"
 	if had == "" && m.over[h.call] && h.local != "null" && h.local != "" && !joins {
+		if m.perDevice { // a snapshot that lagged may have cleared it
+			m.parts[h.call] = h.local
+		}
 		return fmt.Sprintf("resurrected: %s on %s for call %s, which was over there", h.event, m.device, h.call)
 	}
 	accepted := h.event == "DeliveredEvent" && had == "alerting" && m.offers[h.call]

@@ -11,8 +11,11 @@ type ClientKind string
 
 // The kinds of client.
 const (
-	BERClient   ClientKind = "ber"   // one more of Options.Clients, which speaks BER
-	CiscoClient ClientKind = "cisco" // a GED-188 application with ALL_EVENTS
+	BERClient    ClientKind = "ber"     // one more of Options.Clients, which speaks BER
+	CiscoClient  ClientKind = "cisco"   // a GED-188 application with ALL_EVENTS
+	CiscoDesktop ClientKind = "desktop" // one with the CLIENT_EVENTS of a station
+	Desk         ClientKind = "desk"    // the first T-Server leads consultations
+	Router       ClientKind = "router"  // it keeps callers waiting at a route point
 )
 
 // attachment is a client of the first switch with checks of its own.
@@ -21,6 +24,8 @@ type attachment interface {
 	settings(m *machine) string
 	// run returns when ctx ends.
 	run(ctx context.Context)
+	// disturb runs beside the faults of an episode.
+	disturb()
 	// lacks says why it is not served; empty: it is.
 	lacks() string
 	// disagreement says how it differs from the switch while the traffic is paused; empty: it does not.
@@ -30,7 +35,10 @@ type attachment interface {
 }
 
 var attachments = map[ClientKind]func(*world) attachment{
-	CiscoClient: newCiscoClient,
+	CiscoClient:  newCiscoClient,
+	CiscoDesktop: newCiscoDesktop,
+	Desk:         newDesk,
+	Router:       newRouter,
 }
 
 // ClientKinds lists the kinds of client.

@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"time"
 
@@ -10,51 +11,79 @@ import (
 	"github.com/holdline/holdline/linkd/drill/tserver"
 )
 
-const (
-	ciscoIP   = "10.0.2.1"
-	ciscoPort = ":42027"
-)
-
 // ciscoClient is a model application that checks each of its events. It tries all nodes in turn.
 type ciscoClient struct {
 	*ciscoapp.Application
-	w        *world
-	perParty bool
-	faults   int    // at the last check
-	events   uint64 // likewise
+	w       *world
+	ip      string
+	station string // of a desktop; empty: it has ALL_EVENTS
+	rnd     *rand.Rand
+	faults  int    // at the last check
+	events  uint64 // likewise
 }
 
-func newCiscoClient(w *world) attachment {
-	c := &ciscoClient{w: w, perParty: w.o.Seed%2 == 0}
-	sockets, next := &stack{network: w.net, ip: ciscoIP}, int(w.o.Seed%3)
-	c.Application = ciscoapp.New(ciscoapp.Options{
-		Name: "application", Version: uint32(13 + w.o.Seed%13), Devices: w.devices, PerParty: c.perParty, PerDevice: w.o.Protocol == BroadWorks,
+func newCiscoClient(w *world) attachment { return newApplication(w, "application", "", 1) }
+
+func newCiscoDesktop(w *world) attachment { return newApplication(w, "desktop", w.devices[0], 3) }
+
+func newApplication(w *world, name, station string, number int) *ciscoClient {
+	c := &ciscoClient{w: w, ip: fmt.Sprint("10.0.2.", number), station: station, rnd: rand.New(rand.NewPCG(w.o.Seed, uint64(200+number)))}
+	sockets, next := &stack{network: w.net, ip: c.ip}, c.rnd.IntN(len(w.machines))
+	o := ciscoapp.Options{
+		Name: name, Version: uint32(13 + w.o.Seed%13), Devices: w.devices, PerParty: c.perParty(), PerDevice: w.o.Protocol == BroadWorks,
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
 			next++
-			return sockets.dial(ctx, w.machines[next%len(w.machines)].ip+ciscoPort)
+			return sockets.dial(ctx, w.machines[next%len(w.machines)].ip+c.port())
 		},
-	})
+	}
+	if station != "" {
+		o.Desktop, o.Devices = station, []string{station}
+	}
+	c.Application = ciscoapp.New(o)
 	return c
+}
+
+func (c *ciscoClient) perParty() bool { return c.station == "" && c.w.o.Seed%2 == 0 }
+
+func (c *ciscoClient) port() string {
+	if c.station != "" {
+		return ":42028"
+	}
+	return ":42027"
 }
 
 func (c *ciscoClient) settings(m *machine) string {
 	form := "call"
-	if c.perParty {
+	if c.perParty() {
 		form = "party"
 	}
-	return fmt.Sprintf("cisco_listener \"applications\" {\naddress = %q\nswitch = %q\nconnection_device_id = %q\n}\nclient \"application\" { addresses = [%q] }\n",
-		m.ip+ciscoPort, firstSwitch, form, ciscoIP)
+	return fmt.Sprintf("cisco_listener %[1]q {\naddress = %[2]q\nswitch = %[3]q\nconnection_device_id = %[4]q\n}\nclient %[1]q { addresses = [%[5]q] }\n",
+		c.Name(), m.ip+c.port(), firstSwitch, form, c.ip)
 }
 
 func (c *ciscoClient) run(ctx context.Context) { c.Run(ctx) }
+
+// disturb keeps the application away in every third episode.
+func (c *ciscoClient) disturb() {
+	if c.rnd.IntN(3) > 0 {
+		return
+	}
+	time.Sleep(time.Duration(c.rnd.IntN(2000)) * time.Millisecond)
+	away := time.Duration(c.rnd.IntN(8000)) * time.Millisecond
+	c.w.note("CLIENT %s is away for %s", c.Name(), away)
+	routes := both(c.ip, append(c.w.machines[0].peers(), c.w.machines[0].ip)...)
+	defer c.w.net.cut(routes...)()
+	c.w.net.reset(routes...)
+	time.Sleep(away)
+}
 
 func (c *ciscoClient) lacks() string {
 	now, cancel := context.WithCancel(context.Background())
 	cancel()
 	if c.WaitOpen(now, 1) != nil {
-		return "the application has no session"
+		return c.Name() + " has no session"
 	}
 	return ""
 }
@@ -63,6 +92,14 @@ func (c *ciscoClient) disagreement() string {
 	var known []tserver.Part
 	for _, p := range c.Told() {
 		known = append(known, tserver.Part(p))
+	}
+	if c.station == "" {
+		return c.w.differs(c.Name(), known)
+	}
+	for _, p := range c.w.client.Told() { // a desktop is judged on its station alone
+		if p.Device != c.station {
+			known = append(known, p)
+		}
 	}
 	return c.w.differs(c.Name(), known)
 }

@@ -124,6 +124,11 @@ func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expect
 	for _, device := range w.devices {
 		events, received, from := w.feed.events[device], c.leg.received[device], c.leg.checked[device]
 		start := len(events) - fresh[device]
+		if c.listener.ber { // the client's bridge does not decode Play
+			isPlay := func(event string) bool { return event == "PLAY" }
+			start = len(slices.DeleteFunc(slices.Clone(events[:start]), isPlay))
+			events = slices.DeleteFunc(slices.Clone(events), isPlay)
+		}
 		switch {
 		case follows(events, start, received, from, repeatable):
 			w.count(func(r *Result) { r.ClientEvents += fresh[device] })

@@ -42,14 +42,15 @@ type disk struct {
 	tear    func()           // cuts the power in the next write
 }
 
-// mount returns the log as one process sees it.
-func (d *disk) mount(logs raft.LogStore) raft.LogStore {
+// mount returns the log as one process sees it. It takes no writes once off is set, and calls
+// torn after a torn write.
+func (d *disk) mount(logs raft.LogStore, off *atomic.Bool, torn func()) raft.LogStore {
 	last, _ := logs.LastIndex()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.written, func(index uint64, _ entry) bool { return index > last }) // torn or wiped
 	d.logs = logs
-	return &mounted{LogStore: logs, disk: d}
+	return &mounted{LogStore: logs, disk: d, off: off, torn: torn}
 }
 
 // audit says how the log of a node that starts to vote differs from what it stored. last is
@@ -95,7 +96,8 @@ func (d *disk) tearNext(powerOff func()) {
 type mounted struct {
 	raft.LogStore
 	*disk
-	off     atomic.Bool
+	off     *atomic.Bool
+	torn    func()
 	standIn uint64
 }
 
@@ -130,6 +132,7 @@ func (m *mounted) StoreLogs(logs []*raft.Log) error {
 	}
 	m.off.Store(true)
 	powerOff()
+	defer m.torn()
 	return errors.Join(errPowerOff, m.storeTorn(logs))
 }
 

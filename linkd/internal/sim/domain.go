@@ -87,11 +87,22 @@ func (d *domain) makeSwitch() (err error) {
 	for i := range agents {
 		d.devices = append(d.devices, fmt.Sprint(1000+i))
 	}
-	if d.monitored = slices.Clone(d.devices); d.o.has(BusyQueue) {
-		d.monitored = append(d.monitored, queue)
-		d.o.Settings += fmt.Sprintf("\ndn %q { kind = \"acd\" }", queue)
+	d.monitored = slices.Clone(d.devices)
+	if slices.Contains(d.o.With, Desk) {
+		d.provision("station", deskAgent, deskColleague)
+	}
+	if d.o.has(BusyQueue) {
+		d.provision("acd", queue)
 	}
 	o := switchsim.Options{Options: model.Options{Seed: d.o.Seed, Agents: agents, Queues: 1, Rate: 1}}
+	if slices.Contains(d.o.With, Router) {
+		d.provision("station", routeTarget)
+		d.provision("route_point", routePoint)
+		o.RoutePoints, o.CSTA.ReplyTimeout = 1, routeWait
+		if !d.protocol.csta {
+			o.RouteWait = routeWait
+		}
+	}
 	var ports []net.Listener
 	for link := range d.o.links() {
 		port, err := (&stack{network: d.w.net, ip: switchIP}).listen(d.linkAddress(link))
@@ -108,6 +119,16 @@ func (d *domain) makeSwitch() (err error) {
 		d.pbx.Locked(d.pbx.Model.Pause) // until the client has its monitors
 	}
 	return err
+}
+
+// provision adds DNs that the client monitors.
+func (d *domain) provision(kind string, devices ...string) {
+	for _, device := range devices {
+		d.o.Settings += fmt.Sprintf("\ndn %q { kind = %q }", device, kind)
+	}
+	if d.monitored = append(d.monitored, devices...); kind == "station" {
+		d.devices = append(d.devices, devices...)
+	}
 }
 
 // settings are the blocks of a node's configuration for the switch and its listener.
@@ -129,6 +150,7 @@ switch %[3]q {
 }
 
 func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
+	d.requests.now, d.requests.outcomes = make(chan struct{}), map[string]outcome{}
 	var links []string
 	for _, m := range d.w.machines {
 		links = append(links, d.listenerAddress(m))
@@ -136,12 +158,16 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 	d.client = tserver.New(tserver.Options{
 		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.judge.MessagesLost,
 		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
-		PerDevice: d.o.Protocol == BroadWorks, NoSnapshots: d.o.Island, Patience: patience, Dial: (&stack{network: d.w.net, ip: clientIP}).dial,
+		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
+		NoSnapshots: d.o.Island, Patience: patience, Dial: (&stack{network: d.w.net, ip: clientIP}).dial,
 	})
 	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
 	running.Go(func() { d.client.Run(ctx) })
 	running.Go(func() { d.sendRequests(ctx) })
 }
+
+// do makes a move at the switch. A refusal changes nothing.
+func (d *domain) do(move model.Move) { _, _ = d.pbx.Do(move) }
 
 func (d *domain) paused() (yes bool) {
 	d.pbx.Look(func() { yes = d.pbx.Model.Paused() })
@@ -210,7 +236,9 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	for _, fault := range faults {
 		// Without a quorum or a link MonitorStart fails. The client must still have its monitors in the end.
 		refused := (!want.quorum || want.episode.switchFails()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
-		if !w.crossed(fault) && !refused {
+		// A BroadWorks snapshot that was delayed clears a connection that other users' events have shown.
+		returns := want.episode.has(ChannelFault) && strings.Contains(fault, ": resurrected: ")
+		if !w.crossed(fault) && !refused && !returns {
 			w.fail("protocol violation: %s", fault)
 		}
 	}

@@ -39,17 +39,18 @@ func (w *world) episode(e Episode) {
 	for _, d := range w.domains {
 		d.standbys = d.healthyStandbys(e, target)
 	}
+	w.settled.Store(nil)
+	w.repaired.Store(nil)
 	var faults sync.WaitGroup
 	for _, f := range e {
+		if kinds[f.Kind].destroys {
+			target(f.Node).doomed.Store(true)
+		}
 		faults.Go(func() { w.inject(f, target(f.Node)) })
 	}
 	w.disturbClients(e, quorum, target, &faults)
 	faults.Wait()
-	for _, f := range e {
-		if kinds[f.Kind].destroys {
-			want.destroyed = append(want.destroyed, target(f.Node))
-		}
-	}
+	w.repaired.Store(new(time.Now()))
 	w.settle(want)
 }
 
@@ -62,6 +63,7 @@ func (w *world) inject(f Fault, m *machine) {
 			r.InTraffic[f.Kind]++
 		}
 	})
+	w.requests.now <- struct{}{}
 	w.note("FAULT %s on %s", f.Kind, m.id)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(f.For)*time.Millisecond)
 	defer cancel()

@@ -45,6 +45,11 @@ const (
 	LinkMute  Kind = "link-mute" // the open connections to the first link carry nothing more
 	Reconnect Kind = "reconnect" // the client's connection is reset
 
+	Bandwidth Kind = "bandwidth" // each connection carries 8 to 256 kB/s
+	Comeback  Kind = "comeback"  // a crash, or in odd variants a restart, after which the node takes leadership
+
+	ChannelFault Kind = "channel-fault" // BroadWorks loses, repeats or delays events, or loses channels: see channelFaults
+
 	SwitchRestart Kind = "switch-restart" // it loses its calls, logons and monitors; odd variants keep the links
 )
 
@@ -94,6 +99,10 @@ var kinds = map[Kind]kind{
 	LinkMute:  {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 
+	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},
+	Comeback:  {inject: comeback, gap: detected + planned, apart: true},
+
+	ChannelFault:  {inject: disturbChannels, harmless: true, apart: true},
 	SwitchRestart: {inject: restartSwitch, harmless: true, apart: true},
 }
 
@@ -103,13 +112,27 @@ func Kinds() []Kind {
 }
 
 func crash(ctx context.Context, m *machine, _ int) {
-	defer m.down((*process).kill)()
+	defer m.down(m.crash)()
 	<-ctx.Done()
 }
 
 func restart(ctx context.Context, m *machine, _ int) {
 	defer m.down((*process).terminate)()
 	<-ctx.Done()
+}
+
+func comeback(ctx context.Context, m *machine, variant int) {
+	[]func(context.Context, *machine, int){crash, restart}[variant%2](ctx, m, variant)
+	for range 50 {
+		if n := m.running(); n != nil && n.Role().Live() {
+			break
+		}
+		time.Sleep(step)
+	}
+	time.Sleep(time.Duration(variant/2%3) * standbyTime / 2)
+	if m.w.leader() != m {
+		m.takeOver(ctx, true)
+	}
 }
 
 func outage(ctx context.Context, m *machine, variant int) {
@@ -190,6 +213,11 @@ func latency(ctx context.Context, m *machine, variant int) {
 	<-ctx.Done()
 }
 
+func bandwidth(ctx context.Context, m *machine, variant int) {
+	defer m.w.net.throttle(8000<<(variant%6), m.allRoutes()...)()
+	<-ctx.Done()
+}
+
 func diskDelay(variant int) time.Duration {
 	return []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, 4 * time.Second}[variant%4]
 }
@@ -228,6 +256,7 @@ func tornWrite(ctx context.Context, m *machine, variant int) {
 
 func bitFlip(ctx context.Context, m *machine, variant int) {
 	flip := func() {
+		m.awaitImage()
 		m.disk.clearAside() // a node sets its data aside once an hour at most
 		if err := m.disk.flipBit(rand.New(rand.NewPCG(m.w.o.Seed, uint64(variant)))); err != nil {
 			m.w.missed(BitFlip) // the file was deleted meanwhile
@@ -237,16 +266,16 @@ func bitFlip(ctx context.Context, m *machine, variant int) {
 		defer m.rotting.Store(false)
 		flip()
 		<-ctx.Done()
-		m.down((*process).kill)()
+		m.down(m.crash)()
 		return
 	}
-	defer m.down((*process).kill)()
+	defer m.down(m.crash)()
 	flip()
 	<-ctx.Done()
 }
 
 func wipe(ctx context.Context, m *machine, _ int) {
-	defer m.down((*process).kill)()
+	defer m.down(m.crash)()
 	if err := os.RemoveAll(m.disk.dir); err != nil {
 		m.w.fail("wipe %s: %v", m.id, err)
 	}
@@ -254,6 +283,7 @@ func wipe(ctx context.Context, m *machine, _ int) {
 }
 
 func join(_ context.Context, m *machine, _ int) {
+	m.awaitImage()
 	if err := linkd.Rejoin(m.config); err != nil {
 		m.w.note("rejoin %s: %v", m.id, err) // it was wiped
 		m.w.missed(Join)

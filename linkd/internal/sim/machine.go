@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/config"
@@ -31,9 +32,11 @@ type machine struct {
 	offset atomic.Int64 // of the wall clock, in nanoseconds
 	pause  atomic.Pointer[pause]
 
-	diskName string      // of the last process that ran Raft
-	rejoins  atomic.Bool // linkd rejoin has not taken effect yet
-	rotting  atomic.Bool // a bit was flipped under the running process
+	diskName string        // of the last process that ran Raft
+	rejoins  atomic.Bool   // linkd rejoin has not taken effect yet
+	rotting  atomic.Bool   // a bit was flipped under the running process
+	doomed   atomic.Bool   // a fault of this episode may destroy its data
+	voted    atomic.Uint64 // the last term in which its vote was counted
 
 	mu      sync.Mutex
 	held    int // faults that keep the daemon down
@@ -47,6 +50,9 @@ type process struct {
 	node  atomic.Pointer[node.Node]
 	dead  atomic.Bool
 	ended chan struct{}
+	// off says that its disk takes no more writes, and image is its data directory at the crash.
+	off   atomic.Bool
+	image atomic.Pointer[image]
 }
 
 // Now and Boottime make a machine its daemon's clock.
@@ -76,10 +82,13 @@ func (m *machine) supervise(ctx context.Context) {
 
 func (m *machine) run(ctx context.Context, p *process) {
 	defer close(p.ended)
+	defer m.restoreImage(p)
 	defer p.kill()
 	log := logger{hclog.New(&hclog.LoggerOptions{Name: m.id, Level: m.w.o.LogLevel, Output: lines{m.w, p}, DisableTime: true}), m}
 	err := linkd.RunOn(ctx, host.Host{Listen: p.stack.listen, Dial: p.stack.dial, Clock: m, Simulation: &host.Simulation{
-		Disk:    func(o *store.Options) { o.Disk, o.SegmentBytes = m.disk.mount, segmentBytes },
+		Disk: func(o *store.Options) {
+			o.Disk, o.SegmentBytes = func(l raft.LogStore) raft.LogStore { return m.disk.mount(l, &p.off, func() { m.takeImage(p) }) }, segmentBytes
+		},
 		Started: func(n *node.Node) { m.started(p, n) },
 		Exit:    func(err error) { m.exit(p, err) },
 	}}, m.config, log, linkd.Reload{}, m.w.o.Planted)
@@ -91,12 +100,19 @@ func (m *machine) run(ctx context.Context, p *process) {
 // started checks the data that a node votes with, and scales Raft's snapshot settings down
 // to the length of a run.
 func (m *machine) started(p *process, n *node.Node) {
+	if p.dead.Load() {
+		return
+	}
 	name := n.Self().Disk
 	if err := m.disk.audit(n.Raft().LastIndex(), name != m.diskName); err != nil && !m.rotting.Load() {
 		m.w.fail("%s keeps its vote, but %v", m.id, err)
 	}
 	if name != m.diskName {
 		m.rejoins.Store(false)
+		m.voted.Store(0)
+	}
+	if term := n.Raft().CurrentTerm(); term < m.voted.Load() {
+		m.w.fail("%s voted in term %d, and restarts in term %d", m.id, m.voted.Load(), term)
 	}
 	m.diskName = name
 	c := n.Raft().ReloadableConfig()
@@ -183,6 +199,12 @@ func (l logger) Info(text string, args ...any) {
 		p.struck.Store(true)
 		l.m.w.note("%s pauses at %q for %s", l.m.id, text, p.lasts)
 		time.Sleep(p.lasts)
+	}
+}
+
+func (l logger) Debug(text string, args ...any) {
+	if l.Logger.Debug(text, args...); text == "vote granted" && !strings.Contains(l.Name(), "island") {
+		go l.m.w.checkVote(string(args[1].(raft.ServerID)), args[3].(uint64))
 	}
 }
 

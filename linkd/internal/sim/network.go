@@ -33,12 +33,13 @@ type network struct {
 	ports   map[string]*port
 	cuts    map[route]int
 	delays  map[route]time.Duration
-	conns   map[*conn]bool // open ends
+	perByte map[route]time.Duration // on each connection
+	conns   map[*conn]bool          // open ends
 	counter int
 }
 
 func newNetwork() *network {
-	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, conns: map[*conn]bool{}}
+	return &network{ports: map[string]*port{}, cuts: map[route]int{}, delays: map[route]time.Duration{}, perByte: map[route]time.Duration{}, conns: map[*conn]bool{}}
 }
 
 // cut blocks routes until heal is called. Cuts may overlap.
@@ -49,6 +50,22 @@ func (n *network) cut(routes ...route) (heal func()) {
 // slow adds a one-way delay to routes until heal is called.
 func (n *network) slow(by time.Duration, routes ...route) (heal func()) {
 	return n.adjust(routes, func(r route, sign int) { n.delays[r] += time.Duration(sign) * by })
+}
+
+// throttle limits each connection on routes to so many bytes per second, until heal is called.
+func (n *network) throttle(rate int, routes ...route) (heal func()) {
+	undo := n.adjust(routes, func(r route, sign int) { n.perByte[r] += time.Duration(sign) * (time.Second / time.Duration(rate)) })
+	return func() {
+		undo()
+		n.each(routes, func(c *conn) { // the backlog follows at once
+			c.busy = time.Time{}
+			for i, s := range c.in {
+				if due := time.Now().Add(baseDelay + n.delays[c.inbound()]); due.Before(s.due) {
+					c.in[i].due = due
+				}
+			}
+		})
+	}
 }
 
 func (n *network) adjust(routes []route, change func(r route, sign int)) (undo func()) {
@@ -229,6 +246,7 @@ type conn struct {
 	in       []segment
 	inFlight int // bytes written that the far end has not read
 	deadline time.Time
+	busy     time.Time // until when a throttled route carries earlier segments to this end
 	blocked  time.Time // since when nothing can arrive
 	silenced bool
 	broken   error
@@ -247,7 +265,9 @@ func (c *conn) poke() {
 
 func (c *conn) send(data []byte) {
 	if c.far.broken == nil {
-		c.far.in = append(c.far.in, segment{time.Now().Add(baseDelay + c.owner.delays[c.far.inbound()]), data})
+		r := c.far.inbound()
+		c.far.busy = time.Now().Add(max(0, time.Until(c.far.busy)) + time.Duration(len(data))*c.owner.perByte[r])
+		c.far.in = append(c.far.in, segment{c.far.busy.Add(baseDelay + c.owner.delays[r]), data})
 		c.far.poke()
 	}
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"bytes"
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -106,7 +105,7 @@ func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
 	}
 	if want != nil {
 		for _, m := range w.machines {
-			if m.disk.clearAside() && !slices.Contains(want.destroyed, m) {
+			if doomed := m.doomed.Swap(false); m.disk.clearAside() && !doomed {
 				w.fail("%s set correct data aside", m.id)
 			}
 		}
@@ -119,4 +118,5 @@ func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
 		w.count(func(r *Result) { r.Failovers += int(term - o.term) })
 	}
 	o.term = term
+	w.settled.Store(new(time.Now()))
 }

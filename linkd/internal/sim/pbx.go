@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -102,4 +103,30 @@ func restartSwitch(ctx context.Context, m *machine, variant int) {
 		m.w.fail("restart the switch: %v", err)
 	}
 	<-ctx.Done()
+}
+
+var channelFaults = []host.Fault{
+	{Kind: "losenumbers", Percent: 20},
+	{Kind: "double", Percent: 50},
+	{Kind: "loseacks", Percent: 20},
+	{Kind: "answer", Services: []string{"eventresponse"}, HTTPStatus: 503},
+	{Kind: "terminate", Reason: "Expired"},
+	{Kind: "terminate", Reason: "ExplicitDelete"},
+	{Kind: "forgetset"},
+	{Kind: "forgetset", Alive: true},
+}
+
+func disturbChannels(ctx context.Context, m *machine, variant int) {
+	w, f := m.w, channelFaults[variant%len(channelFaults)]
+	err := w.pbx.Break(f)
+	<-ctx.Done()
+	if f.Percent > 0 || f.HTTPStatus > 0 {
+		err = errors.Join(err, w.pbx.Break(host.Fault{Kind: f.Kind}))
+	}
+	if f.Kind == "losenumbers" { // only a later event shows that a user's last one is lost
+		err = errors.Join(err, w.pbx.Break(host.Fault{Kind: "resync"}))
+	}
+	if err != nil {
+		w.fail("disturb the channels: %v", err)
+	}
 }

@@ -21,10 +21,9 @@ const (
 
 // expectation is what an episode allows.
 type expectation struct {
-	episode   Episode
-	began     time.Time
-	quorum    bool       // a quorum was unharmed throughout
-	destroyed []*machine // these may have set their data aside
+	episode Episode
+	began   time.Time
+	quorum  bool // a quorum was unharmed throughout
 }
 
 func (e Episode) has(kinds ...Kind) bool {
@@ -36,12 +35,12 @@ func (e Episode) only(kinds ...Kind) bool { return len(e) == 1 && e.has(kinds...
 
 // oneFailure reports whether at most one node, host, link or path fails, once.
 func (e Episode) oneFailure() bool {
-	return len(e) == 1 && !e.has(Outage, Firewall, SwitchRestart) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
+	return len(e) == 1 && !e.has(Outage, Firewall, SwitchRestart, ChannelFault) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
 }
 
-// switchFails reports whether the switch restarts, or a link fails beside another fault.
+// switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
 func (e Episode) switchFails() bool {
-	return e.has(SwitchRestart) || len(e) > 1 && e.has(LinkDrop, LinkMute)
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute)
 }
 
 // replay bounds the replay after a reconnect. Faults that delay commits lengthen it.
@@ -51,7 +50,7 @@ func (e Episode) replay() time.Duration {
 		switch f.Kind {
 		case SlowDisk:
 			d += 2 * diskDelay(f.Variant)
-		case Silence, OneWay, Partial: // a node may still receive entries, and deliver them
+		case Silence, OneWay, Partial, Bandwidth: // a node may still receive entries, and deliver them
 			d += time.Duration(f.For) * time.Millisecond
 		case Latency:
 			d += kinds[f.Kind].gap / 2

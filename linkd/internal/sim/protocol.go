@@ -124,10 +124,12 @@ func setUpAsterisk(d *domain, o switchsim.Options, ports []net.Listener) error {
 }
 
 // setUpBroadWorks has the far ends receive half of the transfers first, and half of the
-// transferred calls change their tracking IDs.
+// transferred calls change their tracking IDs. The heartbeat finds a dead path before the switch
+// gives up on an event.
 func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error {
 	settings, err := fixture.BroadWorksSettings(d.o.Dir)
-	o.Xsi.XSPs, o.Xsi.OneByOne = ports, d.o.Seed%2 == 0
+	settings = strings.Replace(settings, "broadworks {", "broadworks {\nheartbeat = \"3s\"", 1)
+	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, d.o.Seed%2 == 0, 2*d.w.o.Nodes*len(ports)
 	if err = errors.Join(err, d.setUpEmulated(o, settings)); err != nil {
 		return err
 	}
@@ -207,6 +209,9 @@ func sessions(d *domain) (all []standby) {
 // because BroadWorks redelivers an event on any of them.
 func channels(d *domain) []standby {
 	all := sessions(d)
+	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored) || x.Waiting > len(d.monitored) {
+		return nil // events are not delivered, or wait for their next delivery
+	}
 	for i := range all {
 		all[i].id = nil
 	}

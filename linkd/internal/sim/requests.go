@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/drill/tserver"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
@@ -29,10 +28,12 @@ var unknownOutcome = tserver.Refusal{Category: "operation", Value: "generic"}
 
 // requests are the responses that a domain's client has received.
 type requests struct {
-	mu        sync.Mutex
-	outcomes  map[string]outcome // by destination
-	responses int                // counted in Result
-	arrived   int                // likewise
+	now chan struct{} // has the client send the next request
+
+	mu       sync.Mutex
+	outcomes map[string]outcome // by destination
+	// So many are counted in Result:
+	arrived, responses, unknown int
 }
 
 type outcome struct {
@@ -49,27 +50,31 @@ func callTo(number string) (service, parameters string) {
 	return "MakeCall", fmt.Sprintf("<callingDevice>%s</callingDevice><calledDirectoryNumber>%s</calledDirectoryNumber>", requester, number)
 }
 
-// sendRequests has the client send requests that differ from each other, and never twice.
+// sendRequests has the client send requests that differ from each other, and never twice. One is
+// sent as each fault strikes.
 func (d *domain) sendRequests(ctx context.Context) {
 	var pending sync.WaitGroup
 	defer pending.Wait()
-	d.requests.mu.Lock()
-	d.requests.outcomes = map[string]outcome{}
-	d.requests.mu.Unlock()
+	tick := time.NewTicker(requestEvery)
 	for i := 0; ctx.Err() == nil; i++ {
 		d.hangUp(requester)
-		pending.Go(func() {
-			limit, cancel := context.WithTimeout(ctx, responseLimit)
-			defer cancel()
-			number := fmt.Sprintf("%s%07d", requestPrefix, i)
-			service, parameters := d.protocol.request(number)
-			if err := d.client.Ask(limit, service, parameters); err == nil || errors.As(err, new(tserver.Refusal)) {
-				d.requests.mu.Lock()
-				defer d.requests.mu.Unlock()
-				d.requests.outcomes[number] = outcome{time.Now(), err}
-			}
-		})
-		clock.Sleep(ctx, requestEvery)
+		pending.Go(func() { d.request(ctx, fmt.Sprintf("%s%07d", requestPrefix, i)) })
+		select {
+		case <-tick.C:
+		case <-d.requests.now:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (d *domain) request(ctx context.Context, number string) {
+	ctx, cancel := context.WithTimeout(ctx, responseLimit)
+	defer cancel()
+	service, parameters := d.protocol.request(number)
+	if err := d.client.Ask(ctx, service, parameters); err == nil || errors.As(err, new(tserver.Refusal)) {
+		d.requests.mu.Lock()
+		defer d.requests.mu.Unlock()
+		d.requests.outcomes[number] = outcome{time.Now(), err}
 	}
 }
 
@@ -99,7 +104,11 @@ func (d *domain) checkRequests() {
 	q := &d.requests
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	unknown := 0
 	for number, o := range q.outcomes {
+		if errors.Is(o.err, unknownOutcome) {
+			unknown++
+		}
 		switch r := arrived[number]; {
 		case o.err == nil && (!r.Executed || r.At.After(o.at)):
 			d.w.fail("the request for %s succeeded at %.3f, but %s had not executed it", number, o.at.Sub(d.w.began).Seconds(), d.name)
@@ -109,7 +118,7 @@ func (d *domain) checkRequests() {
 		}
 	}
 	d.w.count(func(r *Result) {
-		r.Requests, r.Responses = r.Requests+len(arrived)-q.arrived, r.Responses+len(q.outcomes)-q.responses
+		r.Requests, r.Responses, r.Unknown = r.Requests+len(arrived)-q.arrived, r.Responses+len(q.outcomes)-q.responses, r.Unknown+unknown-q.unknown
 	})
-	q.arrived, q.responses = len(arrived), len(q.outcomes)
+	q.arrived, q.responses, q.unknown = len(arrived), len(q.outcomes), unknown
 }

@@ -141,6 +141,9 @@ func TestRandomFaults(t *testing.T) {
 		drawn := from
 		if drawn == nil {
 			drawn = append(Kinds(), o.switchKinds()...)
+			if o.Protocol != "" {
+				drawn = append(drawn, Bandwidth, Comeback, Comeback)
+			}
 		}
 		o.Episodes = Generate(seed, o.Nodes, 8, drawn)
 		episodes += len(o.Episodes)
@@ -159,6 +162,8 @@ func TestRandomFaults(t *testing.T) {
 			total.LongestGap[kind] = max(total.LongestGap[kind], r.LongestGap[kind])
 		}
 		total.Failovers, total.Events, total.Requests = total.Failovers+r.Failovers, total.Events+r.Events, total.Requests+r.Requests
+		total.Responses, total.Votes, total.Steps = total.Responses+r.Responses, total.Votes+r.Votes, total.Steps+r.Steps
+		total.Routed, total.CiscoEvents = total.Routed+r.Routed, total.CiscoEvents+r.CiscoEvents
 		total.Needless, total.Resynced = total.Needless+r.Needless, total.Resynced+r.Resynced
 		if len(r.Injected) == 0 {
 			faults++ // the start failed, which must not repeat for ever
@@ -170,7 +175,8 @@ func TestRandomFaults(t *testing.T) {
 	}
 	t.Logf("%d faults, %d new terms, %d events compared, %d requests; %d of %d episodes reported a loss, %d had messagesLost without a loss\n"+
 		"kind           injected during traffic  longest gap\n%s", faults, total.Failovers, total.Events, total.Requests, total.Resynced, episodes, total.Needless, &table)
-	if total.Events == 0 || total.Requests == 0 {
+	t.Logf("checked: %d responses, %d votes, %d steps of consultations, %d routed callers, %d Cisco events", total.Responses, total.Votes, total.Steps, total.Routed, total.CiscoEvents)
+	if total.Events == 0 || total.Responses == 0 || total.Votes == 0 {
 		t.Error("nothing was compared")
 	}
 }

@@ -23,8 +23,8 @@ func (w *world) trace(ctx context.Context) {
 				_ = feed.After(at, func(r *fsm.Record) bool { // records that the feed has dropped are not noted
 					if c := r.GetCall(); c != nil {
 						w.note("FEED %s %d/%s %s, reconstructed: %t, %v %v", c.Type, c.Call, c.Device, c.Cause, c.Reconstructed, c.Heard, c.Connections)
-					} else {
-						w.note("FEED %.300v", r)
+					} else if r.GetReply().GetMonitor() == nil {
+						w.note("FEED %.300v", r.Kind)
 					}
 					return true
 				})

@@ -80,6 +80,9 @@ func (o *Options) switchKinds() (all []Kind) {
 	if o.links() > 1 {
 		all = append(all, LinkDrop, LinkMute)
 	}
+	if o.Protocol == BroadWorks {
+		all = append(all, ChannelFault, ChannelFault, ChannelFault)
+	}
 	if o.has(Restarts) {
 		all = append(all, SwitchRestart, SwitchRestart)
 	}

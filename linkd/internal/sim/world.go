@@ -35,6 +35,8 @@ type Options struct {
 	Second Protocol
 	// With lists further kinds of client of the first switch.
 	With []ClientKind
+	// Stepwise has a Desk take one step between two episodes.
+	Stepwise bool
 	// Settings are added to the switch block of the nodes' configuration.
 	Settings string
 	// Delay is added to each way between two nodes, and between the switch and all nodes but n1.
@@ -77,9 +79,13 @@ type Result struct {
 	Resynced     int                    // episodes with a loss and messagesLost
 	Needless     int                    // episodes with messagesLost although nothing was lost
 	ClientEvents int                    // of further clients, compared with the feed's
+	Responses    int                    // compared with the switch's request log
+	Unknown      int                    // those responses that left the outcome open
+	Steps        int                    // requests of a Desk that had their effect
+	Routed       int                    // callers who reached the Router's destination
+	Votes        int                    // found on their voter's disk
 	CiscoEvents  int                    // checked by the Cisco client
 	Requests     int                    // that reached the switch
-	Responses    int                    // compared with the switch's request log
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
 
@@ -92,6 +98,8 @@ type world struct {
 	net      *network
 	machines []*machine
 	oracle   oracle
+	settled  atomic.Pointer[time.Time] // when the last episode was checked; nil during one
+	repaired atomic.Pointer[time.Time] // when the last fault ended; nil while one lasts
 	draining atomic.Bool
 	clients  []*extraClient
 	attached []attachment

@@ -102,6 +102,9 @@ func (b *Bridge) receive() error {
 		_ = b.send(new(Abort))
 		return errors.New("the peer sent a request without an association")
 	}
+	if invoke > csta.EventInvokeID { // an invocation without a response, such as RouteSelect; XML has four digits
+		invoke %= csta.EventInvokeID
+	}
 	if b.unread, err = csta.AppendMessage(nil, invoke, "", m, csta.Ed6); err != nil && b.decoder.strict {
 		refusal, _ := b.endpoint.Append(nil, invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
 		_, err = b.Conn.Write(refusal)

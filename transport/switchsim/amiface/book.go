@@ -267,9 +267,12 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 		for _, id := range slices.Sorted(maps.Keys(b.calls)) {
 			c := b.calls[id]
 			for _, x := range c.channels {
+				if x.consults != nil && x.consults.bridges[c] != x.bridge {
+					continue // it is listed with the call that it talks in
+				}
 				held := 0
 				for _, y := range c.channels {
-					if y != x && y.held && y.bridge == x.bridge {
+					if y != x && (y.held && y.bridge == x.bridge || y.consults != nil && y.consults.bridges[c] != y.bridge) {
 						held = 1
 					}
 				}

@@ -1,0 +1,59 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+)
+
+// Each kind of switch meets single failures of the leader and an outage, with every kind of client.
+// The partition lasts until the old leader has tried to open another BroadWorks channel.
+func TestEveryProtocolAndClient(t *testing.T) {
+	episodes := []Episode{
+		{{Crash, 0, 700, 500, 0}}, {{Partition, 0, 700, 6000, 0}}, {{SwitchCut, 0, 700, 3000, 0}}, {{Bandwidth, 0, 0, 2000, 2}}, {{Outage, 0, 700, 2000, 0}},
+	}
+	for _, p := range Protocols() {
+		t.Run(string(p), func(t *testing.T) {
+			r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: ClientKinds(), Hurried: true, Episodes: episodes})
+			if counts := []int{r.Events, r.ClientEvents, r.CiscoEvents, r.Responses, r.Steps, r.Routed, r.Votes}; slices.Contains(counts, 0) {
+				t.Errorf("a check compared nothing: events of three clients, responses, steps, callers and votes are %v", counts)
+			}
+		})
+	}
+}
+
+// Between any two steps of a consultation the leader restarts and leads again. Callers wait for the
+// router meanwhile. CSTA switches keep both dialogues themselves.
+func TestComebackAtEachStepOfADialogue(t *testing.T) {
+	const steps = 7 // of the first two consultations
+	var episodes []Episode
+	for i := range steps + 2 {
+		episodes = append(episodes, Episode{{Comeback, 0, 0, 100, i}})
+	}
+	for _, p := range []Protocol{Asterisk, BroadWorks} {
+		t.Run(string(p), func(t *testing.T) {
+			r := mustHold(t, Options{Seed: 4 * uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: []ClientKind{Desk, Router}, Stepwise: true, Episodes: episodes})
+			if r.Steps < steps || r.Routed == 0 {
+				t.Errorf("%d steps had their effect, want %d; %d callers were routed", r.Steps, steps, r.Routed)
+			}
+		})
+	}
+}
+
+func TestTwoSwitches(t *testing.T) {
+	episodes := []Episode{{{Crash, 0, 700, 500, 0}}, {{Transfer, 1, 700, 100, 0}}, {{Isolation, 0, 700, 3000, 0}}}
+	for _, pair := range [][2]Protocol{{XML, Asterisk}, {BroadWorks, BER}} {
+		if r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: pair[0], Second: pair[1], Episodes: episodes}); r.Events == 0 {
+			t.Errorf("%v: nothing was compared", pair)
+		}
+	}
+}
+
+// The leader writes a request to a link that carries nothing. The events of that time are not lost.
+func TestLeaderLosesItsPathToTheSwitch(t *testing.T) {
+	for _, p := range []Protocol{XML, Asterisk, BroadWorks} {
+		r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, Episodes: []Episode{{{SwitchCut, 0, 0, 20000, 0}}}})
+		if p == XML && r.Unknown == 0 { // on the others the client leaves before the responses
+			t.Errorf("%s: none of %d responses left the outcome open", p, r.Responses)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+const (
+	routerIP    = "10.0.2.2"
+	routePoint  = "6000"
+	routeTarget = "1903"
+	// callerPrefix begins the numbers of the checked callers. The traffic's callers go to the queue.
+	callerPrefix = "+1902"
+	callerEvery  = 1500 * time.Millisecond
+	// routeWait is how long the switch waits for a router.
+	routeWait = time.Minute
+	// maxThinking is how long the router keeps a caller waiting.
+	maxThinking = 3 * time.Second
+)
+
+// router brings callers to a route point, and routes them through a T-Server of its own. The
+// cluster is not whole while one of them waits for longer than the router takes.
+type router struct {
+	w *world
+
+	mu      sync.Mutex
+	waiting map[string]time.Time // since when, by caller
+}
+
+func newRouter(w *world) attachment { return &router{w: w, waiting: map[string]time.Time{}} }
+
+func (r *router) settings(*machine) string {
+	return fmt.Sprintf("client \"router\" { addresses = [%q] }\ntimers { route_reply = %q }\n", routerIP, routeWait)
+}
+
+func (r *router) disagreement() string { return "" }
+func (r *router) disturb()             {}
+func (r *router) check(*expectation)   {}
+
+func (r *router) lacks() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for caller, since := range r.waiting {
+		if time.Since(since) > maxThinking+time.Second {
+			return "caller " + caller + " is not routed"
+		}
+	}
+	return ""
+}
+
+func (r *router) choose(caller string) tserver.Route {
+	if !strings.HasPrefix(caller, callerPrefix) {
+		return tserver.Route{To: queue}
+	}
+	draw := crc32.ChecksumIEEE([]byte(caller))
+	route := tserver.Route{To: routeTarget, After: time.Duration(draw%30) * maxThinking / 30}
+	if !r.w.protocol.csta {
+		route.Message = []string{"", "", "music", "ringback"}[draw/30%4]
+	}
+	return route
+}
+
+func (r *router) run(ctx context.Context) {
+	w := r.w
+	var links []string
+	for _, m := range w.machines {
+		links = append(links, w.listenerAddress(m))
+	}
+	client := tserver.New(tserver.Options{
+		Name: "router", Links: links, Devices: []string{routePoint}, Gaps: true, Router: &tserver.Router{Point: routePoint, Choose: r.choose},
+		Patience: patience, Dial: (&stack{network: w.net, ip: routerIP}).dial,
+	})
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { client.Run(ctx) })
+	for i := 0; ctx.Err() == nil; clock.Sleep(ctx, step) {
+		if r.follow(); w.paused() {
+			continue
+		}
+		if i++; i%int(callerEvery/step) == 0 {
+			caller := fmt.Sprintf("%s%07d", callerPrefix, i)
+			w.hangUp(routeTarget)
+			w.do(model.Move{Action: "inbound", Device: caller, To: routePoint})
+			r.mu.Lock()
+			r.waiting[caller] = time.Now()
+			r.mu.Unlock()
+		}
+	}
+}
+
+// follow checks where the callers who have left the route point are.
+func (r *router) follow() {
+	w := r.w
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for caller, since := range r.waiting {
+		var at string
+		w.pbx.Locked(func() {
+			for _, c := range w.pbx.Model.Calls.At(caller) {
+				at = c.Far(caller)
+			}
+		})
+		switch at {
+		case routePoint:
+			continue
+		case "": // the switch has lost the call
+		case routeTarget:
+			w.count(func(r *Result) { r.Routed++ })
+		default:
+			if why := r.forbidsDefault(since); why != "" {
+				w.fail("caller %s took the default route after %s, although %s", caller, time.Since(since), why)
+			}
+			w.hangUp(caller)
+		}
+		delete(r.waiting, caller)
+	}
+}
+
+// forbidsDefault says why a caller had to reach the router's destination; empty: the default is allowed.
+func (r *router) forbidsDefault(since time.Time) string {
+	w := r.w
+	if w.protocol.csta { // a failover or a lost router ends the dialogue
+		if settled := w.settled.Load(); settled != nil && since.After(*settled) {
+			return "no fault struck"
+		}
+		return ""
+	}
+	if repaired := w.repaired.Load(); time.Since(since) < routeWait-2*time.Second || repaired != nil && time.Since(*repaired) > routeWait/2 {
+		return "its dialogue should have gone on"
+	}
+	return ""
+}
