@@ -148,7 +148,7 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 	if outdatedID && !(justLeft && src.matchesEndedCall(b, e)) {
 		return src.matchUnknown(e) // since the link was claimed, the ID may mean another call
 	}
-	another := calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard()
+	another := src.calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard()
 	tooLateForCopy := !justLeft && (gone == nil || Originates(e.Type))
 	if !CanStartCall(e.Type) || !state.ValidName(dev) || !another && !tooLateForCopy {
 		return callMatch{class: Late, event: e, device: dev, ended: b}
@@ -290,8 +290,9 @@ func (src *Source) matchesEndedCall(b *fsmpb.Tombstone, e *fsmpb.CallEvent) bool
 }
 
 // calledByAnother reports whether an event's caller was no party of the ended call.
-func calledByAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
-	if b.Into != 0 || b.Calling == "" || !state.IsDevice(e.Calling) {
+func (src *Source) calledByAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
+	mayBeMerged := b.Into != 0 && (!src.TracksGaps() || state.ConnOf(src.Calls.At(src.calls.Successor(b.Call)), e.Calling.GetId()) != nil)
+	if mayBeMerged || b.Calling == "" || !state.IsDevice(e.Calling) {
 		return false
 	}
 	return e.Calling.Id != dev && e.Calling.Id != b.Calling && state.ConnIn(b.Gone, e.Calling.Id) == nil

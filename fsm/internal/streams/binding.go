@@ -130,6 +130,9 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	if model == 0 {
 		model = t.calls.ByLinkage(src.Switch, e.GetLinkage()).GetId()
 	}
+	if c == nil && t.RelayedCalls.At(model) == nil {
+		c = t.announcedBeforeGap(t.Calls.At(model))
+	}
 	switch same := t.RelayedCalls.At(model); {
 	case c != nil && (model == 0 || model == c.Model || t.foundAgain(c, t.Calls.At(model))), c != nil && t.current(c) && !t.reused(c, model, e):
 		if src.TracksGaps() && c.Model != 0 && t.Calls.At(model) == nil {
@@ -170,6 +173,20 @@ func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
 		return state.Present(p) && x != nil && !callmodel.LeftAndReturned(p.State, x.State)
 	}
 	return slices.ContainsFunc(c.Parts, stays) && !t.Switches.At(c.Switch).GetInterrupted()
+}
+
+// announcedBeforeGap returns the call that a party's stream already has for a call that is new to the
+// model, under another of the switch's IDs, or nil. Its linkage ID or caller must agree.
+func (t *Relay) announcedBeforeGap(model *fsmpb.Call) *fsmpb.RelayedCall {
+	for _, x := range model.GetConnections() {
+		for c := range t.Stream(model.Switch, x.Device) {
+			agrees := callmodel.CompareLinkage(c.Linkage, model.Linkage) > 0 || c.Calling != x.Device && state.IsParty(model.Calling, c.Calling)
+			if !t.current(c) && agrees && t.foundAgain(c, model) {
+				return c
+			}
+		}
+	}
+	return nil
 }
 
 // ReservedID gives the model the ID under which clients already know a call that is new to it,

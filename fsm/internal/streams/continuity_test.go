@@ -343,3 +343,24 @@ func TestIDIsReusedBeforeTheModelLearnsOfTheEnd(t *testing.T) {
 	r.Copies("100: ConnectionCleared x/100 local=null\n200: Failed x/200 calling=+2 called=200 cause=busy local=fail")
 	r.want("100: connectioncleared 1/100", "200: failed 2/200")
 }
+
+func TestCallThatOnlyAStreamHasSurvivesASecondGap(t *testing.T) {
+	r := newGapRig(t, "").reclaim(nil)
+	r.Copies("100: Established x/100 calling=+1 called=100 local=connected")
+	r.reclaim(nil).Snapshot("100", r.Ordinal, "y:connected calling=+1 called=100 parties=100:connected,+1:connected")
+	r.Copies("100: Held y/100 local=hold")
+	r.want("100: messagesLost", "100: held 1/100")
+}
+
+// The queue's Diverted is lost, so the retired call still expects that monitor's copies.
+func TestIDThatAMergerHasFreedAfterAGapStartsANewCall(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("300: Queued x/300 calling=+1 called=300")
+	r.reclaim(nil).Snapshot("300", r.Ordinal).Snapshot("200", r.Ordinal)
+	r.Snapshot("100", r.Ordinal, "x:hold calling=+1 called=300 parties=100:hold,+1:connected")
+	r.Say(`100: Originated y/100 calling=100 called=200
+		200: Delivered y/200 calling=100 called=200
+		100: Transferred x/100 second=y/100 other=200 list=y/+1<x/+1,y/200<y/200`).Seen()
+	r.Say("300: Queued x/300 calling=+2 called=300").Want("3 queued 300 | +2=connected 300=queued")
+}
