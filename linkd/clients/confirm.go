@@ -112,6 +112,21 @@ func (c *Conn) Responded(invoke uint32) { c.confirmations.respond(invoke) }
 // probes reports whether the client may be probed.
 func (c *Conn) probes() bool { return c.l.o.Heartbeat > 0 && !c.Unasking }
 
+// probeOverdue reports whether a heartbeat, or more than one SystemStatus, has no response.
+func (c *Conn) probeOverdue() bool {
+	k := &c.confirmations
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return len(k.awaited) > 1 || len(k.awaited) == 1 && c.missed > 0
+}
+
+// ignoresProbes reports whether the client is of a kind that responds to the first SystemStatus only.
+// Its silence then proves nothing, and TCP decides whether it is alive.
+func (c *Conn) ignoresProbes() bool {
+	_, _, responses := c.confirmations.state()
+	return responses <= 1 && (c.OptionalResponses || c.talksPastProbes)
+}
+
 // confirm sends a probe when one is due. An unanswered one is repeated only at the heartbeat
 // interval: a lagging client that writes repeatedly to a dead node gets an error, and stops reading.
 func (c *Conn) confirm(now time.Time) {

@@ -85,6 +85,9 @@ type Conn struct {
 	fetched  *fsmpb.SecretRef // the secret that was last requested from another node
 	fetching bool             // the feed waits for it
 
+	OptionalResponses bool // the switch's clients need not respond to SystemStatus
+	talksPastProbes   bool // the client has sent a message while a probe was overdue
+
 	probeDue  time.Time // zero: no probe is needed
 	responses uint64    // of the client, when probeDue was last reset
 
@@ -253,6 +256,7 @@ func (c *Conn) loop() error {
 			}
 			c.pump() // what was committed before is told before the answer
 			c.Session.alive()
+			c.talksPastProbes = c.talksPastProbes || c.probeOverdue()
 			c.dialect.Message(m)
 		case f := <-c.results:
 			f()
@@ -388,7 +392,7 @@ func (c *Conn) keepAlive(now time.Time) {
 		c.missed = 0
 	case c.full.Load(): // it is us who don't read
 	case silent < time.Duration(c.missed+1)*c.l.o.Heartbeat:
-	case c.missed >= c.l.o.Misses:
+	case c.missed >= c.l.o.Misses && !c.ignoresProbes():
 		c.End(errNoAnswer)
 	default:
 		c.missed++
@@ -425,7 +429,7 @@ func (c *Conn) nextDeadline() time.Time {
 	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))
 	}
-	if c.Session.queued() || c.Session.owes && c.Unasking {
+	if c.Session.queued() || c.Session.owes && (c.Unasking || c.ignoresProbes()) {
 		sooner(time.Now().Add(10 * time.Millisecond)) // for room in the stream, or until TCP answers
 	}
 	if c.full.Load() && next.Before(time.Now()) {

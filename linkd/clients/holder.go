@@ -207,7 +207,7 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed ma
 // question is the answer of one that has none.
 func (s *Session) wanted() {
 	v := s.c.View()
-	if s.owes && s.c.Unasking && s.c.out.arrived() {
+	if s.owes && (s.c.Unasking || s.c.ignoresProbes()) && s.c.out.arrived() {
 		s.alive()
 	}
 	if s.state != attached || v.Asked() <= s.asked {

@@ -209,6 +209,9 @@ func (d *decoder) checkProtocol(s *Switch) {
 
 func (d *decoder) checkSwitch(s *Switch, switches map[string]bool) {
 	d.checkProtocol(s)
+	if own := s.cstaSettings(); s.CSTA() == nil && own != nil && own.Profile != "" {
+		d.errorf(d.at[&own.Profile], "switch %q has protocol = %q, and profiles are for CSTA switches: remove profile", s.Name, s.Protocol)
+	}
 	d.checkCSTA(s, (*cstalink.Settings).Check)
 	d.checkIsland(s)
 	d.checkIgnored(s)

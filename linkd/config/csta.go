@@ -1,8 +1,12 @@
 package config
 
 import (
+	"reflect"
+
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
+	"github.com/holdline/holdline/linkd/internal/profile"
 	"github.com/holdline/holdline/linkd/links/cstalink"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // CSTA returns a switch's CSTA settings; nil if it speaks another protocol.
@@ -11,6 +15,26 @@ func (s *Switch) CSTA() *cstalink.Settings {
 		return nil
 	}
 	return s.cstaSettings()
+}
+
+// applyProfile gives a switch a profile's defaults. The Raft log stores the resulting settings, so a
+// release that changes a profile changes no running cluster.
+func (s *Switch) applyProfile(name profile.Name) {
+	defaults := profile.Of(name).Settings
+	for _, f := range setting.Fields(reflect.ValueOf(s).Elem()) {
+		if text, ok := defaults[f.Name]; ok {
+			_ = f.Set(text) // a test has set each
+		}
+	}
+}
+
+// defaults lists a switch's settings as they are if its block states only its profile.
+func (s *Switch) defaults() []setting.Field {
+	plain := NewSwitch()
+	if own := s.cstaSettings(); own != nil {
+		plain.applyProfile(own.Profile)
+	}
+	return setting.Fields(reflect.ValueOf(&plain).Elem())
 }
 
 // checkListeners reports what one of the checks of the CSTA listeners finds.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdline/holdline/linkd/internal/profile"
 	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/zclconf/go-cty/cty"
@@ -154,6 +155,11 @@ func (d *decoder) block(blk *block, v reflect.Value, where string) {
 			here = fmt.Sprintf("%s %q", here, blk.labels[i].text)
 			d.at[f.Value.Addr().Interface()] = blk.labels[i].at
 			d.set(blk.labels[i].at, f, []string{blk.labels[i].text}, isDN(v.Type()))
+		}
+	}
+	if s, ok := v.Addr().Interface().(*Switch); ok {
+		if a := blk.body.attribute("profile"); a != nil && a.value.Type() == cty.String && a.value.IsKnown() && !a.value.IsNull() {
+			s.applyProfile(profile.Name(a.value.AsString()))
 		}
 	}
 	d.body(&blk.body, v, here, blk.at)

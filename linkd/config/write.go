@@ -40,6 +40,9 @@ func (w *writer) body(v reflect.Value, fields []setting.Field, indent string) {
 		defaults = setting.Fields(fresh(reflect.New(v.Type()).Elem()))
 		w.defaults[v.Type()] = defaults
 	}
+	if s, ok := v.Addr().Interface().(*Switch); ok {
+		defaults = s.defaults()
+	}
 	start := w.Len()
 	for _, f := range fields {
 		switch {

@@ -182,6 +182,7 @@ func (m *Manager) Restart(name string) error {
 	if conn != nil {
 		l.close(conn, errRestarted)
 	} else {
+		l.restarted.Store(true)
 		l.retryNow()
 	}
 	return nil

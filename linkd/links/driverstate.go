@@ -31,6 +31,12 @@ func (s driverState) DN(name string) string { return s.device(name).GetId() }
 // Routes is for driver.Routes.
 func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
+// Attached implements driver.Sessions.
+func (s driverState) Attached(session uint64) bool {
+	own, _ := s.view().Session(session)
+	return own.GetAttachment() != 0
+}
+
 // KeepsNotes implements driver.Notebook.
 func (s driverState) KeepsNotes() bool { return s.view().Level() >= fsm.LevelNotes }
 

@@ -41,6 +41,10 @@ type link struct {
 	memory sync.Map      // the driver's, across connections
 	active atomic.Bool   // its state is Active
 
+	created   time.Time
+	rejection rejection
+	restarted atomic.Bool // by an operator: the next attempt does not wait for loginDue
+
 	mu     sync.Mutex
 	wanted bool // it is to be open
 	hot    bool // it stands by hot, if its settings say so
@@ -96,7 +100,7 @@ func sameOptions(a, b []*fsmpb.Option) bool {
 }
 
 func newLink(m *Manager, name string) *link {
-	return &link{m: m, name: name, info: LinkInfo{State: Idle, Since: time.Now()}, turn: make(chan struct{}, 1)}
+	return &link{m: m, name: name, created: time.Now(), info: LinkInfo{State: Idle, Since: time.Now()}, turn: make(chan struct{}, 1)}
 }
 
 // configure takes over the provisioned part of the link. A standby with another address or
@@ -203,6 +207,10 @@ func (l *link) run(ctx context.Context) {
 		}
 		l.mu.Unlock()
 		var timer <-chan time.Time
+		due := again
+		if login := l.loginDue(); login.After(due) && !l.restarted.Load() {
+			due = login
+		}
 		switch {
 		case gone || ctx.Err() != nil:
 			return
@@ -210,16 +218,17 @@ func (l *link) run(ctx context.Context) {
 			l.set(Disabled, 0)
 		case !on:
 			l.set(Idle, 0)
-		case time.Now().Before(again):
-			timer = time.After(time.Until(again))
+		case time.Now().Before(due):
+			timer = time.After(time.Until(due))
 		default:
 			opened = time.Now()
+			l.restarted.Store(false)
 			conn, err := l.attempt(ctx, c)
 			if err == nil {
 				err = l.hold(ctx, conn, c)
 			}
 			if err != nil && !errors.Is(err, errAnew) && ctx.Err() == nil {
-				again = time.Now().Add(l.failed(err, c.settings, time.Since(opened)))
+				again = time.Now().Add(l.failed(ctx, err, c.settings, time.Since(opened)))
 			}
 			continue
 		}
@@ -258,7 +267,7 @@ const deniedWait = 4 * time.Minute
 // The wait doubles with each failure up to its limit, and starts again after a
 // connection that held: that is opened anew at once. While another link of the switch
 // works there is no hurry.
-func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration {
+func (l *link) failed(ctx context.Context, err error, s Settings, lasted time.Duration) time.Duration {
 	held := lasted > s.ReconnectMax
 	l.mu.Lock()
 	if held {
@@ -286,7 +295,9 @@ func (l *link) failed(err error, s Settings, lasted time.Duration) time.Duration
 	default:
 		d = d/2 + rand.N(d/2+1)
 	}
-	if errors.Is(err, driver.ErrDenied) {
+	if l.countRejection(ctx, err) {
+		d = max(time.Until(l.loginDue()), loginRetries[0])
+	} else if errors.Is(err, driver.ErrDenied) {
 		d = deniedWait + rand.N(deniedWait/4)
 	}
 	l.m.metrics.losses.WithLabelValues(l.name).Inc()

@@ -9,6 +9,8 @@ import (
 
 // Begin implements clients.Dialect.
 func (c *conn) Begin() {
+	c.serving = true
+	c.OptionalResponses = c.switchOption("client_responses") == "optional"
 	if !c.o.StatusFirst || c.ber != nil {
 		return
 	}
@@ -39,20 +41,25 @@ func (c *conn) Status(status string) {
 		if !r.hears(csta.SystemStatusValue(status), c.o.Filter) {
 			continue
 		}
-		c.sendStatus(r, status)
+		invoke := c.sendStatus(r, status)
 		switch {
 		case clients.Leaves(status):
 			c.Leaving, c.proof = true, 0
 		case c.Leaving && c.proof == 0:
-			c.proof = c.invoke
+			c.proof = invoke
 		}
 	}
 }
 
 // sendStatus sends a SystemStatus, whose response confirms the events before it.
-func (c *conn) sendStatus(r register, status string) {
-	c.request(&csta.SystemStatus{SysStatRegisterID: r.id, SystemStatus: csta.SystemStatusValue(status)})
-	c.AwaitResponse(uint32(c.invoke))
+func (c *conn) sendStatus(r register, status string) (invoke uint16) {
+	if invoke = c.nextInvoke(); c.ber != nil && !c.greeted {
+		invoke = invokeGreeting
+	}
+	c.greeted = c.greeted || status == fsm.StatusNormal
+	_ = c.put(invoke, &csta.SystemStatus{SysStatRegisterID: r.id, SystemStatus: csta.SystemStatusValue(status)})
+	c.AwaitResponse(uint32(invoke))
+	return invoke
 }
 
 // unassociated reports whether the client speaks BER and has no association, outside which nothing is sent.

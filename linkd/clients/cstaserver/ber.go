@@ -162,8 +162,7 @@ func (c *conn) release() {
 // convertible refuses a request that the switch's encoding cannot carry.
 func (c *conn) convertible(in inbound, template []byte, q *fsmpb.Relay) *csta.ErrorCode {
 	var to relay.Writer
-	sw, _ := c.View().Switch(c.o.Switch)
-	if slices.ContainsFunc(sw.GetSettings(), func(o *fsmpb.Option) bool { return o.Name == "csta_encoding" && o.Value == relay.BER }) {
+	if c.switchOption("csta_encoding") == relay.BER {
 		to.BER = new(cstaber.Endpoint)
 	}
 	if (to.BER != nil) == cstaber.Is(in.body) {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/transport/csta"
@@ -17,7 +18,8 @@ import (
 // New makes a listener whose clients speak CSTA. The events are those of all of the node's
 // listeners.
 func New(o Options, d clients.Deps, events *Events) (*clients.Listener, error) {
-	return clients.New("csta", o.Place, o.Serve, o.Options, d, said(&o), func(c *clients.Conn) clients.Dialect { return newConn(c, &o, events) })
+	events.view.Store(new(func() *fsm.State { return d.Replica.View() }))
+	return clients.New("csta", o.Place, o.Serve, o.Options, d, said(&o, events), func(c *clients.Conn) clients.Dialect { return newConn(c, &o, events) })
 }
 
 // conn is CSTA's side of a client's connection.
@@ -37,6 +39,8 @@ type conn struct {
 	minted  uint64 // sysStatRegisterIDs and serviceCrossRefIDs
 
 	associated bool // with ACSE; only for BER
+	greeted    bool // it has had the status normal
+	serving    bool // Begin has run, so there is a state to read
 	released   bool // that association has had its last message
 
 	register    []register

@@ -3,6 +3,7 @@ package cstaserver
 import (
 	"cmp"
 	"sync"
+	"sync/atomic"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -47,17 +48,19 @@ type Events struct {
 	encoder  csta.Encoder
 	kept     []*encoded // the one that was encoded first in front
 	octets   int
-	floor    fsm.Position // of the newest record that was dropped
+	view     atomic.Pointer[func() *fsm.State] // gives the clients' call IDs
+	floor    fsm.Position                      // of the newest record that was dropped
 }
 
 // encoded is an event of one edition.
 type encoded struct {
 	record  *fsm.Record
 	edition csta.Edition
-	name    string         // of the event
-	xml     *csta.EventXML // nil: CSTA has no event for it, or it can't be sent
-	ber     *cstaber.Event // in place of xml
-	err     error          // why it can't be sent, or not with all that it carries
+	view    *func() *fsm.State // see Events
+	name    string             // of the event
+	xml     *csta.EventXML     // nil: CSTA has no event for it, or it can't be sent
+	ber     *cstaber.Event     // in place of xml
+	err     error              // why it can't be sent, or not with all that it carries
 }
 
 // of gives a record's event, and whether it was encoded for this call.
@@ -69,7 +72,7 @@ func (s *Events) of(r *fsm.Record, ed csta.Edition) (e *encoded, first bool) {
 		return e, false
 	}
 	if e, first = s.share(r, ed); e == nil {
-		return encode(new(csta.Encoder), r, ed), true
+		return s.encode(new(csta.Encoder), r, ed), true
 	}
 	return e, first
 }
@@ -85,7 +88,7 @@ func (s *Events) share(r *fsm.Record, ed csta.Edition) (e *encoded, first bool) 
 	if !s.floor.Before(fsm.PositionOf(r.Position)) {
 		return nil, false
 	}
-	e = encode(&s.encoder, r, ed)
+	e = s.encode(&s.encoder, r, ed)
 	s.octets += e.size()
 	for len(s.kept) == eventsKept || s.octets > octetsKept && len(s.kept) > 0 {
 		s.drop()
@@ -175,8 +178,8 @@ func (c *conn) encode(r *fsm.Record) *encoded {
 
 // encode gives a record as an event. A call's event leaves out what makes it too
 // long for a frame, or can't be written.
-func encode(enc *csta.Encoder, r *fsm.Record, ed csta.Edition) *encoded {
-	e := &encoded{record: r, edition: ed}
+func (s *Events) encode(enc *csta.Encoder, r *fsm.Record, ed csta.Edition) *encoded {
+	e := &encoded{record: r, edition: ed, view: s.view.Load()}
 	if k := cmp.Or(r.GetCall(), r.GetRelayed().GetRebuilt()); k != nil {
 		e.call(enc, k)
 	} else if k := r.GetRelayed().GetAgent(); k != nil {
@@ -190,6 +193,9 @@ func encode(enc *csta.Encoder, r *fsm.Record, ed csta.Edition) *encoded {
 func (e *encoded) message(enc *csta.Encoder, m csta.Message) (err error) {
 	if m == nil {
 		return nil
+	}
+	if e.view != nil {
+		toClient((*e.view)(), m)
 	}
 	if e.name = m.Name(); e.edition >= berDigits {
 		e.ber, err = cstaber.NewEvent(m, e.edition == berNumbers)

@@ -15,6 +15,9 @@ const (
 	firstInvoke  = 9000
 	lastInvoke   = 9998
 	invokeAccept = 0 // of a SystemStatus that is sent before the client speaks
+	// invokeGreeting is that of SystemStatus in BER up to the first normal, as on Panasonic and HiPath.
+	// Their clients compare the bytes, or respond with this ID.
+	invokeGreeting = 1
 )
 
 // send answers a request. What can't be sent becomes an error.
@@ -34,6 +37,9 @@ func (c *conn) send(invoke uint16, m csta.Message) {
 // put appends a message's frame.
 func (c *conn) put(invoke uint16, m csta.Message) (err error) {
 	var buf []byte
+	if c.serving {
+		toClient(c.View(), m)
+	}
 	if c.ber != nil {
 		buf, err = c.ber.Append(c.Out, invoke, m)
 	} else {

@@ -26,6 +26,7 @@ type relaying struct {
 	waiting map[uint16]*fsmpb.RelayedMessage
 	// registrations are the client's at the switch, as "element=value".
 	registrations []string
+	transmissions []*transmission
 }
 
 // Values of clients.Request.Asked.
@@ -51,12 +52,12 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if what.Kind != relay.Query && c.HasDestinations() {
 		return c.handle(in) // only a request that Holdline writes itself has no destination but the one checked
 	}
-	q, body, code := c.cut(in)
+	q, body, code := c.cut(c.withSwitchRef(in))
 	if code != nil {
 		return code
 	}
 	q.Query = what.Kind == relay.Query
-	r, right, objects := intentOf(in.msg, what, q)
+	r, right, objects := c.intentOf(in.msg, what, q)
 	r.Audited = right == clients.MayRecord || right == clients.MayListen
 	asked := clients.Request{Invoke: uint32(in.invoke), Name: in.msg.Name()}
 	admitted := c.Session.Admit(right, q.Query)
@@ -78,20 +79,43 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if admitted != nil {
 		return errorCode(admitted)
 	}
+	if c.keepsDevice(in) {
+		return nil
+	}
+	c.noteTransmission(&asked, r, body)
 	c.Session.Relay(clients.Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: r}}}, body)
 	return nil
 }
 
+// keepsDevice confirms the release of a session device ID that has a monitor at the switch, and reports
+// whether it did. The release would end that monitor for all clients.
+func (c *conn) keepsDevice(in inbound) bool {
+	if in.msg.Name() != relay.ReleaseDevice || in.info.Namespace != relay.SessionNamespace {
+		return false
+	}
+	v := c.View()
+	monitored := slices.ContainsFunc(relay.SessionDevices(in.body), func(s relay.SessionDevice) bool {
+		d, ok := v.Device(c.o.Switch, v.PartyID(c.o.Switch, s.ID))
+		return ok && (v.Wanted(d) || v.Reported(d))
+	})
+	response := "<" + relay.ReleaseDevice + `Response xmlns="` + relay.SessionNamespace + `"/>`
+	return monitored && c.putVerbatim(in.invoke, &fsmpb.Verbatim{Text: []byte(response)}, relay.Values{}) == nil
+}
+
 // cut separates a message's body from the identifiers that the leader has to translate.
 func (c *conn) cut(in inbound) (*fsmpb.Relay, []byte, *csta.ErrorCode) {
+	c.relay.cutter.PrivateCall = nil
+	if form := c.switchOption("call_ids"); form != "" && form != "holdline" {
+		c.relay.cutter.PrivateCall = c.isAssigned
+	}
 	m, err := c.relay.cutter.Cut(in.body, relay.KeepSecrets)
 	if err != nil || len(m.Name) > maxName || len(m.Handles) > maxHandles || slices.ContainsFunc(m.Handles, func(h string) bool { return len(h) > maxName }) {
 		return nil, nil, refuse(csta.ErrorOperation, "invalidParameterValue")
 	}
 	q := &fsmpb.Relay{Name: strings.Clone(m.Name), Edition: uint32(c.edition), Handles: m.Handles}
 	for _, text := range m.Calls {
-		id, ok := cstamap.CallID(text)
-		if !ok {
+		id := c.callOf(text)
+		if id == 0 {
 			return nil, nil, refuse(csta.ErrorOperation, csta.OpInvalidConnectionID)
 		}
 		q.Calls = append(q.Calls, id)
@@ -115,7 +139,7 @@ const (
 
 // intentOf gives the fields of a request that settle its outcome, the right that it needs, and
 // the objects that it needs that right for; none: the whole switch.
-func intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Request, clients.Right, []clients.Object) {
+func (c *conn) intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Request, clients.Right, []clients.Object) {
 	var objects []clients.Object
 	r, _, code := cstamap.Request(m)
 	if code == nil && what.Standard {
@@ -126,7 +150,7 @@ func intentOf(m csta.Message, what relay.Request, q *fsmpb.Relay) (*fsmpb.Reques
 	r.Relay = q
 	_, wholeCall := m.(*csta.SnapshotCall)
 	for _, s := range what.Subjects {
-		call, _ := cstamap.CallID(s.Call)
+		call := c.callOf(s.Call)
 		o := clients.Object{Call: call, Device: cstamap.Number(csta.DeviceID{Value: s.Device})}
 		if r.Service == fsmpb.Service_RELAYED && r.First == nil && r.Device == "" {
 			if call != 0 {
@@ -200,8 +224,11 @@ func (c *conn) lastReported(r clients.Request) bool {
 
 // putVerbatim appends a message of the switch.
 func (c *conn) putVerbatim(invoke uint16, v *fsmpb.Verbatim, values relay.Values) error {
-	values.Edition, values.IDs, values.Secrets = c.edition, v.Ids, c.Secrets(v)
-	out, err := c.relay.writer.Append(c.Out, invoke, csta.Declaration, v.Text, &values)
+	return c.putTemplate(invoke, v.Text, c.valuesOf(v, values))
+}
+
+func (c *conn) putTemplate(invoke uint16, template []byte, values relay.Values) error {
+	out, err := c.relay.writer.Append(c.Out, invoke, csta.Declaration, template, &values)
 	if err != nil && !errors.Is(err, cstaber.ErrNotCarried) {
 		c.Log.Error("relayed message not sent", "error", err)
 	}
@@ -228,6 +255,7 @@ func (c *conn) relayEvent(e *fsmpb.RelayedEvent, to []clients.Hearer) (n int) {
 // passesOther applies a monitor's filter to an event that the model does not know.
 func passesOther(m *clients.Monitor, event string, p Polarity) bool {
 	set, unnamed := m.Filter()
+	p = p.inverted(set&invertedBit != 0)
 	bit := uint64(csta.FilterBitOf(event))
 	return bit == 0 || p == Wanted && unnamed || (set&bit != 0) == (p == Wanted)
 }
@@ -276,6 +304,7 @@ func (c *conn) LinkChanged() {
 		}
 	}
 	c.relay.registrations, c.relay.waiting = nil, nil
+	c.restartTransmissions()
 }
 
 // FromSwitch implements clients.Relayer.
@@ -284,7 +313,8 @@ func (c *conn) FromSwitch(k *fsmpb.RelayedMessage) {
 	if invoke != csta.EventInvokeID {
 		invoke = c.nextInvoke()
 	}
-	if c.putVerbatim(invoke, k.Verbatim, relay.Values{}) == nil && k.Message.GetWantsResponse() {
+	template, values, wanted := c.withClientRef(k.Verbatim)
+	if wanted && c.putTemplate(invoke, template, values) == nil && k.Message.GetWantsResponse() {
 		if c.relay.waiting == nil {
 			c.relay.waiting = make(map[uint16]*fsmpb.RelayedMessage)
 		}
@@ -295,7 +325,7 @@ func (c *conn) FromSwitch(k *fsmpb.RelayedMessage) {
 // relayResponse sends the client's response to a request of the switch.
 func (c *conn) relayResponse(in inbound) {
 	k, name := c.relay.waiting[in.invoke], in.msg.Name()
-	if k == nil || !strings.HasSuffix(name, "Response") && name != "CSTAErrorCode" {
+	if k == nil || !strings.HasSuffix(name, "Response") && !relay.IsNegative(name) {
 		return
 	}
 	delete(c.relay.waiting, in.invoke)

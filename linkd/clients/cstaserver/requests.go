@@ -30,6 +30,7 @@ func (c *conn) Message(message any) {
 	first := !c.asked
 	c.asked = true
 	in.msg = c.media(in)
+	c.fromClient(in.msg)
 	name := in.msg.Name()
 	if _, unknown := in.msg.(*csta.UnknownMessage); unknown {
 		name = "unknown"
@@ -59,7 +60,7 @@ func isResponse(m csta.Message) bool {
 	case *csta.CSTAErrorCode, *csta.ApplicationSessionTerminated, *csta.RouteRegisterAbort, *csta.SystemRegisterAbort:
 		return true
 	}
-	return strings.HasSuffix(m.Name(), "Response") || strings.HasSuffix(m.Name(), "Event")
+	return strings.HasSuffix(m.Name(), "Response") || strings.HasSuffix(m.Name(), "Event") || relay.IsNegative(m.Name())
 }
 
 // refuse gives a negative answer.
@@ -87,11 +88,11 @@ func (c *conn) handle(in inbound) *csta.ErrorCode {
 			return &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StopMonitor{StopMonitor: &fsmpb.StopMonitor{Xref: xref}}}
 		})
 	case *csta.ChangeMonitorFilter:
-		filter := m.RequestedFilterList
+		filter := c.changedFilter(m)
 		asked := clients.Request{Invoke: uint32(invoke), Name: m.Name(), Asked: filter}
 		return c.withMonitor(asked, m.MonitorCrossRefID, func(xref uint64) *fsmpb.ClientCommand {
 			return &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_ChangeFilter{ChangeFilter: &fsmpb.ChangeFilter{
-				Xref: xref, Filter: passing(&filter, c.o.Filter), RawFilter: uint64(filter.Set),
+				Xref: xref, Filter: filter.passing(c.o.Filter), RawFilter: filter.raw(),
 			}}}
 		})
 	case *csta.GetMonitors:
@@ -144,12 +145,10 @@ func right(m csta.Message) clients.Right {
 const maxMonitorData = 2048
 
 func (c *conn) monitorStart(invoke uint16, m *csta.MonitorStart) *csta.ErrorCode {
-	start := &fsmpb.StartMonitor{
-		Filter:    passing(&m.RequestedMonitorFilter, c.o.Filter),
-		RawFilter: uint64(m.RequestedMonitorFilter.Set),
-	}
+	filter := filterOf(m.RequestedMonitorFilter, m.Extensions)
+	start := &fsmpb.StartMonitor{Filter: filter.passing(c.o.Filter), RawFilter: filter.raw()}
 	if c.Relayed() {
-		start.Data = cstamap.Pack(m.Extensions)
+		start.Data, start.DataAdds = c.monitorData(m)
 	}
 	if len(start.Data) > maxMonitorData {
 		return refuse(csta.ErrorPrivateData, "cSTAPrivateDataInfoError")
@@ -182,7 +181,7 @@ func (c *conn) monitorStart(invoke uint16, m *csta.MonitorStart) *csta.ErrorCode
 	default:
 		return refuse(csta.ErrorOperation, csta.OpInvalidMonitorType)
 	}
-	asked := clients.Request{Invoke: uint32(invoke), Name: m.Name(), Asked: m.RequestedMonitorFilter}
+	asked := clients.Request{Invoke: uint32(invoke), Name: m.Name(), Asked: filter}
 	c.Session.Submit(clients.Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: start}}})
 	return nil
 }
@@ -205,7 +204,7 @@ func (c *conn) getMonitors(invoke uint16) *csta.ErrorCode {
 	for _, m := range c.Session.Monitors() {
 		object := m.Device
 		if object == "" {
-			object = decimal(m.Call)
+			object = c.View().ClientCallID(m.Call)
 		}
 		list = append(list, csta.MonitorListEntry{MonitorCrossRefID: m.ID, MonitorObject: csta.DeviceID{Value: object}})
 	}
@@ -226,7 +225,7 @@ func (c *conn) getMonitors(invoke uint16) *csta.ErrorCode {
 
 // Refuse implements clients.Dialect.
 func (c *conn) Refuse(r clients.Request, why error) {
-	if !c.lastReported(r) && r.Asked != (unanswerable{}) {
+	if !c.restartEnded(r, nil) && !c.lastReported(r) && r.Asked != (unanswerable{}) {
 		c.fail(uint16(r.Invoke), errorCode(why))
 	}
 }
@@ -234,6 +233,9 @@ func (c *conn) Refuse(r clients.Request, why error) {
 // Answer implements clients.Dialect.
 func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	invoke := uint16(r.Invoke)
+	if c.restartEnded(r, k) {
+		return
+	}
 	if v := k.GetDone().GetVerbatim(); v != nil {
 		c.relayAnswer(invoke, k, v)
 		return
@@ -245,15 +247,15 @@ func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 		c.fail(invoke, refuse(csta.ErrorCategory(k.Category), csta.ErrorValue(k.Value)))
 		return
 	}
-	filter, _ := r.Asked.(csta.MonitorFilter)
+	filter, _ := r.Asked.(clientFilter)
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
 		c.send(invoke, &csta.MonitorStartResponse{
-			MonitorCrossRefID: decimal(b.Monitor.Xref), ActualMonitorFilter: filter, MonitorExistingCalls: new(b.Monitor.Existing),
-			Extensions: cstamap.Extensions(b.Monitor.Private),
+			MonitorCrossRefID: decimal(b.Monitor.Xref), ActualMonitorFilter: filter.MonitorFilter, MonitorExistingCalls: new(b.Monitor.Existing),
+			Extensions: filter.responseData(cstamap.Extensions(b.Monitor.Private)),
 		})
 	case *fsmpb.Reply_Filter:
-		c.send(invoke, &csta.ChangeMonitorFilterResponse{ActualFilterList: filter})
+		c.send(invoke, &csta.ChangeMonitorFilterResponse{ActualFilterList: filter.MonitorFilter, Extensions: filter.responseData(nil)})
 	case *fsmpb.Reply_Router:
 		c.send(invoke, &csta.RouteRegisterResponse{RouteRegisterReqID: decimal(b.Router.Registration)})
 	case *fsmpb.Reply_Done:

@@ -9,14 +9,15 @@ import (
 )
 
 // said reads the messages of a listener's clients for traces.
-func said(o *Options) *trace.Protocol {
+func said(o *Options, events *Events) *trace.Protocol {
 	return &trace.Protocol{Cut: cstamap.Said.Cut, Read: cstamap.Said.Read, Event: func(r *fsm.Record, t trace.Told, edition uint32) []byte {
 		w := relay.Writer{BER: relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs)}
 		if v := r.GetRelayed().GetVerbatim(); v != nil { // without its secret values
-			frame, _ := w.Append(nil, csta.EventInvokeID, csta.Declaration, v.Text, &relay.Values{Edition: csta.Edition(edition), IDs: v.Ids, Monitor: decimal(t.Monitor)})
+			values := withClientIDs((*events.view.Load())(), relay.Values{Edition: csta.Edition(edition), IDs: v.Ids, Monitor: decimal(t.Monitor)})
+			frame, _ := w.Append(nil, csta.EventInvokeID, csta.Declaration, v.Text, &values)
 			return frame
 		}
-		e := encode(new(csta.Encoder), r, editionOf(csta.Edition(edition), w.BER))
+		e := events.encode(new(csta.Encoder), r, editionOf(csta.Edition(edition), w.BER))
 		if !e.sendable() {
 			return nil
 		}

@@ -3,14 +3,16 @@ package cstaserver
 import (
 	"slices"
 
+	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/transport/csta"
 )
 
 // register is one SystemRegister of the client.
 type register struct {
-	id     string
-	types  csta.RequestTypes
-	filter csta.StatusFilter
+	id       string
+	types    csta.RequestTypes
+	filter   csta.StatusFilter
+	inverted bool // see invertedBit
 }
 
 // maxRegisters bounds the registrations of one connection.
@@ -20,7 +22,7 @@ func (r *register) hears(s csta.SystemStatusValue, p Polarity) bool {
 	if r.types.Present != 0 && r.types.Set&csta.RegisterSystemStatus == 0 {
 		return false
 	}
-	return passesStatus(r.filter, s, p)
+	return passesStatus(r.filter, s, p.inverted(r.inverted))
 }
 
 // registrations gives the client's registrations; one that hears everything if
@@ -65,6 +67,9 @@ func (c *conn) system(invoke uint16, m csta.Message, first bool) bool {
 	case *csta.ChangeSysStatFilter:
 		if i := c.registered(m.SysStatRegisterID); i >= 0 {
 			c.register[i].filter = m.RequestedStatusFilter
+			if inversion := cstamap.InversionOf(m.Extensions); inversion.Stated {
+				c.register[i].inverted = inversion.Inverted
+			}
 			c.send(invoke, &csta.ChangeSysStatFilterResponse{ActualStatusFilter: m.RequestedStatusFilter})
 		} else {
 			c.fail(invoke, refuse(csta.ErrorOperation, csta.OpInvalidCrossRefID))
@@ -80,7 +85,7 @@ func (c *conn) systemRegister(invoke uint16, m *csta.SystemRegister, first bool)
 		c.fail(invoke, refuse(csta.ErrorSystemResource, csta.ResourceRegistrationLimitExceeded))
 		return
 	}
-	r := register{id: c.mint(), types: m.RequestTypes, filter: m.RequestedStatusFilter}
+	r := register{id: c.mint(), types: m.RequestTypes, filter: m.RequestedStatusFilter, inverted: cstamap.InversionOf(m.Extensions).Inverted}
 	answer := func() {
 		if err := c.Admit(); err != nil {
 			c.fail(invoke, errorCode(err))

@@ -98,6 +98,11 @@ func isHandle(name string) bool {
 type Cutter struct {
 	Decoder // a BER message that it has just decoded is cut without being parsed again
 
+	// PrivateCall, if set, selects the call IDs that are also cut out of private data.
+	PrivateCall func(id string) bool
+	// Handle names a registration or cross reference that is replaced by Values.Registration.
+	Handle string
+
 	scan    markup.Scanner
 	out     []byte
 	m       Message
@@ -137,6 +142,8 @@ func (c *Cutter) element(private bool) {
 	}
 	routing := e.role >= route && IsRouting(c.m.Name)
 	switch {
+	case private && e.role == call && c.isPrivateCall():
+		c.call(c.value())
 	case private || e.role == opaque:
 		c.content(true)
 	case e.role == secret && c.secrecy >= CutSecrets, e.role == dialled && c.secrecy >= CutDialled:
@@ -157,7 +164,11 @@ func (c *Cutter) element(private bool) {
 		c.content(false)
 	case e.tag == 0 && isHandle(local):
 		c.m.Handles = append(c.m.Handles, local+"="+c.peek())
-		c.content(false)
+		if local == c.Handle {
+			c.replace(markRegistration)
+		} else {
+			c.content(false)
+		}
 	default:
 		c.content(false)
 	}
@@ -168,6 +179,17 @@ func (c *Cutter) element(private bool) {
 	c.out = append(c.out, "</"...)
 	c.name(name)
 	c.out = append(c.out, '>')
+}
+
+// isPrivateCall reports whether a callID element in private data is to be cut. Some vendors also give
+// that name to a whole connection.
+func (c *Cutter) isPrivateCall() bool {
+	if c.PrivateCall == nil {
+		return false
+	}
+	ahead, leaf := c.scan, true
+	id := ahead.MixedText(func(bool) { leaf = false; ahead.Skip() })
+	return leaf && id != "" && c.PrivateCall(id)
 }
 
 func (c *Cutter) startTag() {

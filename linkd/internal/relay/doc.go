@@ -9,6 +9,6 @@
 // Package cstaber makes the templates of BER. A Writer converts a template to the other encoding
 // where the recipient needs that.
 //
-// The package never validates a message against the schema, never looks into private data, and
-// never decides who receives a message.
+// The package never validates a message against the schema, never interprets private data beyond its
+// call IDs, and never decides who receives a message.
 package relay

@@ -20,7 +20,7 @@ func Endpoint(encoding string, framing cstaber.Framing, deviceIDs string) *cstab
 	if encoding != BER {
 		return nil
 	}
-	return &cstaber.Endpoint{Framing: framing, DeviceNumbers: deviceIDs == "number"}
+	return &cstaber.Endpoint{Framing: framing, DeviceNumbers: deviceIDs == "number", TypedNumbers: deviceIDs == "mixed"}
 }
 
 // ExplainFrame adds the remedy to an error of csta.ReadFrame if the peer speaks BER.
@@ -58,6 +58,7 @@ func SumEvent(body []byte) (monitor string, sum uint32, ok bool) {
 }
 
 func (c *Cutter) cutBER(body []byte, secrecy Secrecy) (Message, error) {
+	c.ber.PrivateCall, c.ber.Handle = c.PrivateCall, c.Handle
 	t, err := c.ber.Cut(body, secrecy >= CutSecrets, secrecy >= CutDialled)
 	return Message(t), err
 }
@@ -109,6 +110,26 @@ func (w *Writer) Notice(name, child string) []byte {
 		return cstaber.Notice(name)
 	}
 	return Notice(name, child)
+}
+
+// Acknowledgement is the template, in the connection's encoding, of a service's empty response.
+func (w *Writer) Acknowledgement(service string) []byte {
+	if w.BER != nil {
+		return cstaber.Acknowledgement(service)
+	}
+	return fmt.Appendf(nil, `<%sResponse xmlns="%c"/>`, service, markNamespace)
+}
+
+// Body fills a template in its own encoding, and returns the message without a frame.
+func Body(template []byte, v *Values) ([]byte, error) {
+	if cstaber.IsTemplate(template) {
+		return (&cstaber.Endpoint{Framing: cstaber.FramingNone}).AppendTemplate(nil, 1, template, v.ber())
+	}
+	frame, err := AppendFrame(nil, 1, "", template, v)
+	if err != nil {
+		return nil, err
+	}
+	return frame[csta.HeaderLen:], nil
 }
 
 func (v *Values) ber() *cstaber.Values {

@@ -27,7 +27,9 @@ func (s *Settings) checkEncoding() (field any, err error) {
 	switch ber := s.Encoding == relay.BER; {
 	case !ber && s.Framing != "" && s.Framing != cstaber.FramingLength:
 		return &s.Framing, errors.New(`framing has no effect on XML: set encoding = "ber"`)
-	case !ber && s.DeviceIDs == "number":
+	case !ber && (s.CallIDs == "two_bytes" || s.CallIDs == "four_hex"):
+		return &s.CallIDs, fmt.Errorf(`call_ids = %q is a form of BER: set encoding = "ber", or call_ids = "decimal"`, s.CallIDs)
+	case !ber && s.DeviceIDs != "" && s.DeviceIDs != "digits":
 		return &s.DeviceIDs, errors.New(`device_ids has no effect on XML: set encoding = "ber"`)
 	case !ber:
 	case s.Association == "explicit":
@@ -181,7 +183,10 @@ func (e *rejectedError) Error() string {
 	return "the switch rejected the association: " + e.response.Reason() + "; check login_file and protocol_version"
 }
 
-func (e *rejectedError) Is(target error) bool { return e.denied && target == driver.ErrDenied }
+func (e *rejectedError) Is(target error) bool {
+	unexplained := e.response.Diagnostic == 0 || e.response.Diagnostic == cstaber.NoReason
+	return e.denied && (target == driver.ErrDenied || unexplained && target == driver.ErrUnexplained)
+}
 
 // release ends the association, and waits until the switch knows: the connection ends with a reset.
 func (c *Conn) release() {

@@ -24,11 +24,13 @@ type Conn struct {
 	*routers
 	*snapshots
 	*pulse
-	late    lateReader
-	handles handles
-	session string // sessionID of an explicit association
-	again   bool   // SystemRegister is due again
-	closed  driver.Once
+	late     lateReader
+	handles  handles
+	records  records
+	requests map[string]bool // names of the vendor's messages that were no responses
+	session  string          // sessionID of an explicit association
+	again    bool            // SystemRegister is due again
+	closed   driver.Once
 
 	confirmed  chan csta.Message // responses of ACSE
 	understood atomic.Bool       // the switch has sent a frame in the link's encoding
@@ -38,7 +40,7 @@ type Conn struct {
 // status. It owns nc from here on, and closes it if it fails.
 func Open(ctx context.Context, nc net.Conn, o Options) (*Conn, error) {
 	c := &Conn{wire: newWire(nc, o), confirmed: make(chan csta.Message, 1)}
-	c.late.c = c
+	c.late = lateReader{c, o.newCutter()}
 	c.monitors = newMonitors(c.wire)
 	o.Trace.Monitors(c.monitors.Name)
 	c.routers = newRouters(c.wire)

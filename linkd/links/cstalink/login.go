@@ -165,7 +165,11 @@ func (e *RefusedError) Error() string {
 }
 
 // Is makes a refused login a driver.ErrDenied, after which the link backs off for minutes.
-func (e *RefusedError) Is(target error) bool { return e.denied && target == driver.ErrDenied }
+func (e *RefusedError) Is(target error) bool {
+	unexplained := e.Reason == "" || strings.HasSuffix(e.Reason, "/"+string(csta.OpGeneric)) && !strings.HasPrefix(e.Reason, string(csta.ErrorSecurity)) ||
+		strings.HasPrefix(e.Reason, string(csta.ErrorUnspecified))
+	return e.denied && (target == driver.ErrDenied || unexplained && target == driver.ErrUnexplained)
+}
 
 // refused is the error for a refusal. Only a lack of resources passes by itself.
 func (c *Conn) refused(reason string) error {

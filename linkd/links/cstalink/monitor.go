@@ -84,7 +84,7 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 	if starting {
 		return
 	}
-	m.ask(&request{
+	m.askAbout(device, &request{
 		class: driver.Watching,
 		build: func() (csta.Message, error) {
 			if m.watched(device) {
@@ -94,11 +94,15 @@ func (m *monitors) Watch(device string, done func(answered bool)) {
 				m.starting++
 				m.awaitAnswer(device)
 			})
+			extensions, filter := m.extensions(data), m.o.Filter
+			if cstamap.InversionOf(extensions).Inverted {
+				filter = FilterWanted
+			}
 			return &csta.MonitorStart{
 				MonitorObject:          csta.MonitorObject{DeviceObject: csta.DeviceID{Value: device}},
-				RequestedMonitorFilter: m.o.Filter.bits(m.relays()),
+				RequestedMonitorFilter: filter.bits(m.relays()),
 				MonitorType:            csta.MonitorDevice,
-				Extensions:             m.extensions(data),
+				Extensions:             extensions,
 			}, nil
 		},
 		answered: func(a csta.Message, err error) {

@@ -40,6 +40,8 @@ type Options struct {
 
 	// Relay, if set, lets the link relay messages.
 	Relay driver.Relay
+	// State, if set, lets the link recognise call records that an earlier association delivered.
+	State driver.State
 	// Login is the content of applicationSpecificInfo in StartApplicationSession, as XML.
 	Login string
 	// BERLogin is sent in the ACSE association, unless it is empty.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/cstamap"
+	"github.com/holdline/holdline/linkd/internal/profile"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/csta"
@@ -18,6 +19,8 @@ func Protocol() driver.Protocol {
 
 // Settings are what a switch that speaks CSTA has of its own.
 type Settings struct {
+	// Profile is the kind of switch. It only selects defaults, when a file is read.
+	Profile profile.Name `hcl:"profile"`
 	// Edition of ECMA-323 that is spoken with the switch; 0: the one that it speaks.
 	Edition csta.Edition `hcl:"edition" range:"3..6" default:"4"`
 	Filter  Filter       `hcl:"filter" oneof:"true_blocks|true_passes" words:"filtered-out|wanted" default:"true_blocks"`
@@ -35,7 +38,7 @@ type Settings struct {
 	// Encoding of the messages; empty is XML. Framing and DeviceIDs apply to BER only.
 	Encoding  string          `hcl:"encoding" option:"csta_encoding" oneof:"xml|ber"`
 	Framing   cstaber.Framing `hcl:"framing" option:"csta_framing" oneof:"length|hipath|none"`
-	DeviceIDs string          `hcl:"device_ids" option:"csta_device_ids" oneof:"digits|number"`
+	DeviceIDs string          `hcl:"device_ids" option:"csta_device_ids" oneof:"digits|number|mixed"`
 
 	// Relay passes the switch's messages to CSTA clients unchanged, and theirs to the switch.
 	// The state machine reads it.
@@ -45,6 +48,13 @@ type Settings struct {
 	ProtocolVersion string `hcl:"protocol_version" option:"csta_protocol_version" form:"text"`
 	// MonitorPrivate is XML for extensions/privateData/private in MonitorStart.
 	MonitorPrivate string `hcl:"monitor_private_data"`
+	// CallIDs is the form of the switch's call IDs, which CSTA clients then receive. Empty or
+	// "holdline": they receive Holdline's. The state machine reads it.
+	CallIDs string `hcl:"call_ids" oneof:"holdline|decimal|two_bytes|four_hex"`
+	// ClientResponses: "optional" if the switch's clients may leave its requests unanswered.
+	ClientResponses string `hcl:"client_responses" oneof:"required|optional"`
+	// SharedDeviceIDs makes each GetDeviceId permit other sessions, such as the standbys', to obtain the ID.
+	SharedDeviceIDs bool `hcl:"shared_device_ids"`
 	// TLS: the links speak TLS. ServerName is expected in the certificate; empty: the link's host.
 	TLS        bool   `hcl:"tls" option:"csta_tls"`
 	ServerName string `hcl:"tls_server_name" form:"text"`
@@ -65,7 +75,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	}
 	conn, err := Connect(ctx, nc, l.Address, Options{
 		Link: l.Name, Settings: s, Limits: l.Limits, ApplicationID: l.Application,
-		Device: l.State.Known, BadFrame: l.Odd, Logger: l.Logger, Trace: l.Trace, Relay: l.Relay,
+		Device: l.State.Known, BadFrame: l.Odd, Logger: l.Logger, Trace: l.Trace, Relay: l.Relay, State: l.State,
 	})
 	if err != nil {
 		return nil, err

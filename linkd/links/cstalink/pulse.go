@@ -100,6 +100,7 @@ func (p *pulse) setStatus(s string) {
 		// After a restart no monitor is outstanding (ECMA-269, SystemStatus).
 		p.monitors.Forget()
 		p.routers.forget()
+		p.sessionDevices.forgetAll()
 	}
 	p.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: s}}})
 }

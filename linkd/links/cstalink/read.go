@@ -22,7 +22,7 @@ import (
 func (c *Conn) read() {
 	r := bufio.NewReaderSize(c.nc, 64<<10)
 	var buf []byte
-	decoder := new(relay.Cutter)
+	decoder := c.o.newCutter()
 	for {
 		f, now, err := c.readFrame(r, &buf)
 		if err != nil {
@@ -47,7 +47,7 @@ func (c *Conn) read() {
 			others := c.cutter
 			c.frame, c.cutter = f.Body, decoder // which has parsed this frame
 			defer func() { c.cutter = others }()
-			if !c.relayOther(f.InvokeID, m, sum) {
+			if !c.vendorsResponse(f.InvokeID, m) && !c.relayOther(f.InvokeID, m, sum) {
 				c.dispatch(f.InvokeID, m, info, sum)
 			}
 			if c.missed {
@@ -78,7 +78,7 @@ func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 // on any goroutine.
 type lateReader struct {
 	c      *Conn
-	cutter relay.Cutter
+	cutter *relay.Cutter
 }
 
 // Read implements driver.Reader.
@@ -88,7 +88,7 @@ func (r *lateReader) Read(device string, text []byte) *fsmpb.Fact {
 		r.c.unreadable(info, err)
 		return nil
 	}
-	return r.c.eventFact(&r.cutter, m, text, device)
+	return r.c.eventFact(r.cutter, m, text, device)
 }
 
 func (c *Conn) unreadable(info csta.Info, err error) {
@@ -169,19 +169,72 @@ func (c *Conn) dispatch(invoke uint16, m csta.Message, info csta.Info, sum uint3
 // answer deals with what must be an answer to a request of ours, and refuses
 // what is a request that nobody knows.
 func (c *Conn) answer(invoke uint16, m csta.Message) {
-	if c.ber == nil && !isRequest(m.Name()) || c.ber != nil && isResponse(m.Name()) {
+	if isResponse(m.Name()) {
 		c.response(invoke, m)
 		return
 	}
+	if !c.needsResponse(m) {
+		return
+	}
 	c.strange(m.Name())
-	if invoke != csta.EventInvokeID {
+	if invoke != csta.EventInvokeID && (c.ber != nil || isRequest(m.Name())) {
 		c.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
 	}
 }
 
+// needsResponse reports whether a request of the switch is rejected if no client responds. An Escape
+// that nobody registered for is a heartbeat, a notice or a linked reply.
+func (c *Conn) needsResponse(m csta.Message) bool {
+	if escape, ok := m.(*csta.Escape); ok && escape.EscapeRegisterID == "" {
+		return false
+	}
+	return c.o.ClientResponses != "optional"
+}
+
+// maxRequestNames bounds Conn.requests.
+const maxRequestNames = 256
+
+// vendorsResponse takes an XML message that has neither a standard name nor that of a response for the
+// response to the request with its invoke ID, unless it is an event or a request. It reports whether
+// it did. The switch numbers its own requests independently, so the IDs may collide.
+func (c *Conn) vendorsResponse(invoke uint16, m csta.Message) bool {
+	name := m.Name()
+	if _, unknown := m.(*csta.UnknownMessage); !unknown || c.ber != nil || invoke == csta.EventInvokeID {
+		return false
+	}
+	awaited, vendors := c.awaits(invoke)
+	switch {
+	case relay.IsNegative(name):
+		m = cstamap.ErrorIn(c.frame)
+	case isResponse(name), relay.IsNeverResponse(name), c.requests[name]:
+		return false
+	case !awaited:
+		if c.requests == nil {
+			c.requests = make(map[string]bool)
+		}
+		if len(c.requests) < maxRequestNames && isRequest(name) {
+			c.requests[strings.Clone(name)] = true
+		}
+		return false
+	default:
+		if cut, ok := c.cut(); !ok || c.handles.owners(cut.Handles) != nil {
+			return false
+		}
+		if !vendors { // a standard service's positive response has its standard name
+			m = cstamap.ErrorIn(c.frame)
+		}
+	}
+	c.response(invoke, m)
+	return true
+}
+
 // response gives a response to the request that waits for it.
 func (c *Conn) response(invoke uint16, m csta.Message) {
-	if r := c.take(invoke); r == nil {
+	r := c.take(invoke)
+	if _, refused := m.(*csta.CSTAErrorCode); refused && r != nil {
+		c.sessionDevices.forget(r.devices) // perhaps the switch has dropped them
+	}
+	if r == nil {
 		c.strange(m.Name())
 	} else if !r.expired {
 		r.answered(m, nil)

@@ -16,6 +16,14 @@ import (
 // relays reports whether facts carry the messages that they are made of.
 func (w *wire) relays() bool { return w.o.Relay != nil && w.o.Relay.On() }
 
+// newCutter makes a cutter. Clients that receive the switch's call IDs expect the same in private data.
+func (s *Settings) newCutter() *relay.Cutter {
+	if s.CallIDs == "" || s.CallIDs == "holdline" {
+		return new(relay.Cutter)
+	}
+	return &relay.Cutter{PrivateCall: func(string) bool { return true }}
+}
+
 // verbatimOf makes a message fit for the Raft log: its secret values stay in memory.
 func (w *wire) verbatimOf(m *relay.Message) *fsmpb.Verbatim {
 	v := &fsmpb.Verbatim{Text: m.Text, Calls: m.Calls}
@@ -118,6 +126,12 @@ func (c *Conn) relayRequest(o *driver.Order, r *request) (csta.Message, error) {
 		c.handles.own(q.Relay.Handles, []uint64{o.Askers[0].Session})
 	case q.Service == fsmpb.Service_ROUTE_END:
 		delete(c.dialogues, q.SwitchRoute)
+	case m.Root == relay.SendRecords: // the client wants them again
+		if c.readRecords() {
+			clear(c.records.earlier)
+		}
+	case m.Root == relay.GetDevice && c.o.SharedDeviceIDs:
+		m.template = relay.Shareable(m.template)
 	}
 	r.oneWay, r.vendors = m.responds || oneWay(q.Service), !relay.IsStandard(m.Root)
 	return m, nil
@@ -186,13 +200,18 @@ func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool 
 		c.lively.Store(true)
 		c.event(m.Monitor, message, sum)
 		return true
-	case owners == nil && !event && c.ber == nil && c.awaitsVendors(invoke):
-		c.response(invoke, message)
-		return true
 	case owners == nil && (len(m.Handles) > 0 || !c.o.Relay.Driven()):
 		return false // nobody registered for it, or the active link carries it too
 	}
 	c.handles.own(m.Handles, owners)
+	var notes []*fsmpb.Note
+	if m.Name == relay.RecordReport && len(owners) == 1 {
+		var repeated bool
+		if notes, repeated = c.noteRecord(owners[0]); repeated {
+			c.reply(invoke, &whole{UnknownMessage: csta.UnknownMessage{Root: m.Name + "Response"}, template: (&relay.Writer{BER: c.ber}).Acknowledgement(m.Name)})
+			return true
+		}
+	}
 	segment := hasHandle(m.Handles, "serviceCrossRefID")
 	if segment && m.Last || strings.HasSuffix(m.Name, "Abort") {
 		c.handles.release(m.Handles)
@@ -201,10 +220,10 @@ func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool 
 	if event {
 		told.Invoke = csta.EventInvokeID
 	}
-	if told.WantsResponse && !c.awaitResponse(invoke) {
+	if told.WantsResponse && !c.awaitResponse(invoke, c.needsResponse(message)) {
 		return false
 	}
-	c.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: told}, Verbatim: c.verbatimOf(&m)})
+	c.Tell(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: told}, Verbatim: c.verbatimOf(&m), Notes: notes})
 	return true
 }
 
@@ -222,20 +241,21 @@ func (c *Conn) isOurs(m csta.Message) bool {
 	return isResponse(m.Name())
 }
 
-func (w *wire) awaitsVendors(invoke uint16) bool {
+// awaits reports whether a request with an invoke ID waits for its response, and whether it is a vendor's.
+func (w *wire) awaits(invoke uint16) (awaited, vendors bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	r := w.pending[invoke]
-	return r != nil && r.vendors && !r.expired
+	return r != nil && !r.expired, r != nil && r.vendors
 }
 
-// awaitResponse refuses a request of the switch if no client responds in time. It reports false
-// if too many wait.
-func (c *Conn) awaitResponse(invoke uint16) bool {
+// awaitResponse waits for a client's response to a request of the switch, and rejects the request if one
+// is needed and none comes in time. It reports false if too many wait.
+func (c *Conn) awaitResponse(invoke uint16, needed bool) bool {
 	return c.handles.await(invoke, func() driver.Timer {
 		return c.After(c.o.RequestTimeout, func() {
 			c.InTurn(func() {
-				if c.handles.respond(invoke) {
+				if c.handles.respond(invoke) && needed {
 					c.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
 				}
 			})

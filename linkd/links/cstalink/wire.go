@@ -34,7 +34,8 @@ type wire struct {
 	ber     *cstaber.Endpoint // nil: the link speaks XML
 	unknown atomic.Uint64     // messages that nobody asked for
 
-	answered *lru.Cache // call IDs: see hideDigits
+	answered       *lru.Cache // call IDs: see hideDigits
+	sessionDevices *sessionDevices
 
 	// For whoever has the turn.
 	frame  []byte // body of the message that is being dispatched
@@ -49,9 +50,10 @@ type wire struct {
 func newWire(nc net.Conn, o Options) *wire {
 	w := &wire{
 		Line: driver.NewLine(o.Limits), o: o, log: o.Logger.With("link", o.Link), nc: nc,
-		ber:     relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs),
-		cutter:  new(relay.Cutter),
-		edition: o.Edition, pending: make(map[uint16]*request),
+		ber:            relay.Endpoint(o.Encoding, o.Framing, o.DeviceIDs),
+		cutter:         o.newCutter(),
+		sessionDevices: newSessionDevices(&o.Settings),
+		edition:        o.Edition, pending: make(map[uint16]*request),
 	}
 	w.answered, _ = lru.New(recentAnswers) // fails only for a size below 1
 	w.Reserve()
@@ -80,6 +82,7 @@ type request struct {
 	// vendors: it is no standard service, so its response may have any name.
 	vendors bool
 
+	devices []relay.SessionDevice // that it names
 	service string
 	at      time.Time
 	timer   driver.Timer
@@ -126,6 +129,15 @@ func (w *wire) send(r *request) {
 	m, err := r.build()
 	id := uint16(0)
 	if err == nil {
+		if w.sessionDevices != nil {
+			frame, _ := w.frameOf(0, m, sendEdition) // write reports the error
+			if r.devices = w.sessionDevices.in(frame); len(r.devices) > 0 {
+				w.obtain(r.devices)
+			}
+			if m.Name() == relay.ReleaseDevice {
+				w.sessionDevices.forget(r.devices)
+			}
+		}
 		if r.service = m.Name(); !r.oneWay {
 			id = w.expect(r)
 		}

@@ -186,6 +186,12 @@ type Notebook interface {
 	Notes() map[string]string
 }
 
+// Sessions is implemented by a State that knows the clients' sessions.
+type Sessions interface {
+	// Attached reports whether a client's connection holds a session.
+	Attached(session uint64) bool
+}
+
 // Routes reports whether the cluster's feature level has durable routing dialogues. Below it, a
 // route request would end at once and move a call that another application may be routing.
 func Routes(s State) bool {

@@ -22,6 +22,7 @@ type Bridge struct {
 	endpoint *Endpoint
 	login    AssociateRequest
 	accepts  bool
+	rejects  bool
 
 	in      *bufio.Reader
 	decoder Decoder
@@ -44,6 +45,9 @@ func Connect(nc net.Conn, e *Endpoint, request AssociateRequest) (*Bridge, error
 func Accept(nc net.Conn, e *Endpoint, user, password string) *Bridge {
 	return &Bridge{Conn: nc, endpoint: e, in: bufio.NewReader(nc), accepts: true, login: AssociateRequest{User: user, Password: password}}
 }
+
+// Reject makes the Bridge reject the association without a reason. It must precede the first Read.
+func (b *Bridge) Reject() { b.rejects = true }
 
 // NetConn returns the underlying connection.
 func (b *Bridge) NetConn() net.Conn { return b.Conn }
@@ -117,6 +121,8 @@ func (b *Bridge) associate(m *AssociateRequest) error {
 	response := &AssociateResponse{Versions: m.Versions.Select(), OldForm: m.OldForm}
 	if response.Versions == 0 {
 		response.Result, response.Diagnostic = RejectedPermanent, ContextNotSupported
+	} else if b.rejects {
+		response.Result, response.Diagnostic = RejectedPermanent, NoReason
 	} else if b.login.User+b.login.Password != "" && (m.User != b.login.User || m.Password != b.login.Password) {
 		response.Result, response.Diagnostic = RejectedPermanent, AuthenticationFailure
 	}

@@ -9,6 +9,12 @@ import (
 // Decoder reads one message after the other, on one goroutine. The zero Decoder is ready. Its
 // methods take a message without its frame's prefix, and fail with a *SyntaxError.
 type Decoder struct {
+	// PrivateCall, if set, selects the call IDs that Cut also cuts out of private data. It sees those of
+	// connections that have their own tag there.
+	PrivateCall func(id string) bool
+	// Handle names a registration or cross reference that Cut replaces by Values.Registration.
+	Handle string
+
 	*schema
 	src string
 	envelope

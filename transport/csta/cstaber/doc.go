@@ -13,5 +13,5 @@
 // are limited. The package reads tags and lengths itself, because encoding/asn1 accepts only DER,
 // and general BER libraries allocate for every element.
 //
-// The package never opens a socket, starts a goroutine or interprets private data.
+// The package never opens a socket, starts a goroutine or decodes private data.
 package cstaber

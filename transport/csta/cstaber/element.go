@@ -135,6 +135,7 @@ func bitsOf(s string) (set uint64) {
 type writer struct {
 	b       []byte
 	numbers bool   // name devices by number
+	typed   bool   // see Endpoint.TypedNumbers
 	missing string // the first required parameter that had no value
 }
 

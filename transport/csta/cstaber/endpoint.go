@@ -17,6 +17,9 @@ type Endpoint struct {
 	// DeviceNumbers names devices by integers, not by dialling digits. Destinations and calling
 	// and called parties stay digits, and so do messages that are written from a Template.
 	DeviceNumbers bool
+	// TypedNumbers is DeviceNumbers for the numbers 0x01000000 to 0x01ffffff only, whose high bytes
+	// give the kind of device.
+	TypedNumbers bool
 
 	mu       sync.Mutex
 	theirs   map[uint16]invocation // the peer's requests, where the 16 bits do not tell enough
@@ -121,7 +124,7 @@ func responds(code int64) bool {
 }
 
 func (e *Endpoint) writer(dst []byte) writer {
-	return writer{b: append(dst, "\x00\x00\x00"[:e.Framing.Prefix()]...), numbers: e.DeviceNumbers}
+	return writer{b: append(dst, "\x00\x00\x00"[:e.Framing.Prefix()]...), numbers: e.DeviceNumbers, typed: e.TypedNumbers}
 }
 
 // Append appends the frame of a message. On error, which is a *csta.MissingError, ErrNotCarried

@@ -88,7 +88,7 @@ func (w *writer) device(f *field, v *csta.DeviceID) {
 		w.lacks(f.name)
 	}
 	at, choice := w.begin(f.tag, true), f.fields[0]
-	if v.TypeOfNumber == "" && !w.numbers { // as nearly always
+	if v.TypeOfNumber == "" && !w.numbers && !w.typed { // as nearly always
 		w.text(choice.fields[0], v.Value)
 		w.end(at)
 		return
@@ -97,7 +97,7 @@ func (w *writer) device(f *field, v *csta.DeviceID) {
 	n, numeric := decimal(v.Value)
 	switch a := choice.field(plan); {
 	case numeric && n <= math.MaxInt64 && plan == csta.DeviceNumber,
-		numeric && n <= math.MaxInt32 && plan == "" && w.numbers && f.role == roleDevice:
+		numeric && n <= math.MaxInt32 && plan == "" && (w.numbers || w.typed && n>>24 == 1) && f.role == roleDevice:
 		w.integer(choice.field(csta.DeviceNumber).tag, int64(n))
 	case a == nil || a.kind == kindInt:
 		w.text(choice.fields[0], v.Value)

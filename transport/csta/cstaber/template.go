@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdline/holdline/transport/csta"
 )
@@ -59,6 +60,8 @@ type cutter struct {
 	*Decoder
 	Template
 	secrets, dialled bool
+	cutCalls         int
+	depth            int // of the node being cut
 }
 
 // Cut makes the template of a ROSE message. secrets cuts out passwords, authorisation codes, DTMF and
@@ -95,19 +98,13 @@ func (c *cutter) node(i int32, secret bool) {
 	case n.kind == kindChoice:
 		c.node(i+1, secret)
 	case n.role == roleCall && c.value(i) != "":
-		id := c.text(i)
-		index := slices.Index(c.Calls, id)
-		if index < 0 {
-			index, c.Calls = len(c.Calls), append(c.Calls, id)
-		}
-		c.begin(n.element.tag, false)
-		c.out = append(binary.AppendUvarint(append(c.out, opCall), uint64(index)), opEnd)
+		c.call(n.element.tag, c.text(i))
 	case n.role == roleMonitor:
 		c.Monitor = c.text(i)
 		c.placeholder(n, opMonitor)
 	case n.role == roleRoute:
 		c.placeholder(n, opRoute)
-	case n.role == roleRegistration:
+	case n.role == roleRegistration, n.role == roleHandle && n.name == c.Handle:
 		c.placeholder(n, opRegistration)
 	case n.role == roleTimeout:
 		c.placeholder(n, opTimeout)
@@ -119,15 +116,69 @@ func (c *cutter) node(i int32, secret bool) {
 		} else {
 			c.placeholder(n, opSecret)
 		}
-	case (secret || n.marked) && n.next > i+1:
+	case (secret || n.marked || c.mayHoldConnection(n.element)) && n.next > i+1:
 		c.begin(n.element.tag, true)
+		c.depth++
 		for j := i + 1; j < n.next; j = c.nodes[j].next {
 			c.node(j, secret)
 		}
+		c.depth--
 		c.out = append(c.out, opEnd)
+	case n.kind == kindOpaque:
+		c.private(n.element, c.depth+2, false)
 	default:
-		raw := c.raw(i)
-		c.out = append(binary.AppendUvarint(append(c.out, opCopy), uint64(len(raw))), raw...)
+		c.copy(n.element)
+	}
+}
+
+func (c *cutter) copy(e element) {
+	c.out = append(binary.AppendUvarint(append(c.out, opCopy), uint64(e.end-e.start)), c.src[e.start:e.end]...)
+}
+
+func (c *cutter) call(t tag, id string) {
+	index := slices.Index(c.Calls, id)
+	if index < 0 {
+		index, c.Calls = len(c.Calls), append(c.Calls, id)
+	}
+	c.cutCalls++
+	c.begin(t, false)
+	c.out = append(binary.AppendUvarint(append(c.out, opCall), uint64(index)), opEnd)
+}
+
+// connectionByte is the tag of a ConnectionID, [APPLICATION 11].
+const connectionByte = 0x6b
+
+func (c *cutter) mayHoldConnection(e element) bool {
+	return c.PrivateCall != nil && e.constructed && strings.IndexByte(c.src[e.start:e.end], connectionByte) >= 0
+}
+
+// private cuts an element of private data. inConnection: it is a ConnectionID's call ID, or the
+// SEQUENCE of that and the device. An element that is not well-formed is copied.
+func (c *cutter) private(e element, depth int, inConnection bool) {
+	if id := c.src[e.content:e.stop]; inConnection && e.tag == context && !e.constructed && id != "" && c.PrivateCall(idText(id)) {
+		c.call(e.tag, idText(id))
+		return
+	}
+	both := inConnection && e.tag == tagSequence && e.constructed
+	if !both && !c.mayHoldConnection(e) {
+		c.copy(e)
+		return
+	}
+	var children []element
+	for child := (element{end: e.content}); child.end < e.stop; children = append(children, child) {
+		if child.read(c.src, child.end, e.stop, depth+1) != nil {
+			c.copy(e)
+			return
+		}
+	}
+	start, cut := len(c.out), c.cutCalls
+	c.begin(e.tag, true)
+	for i, child := range children {
+		c.private(child, depth+1, i == 0 && (both || e.tag == c.connection.tag))
+	}
+	if c.out = append(c.out, opEnd); c.cutCalls == cut { // keep its lengths as they were written
+		c.out = c.out[:start]
+		c.copy(e)
 	}
 }
 
@@ -243,4 +294,18 @@ func Notice(name string) []byte {
 			return append(append(c.out, opRegistration), bytes.Repeat([]byte{opEnd}, depth)...)
 		}
 	}
+}
+
+// Acknowledgement is the template of a service's empty result; nil if the standard has no such service.
+func Acknowledgement(service string) []byte {
+	if !IsService(service) {
+		return nil
+	}
+	return append(binary.AppendVarint([]byte{0, apduResult}, standard().named[service].code), opCopy, 2, byte(tagNull), 0)
+}
+
+// IsService reports whether a name is that of a request of the standard.
+func IsService(name string) bool {
+	f := standard().named[name]
+	return f != nil && f.apdu == apduInvoke && f.code != codeEvent
 }

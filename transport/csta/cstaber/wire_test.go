@@ -270,3 +270,27 @@ func TestBindings_CarryEveryField(t *testing.T) {
 		}
 	}
 }
+
+func TestTemplate_CallIDsInPrivateData(t *testing.T) {
+	// The private data has the connections of calls 7 and 8, of which only the first is selected.
+	const request = "A130 020101 020107 3028 A106 3004 80023334 A006 800400000007 7E16 A114 6B08 3006 800400000007 6B08 3006 800400000008"
+	d := Decoder{PrivateCall: func(id string) bool { return id == "7" }}
+	cut, err := d.Cut(unhex(t, request), true, true)
+	if err != nil || !reflect.DeepEqual(cut.Calls, []string{"7"}) {
+		t.Fatalf("calls %q, %v", cut.Calls, err)
+	}
+	got, err := bare().AppendTemplate(nil, 1, cut.Text, &Values{Calls: []string{"0x4001"}})
+	if want := unhex(t, "7E14 A112 6B06 3004 80024001 6B08 3006 800400000008"); err != nil || !bytes.HasSuffix(got, want) {
+		t.Errorf("got %X, %v\nwant the end %X", got, err, want)
+	}
+}
+
+func TestTypedNumbers(t *testing.T) {
+	e := &Endpoint{Framing: FramingNone, TypedNumbers: true}
+	for device, want := range map[string]string{"17891329": "810401110001", "200": "8003323030"} {
+		got, _ := e.Append(nil, 1, &csta.SnapshotDevice{SnapshotObject: csta.DeviceID{Value: device}})
+		if !bytes.HasSuffix(got, unhex(t, want)) {
+			t.Errorf("%s: got %X, want the end %s", device, got, want)
+		}
+	}
+}

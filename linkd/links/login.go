@@ -1,0 +1,65 @@
+package links
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// A switch with one link may reject a login without a reason while it still counts a dead association.
+// That cannot be told from a wrong password, which locks the account if it is repeated. So the leader
+// counts such rejections in the state, and every node waits according to that count.
+
+// loginRetries are the waits after the first rejections since a link last worked. They end within a
+// minute. deniedWait follows.
+var loginRetries = [...]time.Duration{4 * time.Second, 12 * time.Second, 35 * time.Second}
+
+// rejection is a link's last counted rejection. Only link.run uses it.
+type rejection struct {
+	logMS int64
+	at    time.Time // by this node's clock
+}
+
+// countRejection commits an unexplained rejection of the leader's login while its switch has no working
+// link, and reports whether it did. A login that has never worked is not retried.
+func (l *link) countRejection(ctx context.Context, err error) bool {
+	v := l.m.o.Replica.View()
+	sw, _ := v.Switch(l.config.Load().Switch)
+	if !errors.Is(err, driver.ErrUnexplained) || v.Level() < fsm.LevelLoginRetries || sw.GetEpoch() == 0 || !l.m.leads() || l.m.otherWorks(l) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginRetries[0])
+	defer cancel()
+	_, err = l.m.propose(ctx, "rejected login", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: l.name, Rejected: true}}})
+	return err == nil
+}
+
+// loginDue is the earliest time for the link's next login, by the rejections of all its switch's links.
+// Those from before this process do not count, so that a restart tries a new password at once.
+func (l *link) loginDue() time.Time {
+	v := l.m.o.Replica.View()
+	own, _ := v.Link(l.name)
+	if own.GetRejections() == 0 {
+		return time.Time{}
+	}
+	if r := &l.rejection; r.logMS != own.RejectedMs {
+		r.logMS, r.at = own.RejectedMs, time.Now().Add(-time.Duration(v.TimeMS()-own.RejectedMs)*time.Millisecond)
+	}
+	count := 0
+	for o := range v.Links() {
+		if o.Switch == own.Switch {
+			count += int(o.Rejections)
+		}
+	}
+	switch {
+	case l.rejection.at.Before(l.created):
+		return time.Time{}
+	case count > len(loginRetries):
+		return l.rejection.at.Add(deniedWait)
+	}
+	return l.rejection.at.Add(loginRetries[count-1])
+}
