@@ -39,6 +39,7 @@ type Report struct {
 	devices  []string
 	attempts []*association // the first is on the best link that works, if any does
 	standbys int            // attempts after the first that stand for followers
+	spares   int            // attempts after those that stand for spares
 }
 
 // association is one attempt to use a link. It is the sink of its connection.
@@ -47,6 +48,8 @@ type association struct {
 	conn *cstalink.Conn // nil: see err
 	err  error
 	info driver.Info
+	// wanted is the number of monitors that it tried to start.
+	wanted int
 
 	mu              sync.Mutex
 	facts           uint64
@@ -59,6 +62,7 @@ type association struct {
 	details         int // calls that SnapshotCall described
 	listed          int // calls that SnapshotDevice listed
 	agents          bool
+	callID          string // of any call
 }
 
 func (a *association) Last() uint64 {
@@ -73,7 +77,8 @@ func (a *association) Fact(f *fsmpb.Fact) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.facts++
-	call := func(linkage string) {
+	call := func(id, linkage string) {
+		a.callID = cmp.Or(a.callID, id)
 		if a.calls++; linkage != "" {
 			a.linked++
 		}
@@ -92,19 +97,19 @@ func (a *association) Fact(f *fsmpb.Fact) {
 		}
 		a.snapshotRefusal, a.agents, a.listed = cmp.Or(a.snapshotRefusal, s.Error), a.agents || s.AgentsKnown, a.listed+len(s.Calls)
 		for _, c := range s.Calls {
-			if call(c.Linkage); c.Detailed {
+			if call(c.Call, c.Linkage); c.Detailed {
 				a.details++
 			}
 		}
 	case *fsmpb.Fact_Call:
 		a.events++
-		call(b.Call.Linkage)
+		call(b.Call.GetSubject().GetCall(), b.Call.Linkage)
 	case *fsmpb.Fact_Agent, *fsmpb.Fact_Feature, *fsmpb.Fact_Private:
 		a.events++
 	}
 }
 
-// Run probes a switch. All associations are closed when it returns.
+// Run probes a switch. All monitors and associations are released when it returns.
 func Run(ctx context.Context, o Options) *Report {
 	r := &Report{o: o, settings: *o.Switch.CSTA()}
 	for _, dn := range o.Switch.InOrder() {
@@ -132,6 +137,7 @@ func Run(ctx context.Context, o Options) *Report {
 
 // first opens the first association. Without a login or protocol version it lets the switch choose
 // the edition, and also tries the other kind of association, the other encoding and the other framings.
+// A BER login is tried with the other framings until the switch understands it.
 func (r *Report) first(ctx context.Context, link config.Link) *association {
 	configured := r.settings
 	if configured.LoginFile == "" && configured.ProtocolVersion == "" {
@@ -140,11 +146,15 @@ func (r *Report) first(ctx context.Context, link config.Link) *association {
 	a := r.open(ctx, link)
 	var dial *net.OpError
 	explicitOnly := configured.ProtocolVersion != "" && configured.Encoding != relay.BER
-	if a.conn != nil || configured.LoginFile != "" || explicitOnly || errors.As(a.err, &dial) && dial.Op == "dial" {
+	refused := func(a *association) bool { return configured.LoginFile != "" && errors.Is(a.err, driver.ErrDenied) }
+	if a.conn != nil || refused(a) || explicitOnly || errors.As(a.err, &dial) && dial.Op == "dial" {
 		return a
 	}
 	for _, r.settings = range alternatives(r.settings) {
-		if other := r.open(ctx, link); other.conn != nil {
+		if configured.LoginFile != "" && (configured.Encoding != relay.BER || r.settings.Encoding != relay.BER) {
+			break
+		}
+		if other := r.open(ctx, link); other.conn != nil || refused(other) {
 			return other
 		}
 	}
@@ -197,39 +207,72 @@ func (r *Report) open(ctx context.Context, link config.Link) *association {
 	return a
 }
 
-// use adds the followers' associations and one on each other link, and exercises them all.
+// use holds what a cluster with this configuration would, exercises it and releases it. Then it tries
+// the remaining links one at a time.
 func (r *Report) use(ctx context.Context, others []config.Link) {
-	active := r.attempts[0]
+	active, sw := r.attempts[0], r.o.Switch
 	r.monitor(ctx, active)
-	for i, link := range append(slices.Repeat([]config.Link{active.link}, max(r.o.Nodes-1, 0)), others...) {
+	var held []config.Link
+	if sw.Standby != "cold" {
+		spares := min(sw.Spares, len(others))
+		held, others = append(slices.Repeat([]config.Link{active.link}, max(r.o.Nodes-1, 0)), others[:spares]...), others[spares:]
+	}
+	for i, link := range held {
 		a := r.open(ctx, link)
 		if r.attempts = append(r.attempts, a); i < r.o.Nodes-1 {
 			r.standbys++
+		} else {
+			r.spares++
 		}
 		if errors.Is(a.err, driver.ErrDenied) {
+			others = nil
 			break
 		}
-		r.monitor(ctx, a)
-	}
-	active.mu.Lock()
-	some := slices.Clone(active.monitored[:min(len(active.monitored), maxSnapshots)])
-	active.mu.Unlock()
-	active.each(ctx, some, func(device string, done func(bool)) { active.conn.Snapshot(device, driver.Ask{Agents: true}, done) })
-	clock.Sleep(ctx, r.o.Listen)
-	for _, a := range r.attempts {
-		if a.conn != nil {
-			a.info, a.err = a.conn.Info(), a.conn.Err() // some switches end the older association instead of refusing a new one
+		if sw.Standby == "hot" {
+			r.monitor(ctx, a)
 		}
 	}
-	for _, a := range r.attempts {
-		if a.conn != nil {
-			a.conn.Close()
+	some := active.watched()
+	active.each(ctx, some[:min(len(some), maxSnapshots)], func(device string, done func(bool)) {
+		active.conn.Snapshot(device, driver.Ask{Agents: true}, done)
+	})
+	clock.Sleep(ctx, r.o.Listen)
+	release(ctx, r.attempts...)
+	for _, link := range others {
+		a := r.open(ctx, link)
+		r.attempts = append(r.attempts, a)
+		if release(ctx, a); errors.Is(a.err, driver.ErrDenied) {
+			break
 		}
 	}
 }
 
+// releaseTime bounds the wait for the responses to MonitorStop.
+const releaseTime = 30 * time.Second
+
+// release records how associations have fared, stops their monitors and closes them, also after an interrupt.
+func release(ctx context.Context, all ...*association) {
+	all = slices.DeleteFunc(slices.Clone(all), func(a *association) bool { return a.conn == nil })
+	for _, a := range all {
+		a.info, a.err = a.conn.Info(), a.conn.Err() // some switches end the older association instead of refusing a new one
+	}
+	limit, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTime)
+	defer cancel()
+	for _, a := range all {
+		a.each(limit, a.watched(), func(device string, done func(bool)) { a.conn.Unwatch(device, func() { done(true) }) })
+		a.conn.Close()
+	}
+}
+
+func (a *association) watched() []string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.monitored)
+}
+
 func (r *Report) monitor(ctx context.Context, a *association) {
 	if a.conn != nil && a.conn.Usable() {
+		a.wanted = len(r.devices)
 		a.each(ctx, r.devices, a.conn.Watch)
 	}
 }

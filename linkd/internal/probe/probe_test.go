@@ -31,10 +31,15 @@ func TestReport(t *testing.T) {
 		deny switchsim.Fault
 		more string // settings of the switch
 		want []string
+		held [2]int // associations that made requests, and monitors in all; 0: any
 	}{
 		"generous":        {want: []string{"10 of 10 monitors", "SnapshotDevice yes", "SnapshotCall yes", "linkage IDs yes", "hot standby yes: 3", "relay = true", "edition = 6", `standby = "hot"`}},
 		"BER":             {pbx: berSwitch("", false, ""), want: []string{"10 of 10 monitors", "SnapshotCall yes", "ACSE association", `encoding = "ber"`, `framing = "length"`}},
-		"HiPath framing":  {pbx: berSwitch("hipath", false, ""), want: []string{"10 of 10 monitors", `framing = "hipath"`}},
+		"HiPath framing":  {pbx: berSwitch("hipath", false, ""), want: []string{"10 of 10 monitors", `framing = "hipath"`, `profile = "hipath-3000"`}},
+		"wrong profile":   {pbx: berSwitch("hipath", false, ""), more: `profile = "panasonic-kx"`, want: []string{`profile = "hipath-3000"`}},
+		"cold standby":    {more: "standby = \"cold\"\nlink \"b\" { address = \"192.0.2.2:1040\" }", held: [2]int{1, 10}, want: []string{"link b 192.0.2.2:1040: status normal", `standby = "cold"`}},
+		"warm standby":    {more: `standby = "warm"`, held: [2]int{3, 10}, want: []string{"hot standby not tried", `standby = "warm"`}},
+		"spare":           {more: `link "b" { address = "192.0.2.2:1040" }`, held: [2]int{4, 40}, want: []string{"spares = 1"}},
 		"no framing":      {pbx: berSwitch("none", true, ""), want: []string{"10 of 10 monitors", `framing = "none"`}},
 		"BER with login":  {pbx: berSwitch("", false, "cti"), want: []string{"No link can be used", `set encoding = "ber"`}},
 		"refused version": {more: "association = \"explicit\"\nprotocol_version = \"urn:example:priv5\"", want: []string{"No link can be used", "protocol_version"}},
@@ -73,11 +78,18 @@ func TestReport(t *testing.T) {
 						t.Errorf("the report lacks %q:\n%s", want, report)
 					}
 				}
+				done, associations := make(map[string]int), make(map[int]bool)
 				for _, r := range pbx.Requests() {
-					harmless := []string{"System", "RequestSystemStatus", "MonitorStart", "Snapshot", "Get", "ApplicationSession"}
+					if associations[r.Association] = true; r.Result == "ok" {
+						done[r.Service]++
+					}
+					harmless := []string{"System", "RequestSystemStatus", "MonitorStart", "MonitorStop", "Snapshot", "Get", "ApplicationSession"}
 					if !slices.ContainsFunc(harmless, func(name string) bool { return strings.Contains(r.Service, name) }) {
 						t.Errorf("the probe sent %s", r.Service)
 					}
+				}
+				if done["MonitorStop"] != done["MonitorStart"] || test.held[0] != 0 && test.held != [2]int{len(associations), done["MonitorStart"]} {
+					t.Errorf("%d associations sent %v", len(associations), done)
 				}
 			})
 		})

@@ -3,16 +3,18 @@ package probe
 import (
 	"cmp"
 	"fmt"
+	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
-
-	"github.com/holdline/holdline/linkd/internal/relay"
-	"github.com/holdline/holdline/transport/csta/cstaber"
 	"unicode"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/profile"
+	"github.com/holdline/holdline/linkd/internal/relay"
+	"github.com/holdline/holdline/transport/csta/cstaber"
 )
 
 // works reports whether an association was still usable at the end.
@@ -43,11 +45,19 @@ func (r *Report) String() string {
 			row(name, "%s: %v", a.link.Address, a.err)
 		case a.err != nil:
 			row(name, "%s: associated, then closed: %v", a.link.Address, a.err)
+		case a.wanted == 0:
+			row(name, "%s: status %s", a.link.Address, a.info.Status)
 		case a.refusal != "":
 			row(name, "%s: status %s, %d of %d monitors; first refusal: %s", a.link.Address, a.info.Status, len(a.monitored), len(r.devices), a.refusal)
 		default:
 			row(name, "%s: status %s, %d of %d monitors", a.link.Address, a.info.Status, len(a.monitored), len(r.devices))
 		}
+	}
+	kind, reason := r.profile()
+	if kind != "" {
+		row("profile", "%s, %s", kind, reason)
+	} else if configured := r.o.Switch.CSTA().Profile; configured != "" {
+		row("profile", "%s does not fit this switch: remove it", configured)
 	}
 	if !r.Usable() {
 		_ = table.Flush() // a strings.Builder does not fail
@@ -72,6 +82,9 @@ func (r *Report) String() string {
 
 	fmt.Fprintf(&out, "\nSettings for switch %q:\n", r.o.Switch.Name)
 	set := func(name, value string) { fmt.Fprintf(&out, "  %-11s = %s\n", name, value) }
+	if kind != "" {
+		set("profile", strconv.Quote(string(kind)))
+	}
 	set("relay", "true")
 	if r.settings.Encoding != "" {
 		set("encoding", strconv.Quote(r.settings.Encoding))
@@ -83,10 +96,25 @@ func (r *Report) String() string {
 		set("edition", r.edition())
 	}
 	set("standby", strconv.Quote(standby))
-	if spares := r.attempts[1+r.standbys:]; len(spares) > 0 && standby != "cold" {
+	if spares := r.attempts[1+r.standbys:][:r.spares]; len(spares) > 0 && standby != "cold" {
 		set("spares", either(slices.ContainsFunc(spares, r.complete), strconv.Itoa(r.o.Switch.Spares), "0"))
 	}
 	return out.String()
+}
+
+// profile is the profile that fits the switch, and the reason; no name if none does.
+func (r *Report) profile() (profile.Name, string) {
+	if len(r.attempts) == 0 {
+		return "", ""
+	}
+	a, s := r.attempts[0], &r.settings
+	login, _ := os.ReadFile(s.LoginFile) // the attempt has reported an unreadable file
+	o := profile.Observed{Configured: s.Profile, Texts: append([]string{string(login), s.ProtocolVersion, s.MonitorPrivate, a.callID}, r.devices...)}
+	_, o.Port, _ = net.SplitHostPort(a.link.Address) // no port, no sign
+	if a.conn != nil {
+		o.Encoding, o.Framing = cmp.Or(s.Encoding, relay.XML), string(cmp.Or(s.Framing, cstaber.FramingLength))
+	}
+	return profile.Recognise(o)
 }
 
 func (r *Report) login() string {
@@ -100,17 +128,19 @@ func (r *Report) login() string {
 	return text + either(r.settings.TLS, ", over TLS", "")
 }
 
-// complete reports whether an association got all monitors that the first one did.
+// complete reports whether an association got all monitors that the first one did, if it needs any.
 func (r *Report) complete(a *association) bool {
-	return a.works() && len(a.monitored) >= len(r.attempts[0].monitored)
+	return a.works() && (r.o.Switch.Standby != "hot" || len(a.monitored) >= len(r.attempts[0].monitored))
 }
 
-// standby is the best value of the setting that the switch permits, and the reason.
+// standby is the configured value of the setting, or the best lower one that the switch permits, and the reason.
 func (r *Report) standby() (value, why string) {
 	all := r.attempts[:1+r.standbys]
 	switch {
 	case slices.ContainsFunc(all, func(a *association) bool { return !a.works() }):
 		return "cold", fmt.Sprintf("no: the switch does not keep %d associations on one link", r.o.Nodes)
+	case r.o.Switch.Standby != "hot":
+		return string(r.o.Switch.Standby), fmt.Sprintf("not tried, because standby is %q", r.o.Switch.Standby)
 	case slices.ContainsFunc(all, func(a *association) bool { return !r.complete(a) }):
 		return "warm", fmt.Sprintf("no: the switch does not permit %d monitors per DN", r.o.Nodes)
 	case len(r.devices) == 0:
