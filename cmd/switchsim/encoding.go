@@ -9,7 +9,26 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/csta/cstaber"
+	"github.com/holdline/holdline/transport/switchsim/cstaface"
 )
+
+// vendor applies --vendor. A BER product sets --encoding and --framing.
+func vendor(c *cli.Context, o *cstaface.Options) error {
+	p, ok := cstaface.ProductOf(c.String("vendor"))
+	switch {
+	case !c.IsSet("vendor"):
+		return nil
+	case !ok:
+		return fmt.Errorf("--vendor %q: want one of %s", c.String("vendor"), strings.Join(cstaface.Products(), ", "))
+	case c.String("protocol") != "csta" || c.IsSet("encoding") || c.IsSet("framing") || c.IsSet("edition"):
+		return errors.New("--vendor needs --protocol csta, and replaces --encoding, --framing and --edition")
+	}
+	p.CallRecords = o.Vendor.CallRecords
+	if p.Apply(o); p.Framing == "" {
+		return nil
+	}
+	return errors.Join(c.Set("encoding", "ber"), c.Set("framing", p.Framing))
+}
 
 // encoding returns the translation of CSTA connections that the flags select; nil for XML.
 // Unlike the simulator's XML, its BER comes from Holdline's own codec.

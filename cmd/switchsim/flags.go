@@ -27,6 +27,8 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.IntFlag{Name: "manual", Destination: &o.Manual, Usage: "stations controlled only by requests and POST /do", Value: 20},
 		&cli.Float64Flag{Name: "rate", Destination: &o.Rate, Usage: "new calls per second", Value: 1},
 		&cli.Float64Flag{Name: "speed", Destination: &o.Speed, Usage: "speed-up factor for simulated activity; 0 = fast enough to carry the rate"},
+		&cli.StringFlag{Name: "vendor", Usage: "`PRODUCT` whose encoding, edition and habits the CSTA switch has: " + strings.Join(cstaface.Products(), ", ")},
+		&cli.BoolFlag{Name: "call-records", Destination: &o.CSTA.Vendor.CallRecords, Usage: "serve StartCDRTransmission, in XML"},
 		&cli.StringFlag{Name: "encoding", Usage: "CSTA encoding: xml or ber", Value: "xml"},
 		&cli.StringFlag{Name: "framing", Usage: "BER framing: length, hipath or none", Value: string(cstaber.FramingLength)},
 		&cli.BoolFlag{Name: "device-numbers", Usage: "in BER, name devices by integers"},

@@ -32,6 +32,9 @@ func run(c *cli.Context, opt switchsim.Options) error {
 		return fmt.Errorf("--ami-setup: %w", err)
 	}
 	opt.AMI.Setup = setup
+	if err := vendor(c, &opt.CSTA); err != nil {
+		return err
+	}
 	if opt.CSTA.Wrap, err = encoding(c); err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func merges(event string) bool { return event == "TransferedEvent" || event == "
 // calls its part leaves, and which call it goes on in.
 func mergedParts(e *element, h heard, device string) []heard {
 	left := map[string]bool{}
-	into := ""
+	into, olds := "", false
 	list := e.at("transferredConnections")
 	if e.name() == "ConferencedEvent" {
 		list = e.at("conferenceConnections")
@@ -34,6 +34,7 @@ func mergedParts(e *element, h heard, device string) []heard {
 	for _, item := range list.Children {
 		n := item.at("newConnection")
 		old := item.at("oldConnection")
+		olds = olds || old.at("callID").text() != ""
 		if old.at("deviceID").text() == device && old.at("callID").text() != "" {
 			left[old.at("callID").text()] = true
 		}
@@ -45,6 +46,9 @@ func mergedParts(e *element, h heard, device string) []heard {
 		if c := e.at(name); c.at("deviceID").text() == device {
 			left[c.at("callID").text()] = true
 		}
+	}
+	if own := e.at("primaryOldCall").at("callID").text(); own != "" && into != "" && !olds && e.at("secondaryOldCall").at("callID").text() == "" {
+		left[own] = true // the event names only the device's own call
 	}
 	delete(left, into)
 	var parts []heard

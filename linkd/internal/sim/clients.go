@@ -73,6 +73,9 @@ func extraClientIP(i int) string { return fmt.Sprint("10.0.1.", i+1) }
 
 // makeClients makes the further clients of Options.Clients and Options.With.
 func (w *world) makeClients() {
+	if w.o.renamesDevices() { // their checks know only digits
+		return
+	}
 	all := slices.Clone(w.o.Clients)
 	for _, kind := range w.o.With {
 		if kind == BERClient {

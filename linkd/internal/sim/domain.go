@@ -140,13 +140,9 @@ func (d *domain) settings(m *machine) string {
 }
 switch %[3]q {
   %[4]s
-  dn_range {
-    from = "1000"
-    to   = "%[5]d"
-  }
-  dn %[6]q {}
+  %[5]s
 }
-`, d.number+1, d.listenerAddress(m), d.name, d.o.Settings, 1000+agents-1, requester)
+`, d.number+1, d.listenerAddress(m), d.name, d.o.Settings, d.dns())
 }
 
 func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
@@ -159,7 +155,7 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.judge.MessagesLost,
 		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
 		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
-		NoSnapshots: d.o.Island, Patience: patience, Dial: (&stack{network: d.w.net, ip: clientIP}).dial,
+		NoSnapshots: d.o.Island, Patience: patience, Dial: d.dial,
 	})
 	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
 	running.Go(func() { d.client.Run(ctx) })

@@ -194,7 +194,7 @@ func (d *domain) unserved(leader *machine) string {
 	active, _ := n.Replica().View().Link(sw.GetLink())
 	island, _ := n.Replica().View().Node("n1")
 	unreported := func(device string) bool {
-		state, _ := n.Replica().View().Device(d.name, device)
+		state, _ := n.Replica().View().Device(d.name, d.dn(device))
 		return state == nil || !n.Replica().View().Reported(state)
 	}
 	monitoring := 1

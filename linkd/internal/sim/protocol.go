@@ -85,7 +85,10 @@ func setUpCSTA(d *domain, o switchsim.Options, ports []net.Listener) (err error)
 	o.CSTA.Links = ports
 	d.applyTraits(&o.CSTA)
 	fidelity := streams.Modelled
+	product, _ := d.o.product()
 	switch d.lag = o.CSTA.Variety.LateMonitors; {
+	case product != "":
+		fidelity = streams.Relayed
 	case d.o.has(Relayed):
 		fidelity, o.CSTA.TapEdition = streams.Relayed, 6
 		d.o.Settings += "\nrelay = true\nedition = 6"
@@ -96,6 +99,11 @@ func setUpCSTA(d *domain, o switchsim.Options, ports []net.Listener) (err error)
 	if d.judge, o.CSTA.Tap = j, j.Sent; d.o.Protocol == BER {
 		d.o.Settings += "\nencoding = \"ber\""
 		d.judge, o.CSTA.Tap, o.CSTA.Wrap = berJudge{j}, berJudge{j}.Sent, fixture.AcceptBER
+	}
+	if product != "" {
+		if err := d.setUpProduct(&o.CSTA, j); err != nil {
+			return err
+		}
 	}
 	d.pbx, err = switchsim.New(o)
 	return err

@@ -59,11 +59,11 @@ func DrawTraits(seed uint64) (all []Trait) {
 
 // has reports whether a run has any of the traits.
 func (o *Options) has(traits ...Trait) bool {
-	return slices.ContainsFunc(traits, func(t Trait) bool { return slices.Contains(o.Traits, t) || t == Relayed && o.Relay })
+	return slices.ContainsFunc(traits, func(t Trait) bool { return slices.Contains(o.Traits, t) || t == Relayed && o.Relay || o.implies(t) })
 }
 
 func (o *Options) links() int {
-	if o.has(Relayed, TwoLinks) {
+	if _, p := o.product(); o.has(TwoLinks) || o.has(Relayed) && !p.OneLink {
 		return 2
 	}
 	return 1

@@ -2,6 +2,7 @@ package cstaface
 
 import (
 	"errors"
+	"io"
 	"net"
 	"strconv"
 	"syscall"
@@ -41,6 +42,10 @@ type association struct {
 	sent    uint64 // frames
 	lost    uint64 // event copies
 
+	devices map[string]bool // whose IDs the session has requested
+	records string          // cdrCrossRefID; "" = no transmission
+	reports map[int]uint64  // unacknowledged call records, by invoke ID
+
 	blind bool // a black hole: nothing is read or written
 	late  bool // its path loses packets: what either side sends is kept until that ends
 	kept  []func()
@@ -53,21 +58,33 @@ func (f *Face) welcome(l *link, conn net.Conn) {
 	f.lastID++
 	a := &association{
 		f: f, link: l, id: f.lastID, conn: conn, out: make(chan []byte, f.s.QueueFrames), gate: make(chan struct{}),
-		surplus:  f.opt.MaxAssociations > 0 && len(l.associations) >= f.opt.MaxAssociations,
+		surplus: f.opt.MaxAssociations > 0 && len(l.associations)+l.held >= f.opt.MaxAssociations,
+		devices: map[string]bool{}, reports: map[int]uint64{},
 		monitors: newMonitors(), pending: map[int]string{}, lastOwn: firstOwnID - 1, heard: f.s.Model.Now, since: f.s.Model.Now,
 	}
 	l.associations = append(l.associations, a)
+	bridge, rejects := conn.(interface{ Reject() })
+	if rejects = rejects && a.surplus && f.opt.Vendor.FreeAfter > 0; rejects {
+		bridge.Reject()
+	}
 	f.s.Work.Go(a.read)
 	f.s.Work.Go(a.write)
 	f.s.Logger.Info("association accepted", "link", l.Number, "association", a.id, "peer", conn.RemoteAddr())
-	if !f.opt.ClientFirst {
+	if f.opt.Vendor.FromOne {
+		a.lastOwn = 0
+	}
+	if !f.opt.ClientFirst && !rejects {
 		status := f.status
 		if a.surplus {
 			status = "disabled"
 		}
 		a.edition, a.assumed = f.opt.Edition, true
-		a.pending[0] = "SystemStatus"
-		a.send(0, a.systemStatus(status))
+		if f.opt.Vendor.FromOne {
+			a.ask(a.systemStatus(status))
+		} else {
+			a.pending[0] = "SystemStatus"
+			a.send(0, a.systemStatus(status))
+		}
 		if a.surplus {
 			a.end("too many associations", false)
 			return
@@ -75,6 +92,9 @@ func (f *Face) welcome(l *link, conn net.Conn) {
 	}
 	if f.opt.Keepalive > 0 {
 		a.watch()
+	}
+	if f.opt.Vendor.Heartbeat > 0 {
+		a.beat()
 	}
 }
 
@@ -90,6 +110,9 @@ func (a *association) read() {
 				a.arrive(func() {
 					if errors.Is(err, errFrame) {
 						a.violates(id, body, err.Error())
+					}
+					if !a.ended && err != io.EOF {
+						a.holdPlace()
 					}
 					a.end(err.Error(), false)
 				})
@@ -181,6 +204,7 @@ func (a *association) tell(w *writer) {
 	if a.lastOwn++; a.lastOwn > lastInvokeID {
 		a.lastOwn = firstOwnID
 	}
+	delete(a.reports, a.lastOwn)
 	delete(a.pending, a.lastOwn)
 	a.send(a.lastOwn, w)
 }

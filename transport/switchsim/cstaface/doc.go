@@ -16,6 +16,7 @@
 //	request.go    what becomes of a request; services.go has them all, and those of calls
 //	event.go      how each event is spelt
 //	vary.go       copies that differ and lag
+//	vendor.go     the habits of particular vendors; product.go says who has which
 //	monitor.go    who hears it
 //	association.go, frame.go, session.go    the connection, its frames, and ECMA-354
 package cstaface

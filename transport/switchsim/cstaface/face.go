@@ -21,6 +21,8 @@ type Face struct {
 	numbers   *numbers
 	exchanged map[string]Exchanged // by root element
 
+	unacknowledged []uint64 // call records, oldest first
+
 	status           string // what SystemStatus says
 	rng              *rand.Rand
 	slow, mute, deny []*host.Rule
@@ -30,6 +32,7 @@ type Face struct {
 type link struct {
 	*host.Port
 	associations []*association
+	held         int          // ended associations that still count
 	hung         *model.Timer // while it is silent
 	losing       host.Loss    // event copies
 }
@@ -98,6 +101,7 @@ func (f *Face) Hear(events []*model.Event) {
 		for _, l := range f.links {
 			l.each(0, func(a *association) { a.monitors.hear(ev, a.sendEvent) })
 		}
+		f.recordCall(ev)
 	}
 	f.numbers.release(&f.s.Model.Calls)
 }

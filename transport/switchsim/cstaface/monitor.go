@@ -161,7 +161,7 @@ func serveMonitorStart(q *request) error {
 		return err
 	}
 	m, kind := &monitor{device: object.Value("deviceObject")}, q.n.Value("monitorType")
-	m.setFilter(q.n.Get("requestedMonitorFilter"), a.f.opt.InvertFilter)
+	m.setFilter(q.n.Get("requestedMonitorFilter"), q.inverts())
 	var follows []*model.Call
 	if object.Has("deviceObject") {
 		if q.m.Own(m.device) == nil {
@@ -206,7 +206,7 @@ func serveChangeMonitorFilter(q *request) error {
 	if m == nil {
 		return model.Operation("invalidMonitorCrossRefID")
 	}
-	m.setFilter(q.n.Get("requestedFilterList"), q.a.f.opt.InvertFilter)
+	m.setFilter(q.n.Get("requestedFilterList"), q.inverts())
 	q.w.wide = true
 	m.writeFilter(q.w, "actualFilterList")
 	return nil

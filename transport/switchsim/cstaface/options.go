@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -56,6 +57,8 @@ type Options struct {
 	ReplyTimeout time.Duration
 	// Variety makes copies of an event differ and lag.
 	Variety Variety
+	// Vendor adds the habits of particular vendors.
+	Vendor Vendor
 	// Tap, if set, gets each event that a device's monitor is due, before any link sends it. It
 	// is written in TapEdition (default 4) with the model's call IDs. Tap must not wait.
 	Tap        func(device string, event []byte)
@@ -90,6 +93,7 @@ func (o *Options) SetDefaults() error {
 		model.BadIf(o.Edition < 3 || o.Edition > 6, "edition is %d, want 3 to 6", o.Edition),
 		model.BadIf(o.SegmentItems < 1, "segment items is %d, want 1 or more", o.SegmentItems),
 		model.BadIf(!known, "status request is %q, want answered, refused or ignored", o.StatusRequest),
+		model.BadIf(!slices.Contains([]string{"", "two_bytes", "four_hex"}, o.Vendor.CallIDs), "call IDs are %q, want two_bytes or four_hex", o.Vendor.CallIDs),
 		model.BadIf(!o.Rename.Valid(), "rename is %q, want off, distinct or swapped", o.Rename),
 		model.BadIf(o.Numbering != NumberingModel && newNumbers(o.Numbering) == nil, "numbering is %q, want model, counted or lowest", o.Numbering),
 	)

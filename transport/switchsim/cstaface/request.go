@@ -48,6 +48,9 @@ func (a *association) receive(id int, body []byte) {
 	if n.Space == VendorNamespace && a.record(id, n).echo() {
 		return
 	}
+	if a.serveVendors(id, n) {
+		return
+	}
 	if reason := a.judge(id, n); reason != "" {
 		a.violates(id, body, reason)
 		switch {
@@ -64,6 +67,7 @@ func (a *association) receive(id int, body []byte) {
 		a.answered(id, n, body)
 		return
 	}
+	a.readDevices(n)
 	a.record(id, n).carryOut()
 }
 
@@ -110,7 +114,9 @@ func (a *association) answered(id int, n *xmltree.Node, body []byte) {
 
 // turnAway refuses a client that is one too many.
 func (a *association) turnAway(id int, n *xmltree.Node) {
-	if n.Name == "StartApplicationSession" {
+	if n.Name == "StartApplicationSession" && a.f.opt.Vendor.FreeAfter > 0 {
+		a.send(id, sessionMessage(n.Name+"NegResponse"))
+	} else if n.Name == "StartApplicationSession" {
 		a.refuseSession(id, n.Name, "maxNumberSessions")
 	} else if !isResponse(n.Name) {
 		a.edition = a.f.opt.Edition
@@ -220,7 +226,9 @@ func (q *request) execute() {
 func (q *request) settle(err error) {
 	q.a.f.s.Settle(q.log, err)
 	if refusal, is := errors.AsType[*model.Refusal](err); is {
-		q.w = q.a.message("CSTAErrorCode", refusal.Category, refusal.Value)
+		if q.w = q.exception(refusal); q.w == nil {
+			q.w = q.a.message("CSTAErrorCode", refusal.Category, refusal.Value)
+		}
 	}
 }
 
@@ -246,7 +254,7 @@ func (q *request) finish() {
 
 // call finds the live call that a ConnectionID names.
 func (q *request) call(n *xmltree.Node) (*model.Call, error) {
-	c := q.m.Calls.Live(q.a.f.numbers.call(q.a.f.opt.Rename.Named(q.a.link.Number, n.Value("callID"))))
+	c := q.a.f.named(q.a.link.Number, n.Value("callID"))
 	if c == nil {
 		return nil, model.ErrCall
 	}

@@ -3,6 +3,7 @@ package cstaface
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
@@ -60,7 +61,7 @@ func (a *association) receiveSession(q *request, body []byte, s sessionService) 
 func startSession(q *request) (refusal string) {
 	a, version := q.a, ""
 	for _, v := range q.n.Get("requestedProtocolVersions").Children {
-		if e := editionOf(v.Value()); e != 0 && e <= a.f.opt.Edition {
+		if e := editionOf(strings.Split(v.Value(), "/priv")[0]); e != 0 && e <= a.f.opt.Edition {
 			version, a.edition, a.assumed = v.Value(), e, false
 			break
 		}

@@ -112,6 +112,9 @@ func (a *association) abortRegistration() {
 
 // serveEscape echoes how many elements the private data had.
 func serveEscape(q *request) error {
+	if err := q.privateCalls(q.n.Get("privateData")); err != nil {
+		return err
+	}
 	count := 0
 	if private := q.n.Get("privateData", "private"); private != nil {
 		count = len(private.Children)

@@ -33,7 +33,7 @@ const VendorDigits = "4929#8817*3306"
 // copies writes what a monitor gets for an event: its copy, and the events that Variety adds.
 func (a *association) copies(m *monitor, ev *model.Event, state model.State) []*writer {
 	v := a.f.opt.Variety
-	all := []*writer{a.event(m.ref, ev, state)}
+	all := []*writer{a.event(m.ref, a.f.opt.Vendor.asSeenBy(m.device, ev), state)}
 	switch {
 	case !v.Extras:
 	case ev.Kind == model.EvEstablished:

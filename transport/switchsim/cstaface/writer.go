@@ -15,6 +15,7 @@ type dialect struct {
 	numbers *numbers
 	linkage bool
 	habits  model.Habits
+	vendor  Vendor
 }
 
 // A writer builds one message by hand, ASCII only, so that bytes and characters count alike.
@@ -34,7 +35,7 @@ func (a *association) message(root string, texts ...string) *writer {
 		habits: a.f.s.Model.Habits,
 	}}
 	if !a.tapped {
-		w.numbers = a.f.numbers
+		w.numbers, w.vendor = a.f.numbers, a.f.opt.Vendor
 	}
 	w.begin(cstaName(a.edition))
 	for i := 0; i+1 < len(texts); i += 2 {
@@ -98,8 +99,8 @@ func (w *writer) escape(s string) {
 // connection writes a ConnectionID, callID first; that of a call has no deviceID.
 func (w *writer) connection(name string, ref model.Ref) {
 	w.within(name, func() {
-		w.text("callID", w.rename.Name(w.link, w.numbers.of(ref.Call)))
-		w.some("deviceID", connectionDevice(w.habits, ref.Device))
+		w.text("callID", w.vendor.callID(w.rename.Name(w.link, w.numbers.of(ref.Call))))
+		w.some("deviceID", w.vendor.spell(connectionDevice(w.habits, ref.Device)))
 	})
 }
 
@@ -121,7 +122,7 @@ func (w *writer) choice(name, element, value, otherwise string) {
 		if value == "" {
 			w.empty(otherwise)
 		} else {
-			w.text(element, value)
+			w.text(element, w.vendor.spell(value))
 		}
 	})
 }
@@ -164,7 +165,7 @@ func (w *writer) connections(name string, items []model.Merged) {
 				if item.Old.Device != "" {
 					w.connection("oldConnection", item.Old)
 				}
-				w.within("endpoint", func() { w.text("deviceID", connectionDevice(w.habits, item.New.Device)) })
+				w.within("endpoint", func() { w.text("deviceID", w.vendor.spell(connectionDevice(w.habits, item.New.Device))) })
 			})
 		}
 	})
