@@ -49,7 +49,9 @@ func (d *decoder) checkListeners(c *Config, check func(*cstaserver.Options) (fie
 // checkCSTA reports what one of the checks of a switch's CSTA settings finds.
 func (d *decoder) checkCSTA(s *Switch, check func(*cstalink.Settings) (field any, err error)) {
 	if own := s.CSTA(); own != nil {
-		if field, err := check(own); err != nil {
+		if field, err := check(own); err != nil && own.Profile != "" {
+			d.errorf(d.at[field], "%v (with the defaults of profile %q)", err, own.Profile)
+		} else if err != nil {
 			d.errorf(d.at[field], "%v", err)
 		}
 	}

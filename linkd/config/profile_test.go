@@ -50,6 +50,7 @@ func TestSettingsOverrideTheProfileAndSurviveAnExport(t *testing.T) {
 
 func TestWrongProfileIsRejected(t *testing.T) {
 	for lines, want := range map[string]string{
+		"profile = \"hipath-3000\"\nencoding = \"xml\"":    `defaults of profile "hipath-3000"`,
 		`profile = "panasonic"`:                            "panasonic-kx",
 		"profile = \"avaya-aes\"\nprotocol = \"asterisk\"": "profiles are for CSTA switches",
 	} {

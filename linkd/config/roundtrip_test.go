@@ -49,7 +49,7 @@ func change(t *testing.T, f setting.Field) {
 	}
 	before := fmt.Sprint(f.Value)
 	low, high, _ := strings.Cut(f.Tag.Get("range"), "..")
-	texts := append(strings.Split(f.Tag.Get("oneof"), "|"), low, high, "true", "90s", "text", "Local/{dn}@q")
+	texts := append(strings.Split(f.Tag.Get("oneof"), "|"), low, high, "true", "90s", "text", "Local/{dn}@q", "eltex-ecss")
 	for _, text := range texts {
 		if text != "" && f.Set(text) == nil && fmt.Sprint(f.Value) != before {
 			return
@@ -72,6 +72,7 @@ func TestSettingsSurviveTheLog(t *testing.T) {
 				case f.Block && f.Name == p.Name:
 					f.Value.Set(reflect.New(f.Value.Type().Elem()))
 					fields = append(fields, setting.Fields(fresh(f.Value.Elem()))...)
+				case f.Name == "profile" && p.Name != "csta": // which is an error
 				case !f.Block && !f.Label && f.Tag.Get("option") != "-" && f.Name != "":
 					change(t, f)
 					changed++
