@@ -118,7 +118,8 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 			dial = fixture.DialBER(dial)
 		}
 		c.TServer = tserver.New(tserver.Options{ // Gaps: clientLeg checks the events
-			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Rejoins: w.o.Protocol == Asterisk, Tap: c.record, Dial: func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
+			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.record, PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk,
+			Dial:     func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
 			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
 		})
 		running.Go(func() { c.Run(ctx) })

@@ -57,3 +57,11 @@ func TestLeaderLosesItsPathToTheSwitch(t *testing.T) {
 		}
 	}
 }
+
+// The leader is on the second link. Its restarted successor claims the first, which has carried nothing since
+// before some callers arrived.
+func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
+	mustHold(t, Options{Seed: 1, Protocol: Asterisk, With: []ClientKind{Router}, Traits: []Trait{TwoLinks}, Hurried: true, Episodes: []Episode{
+		{{LinkDrop, 0, 0, 100, 0}, {Restart, 1, 100, 100, 0}, {LinkMute, 0, 2000, 4500, 0}, {Transfer, 1, 3000, 100, 0}},
+	}})
+}

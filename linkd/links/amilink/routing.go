@@ -79,6 +79,13 @@ func (r *request) command(next string, prepare func(channel string) error) error
 			}
 		}
 	}); c == nil {
+		// A connection that carries nothing has not seen the caller arrive, and gone ends the routing.
+		if _, err := r.query(ami.NewAction("Ping")); err != nil && !errors.Is(err, ami.ErrRefused) {
+			return err
+		}
+		if r.InTurn(func() { c = r.waiter() }); c != nil {
+			return r.command(next, prepare)
+		}
 		return gone
 	}
 	err := prepare(c.id)
