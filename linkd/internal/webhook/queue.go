@@ -25,7 +25,7 @@ type lane struct {
 	sending bool
 	// Of its first item.
 	failures int
-	due      time.Time
+	due      time.Time // lanes take turns in this order, so new events do not starve a retry
 	since    time.Time // the first failure
 	accepted uint64    // what the receiver had accepted by then
 	rejected bool      // its last attempt failed although the receiver had accepted others since
@@ -112,7 +112,7 @@ func (q *queue) push(v *fsm.State, key laneKey, number uint64, e *appevent.Event
 	}
 	i := slices.IndexFunc(q.lanes, func(l *lane) bool { return l.key == key })
 	if i < 0 {
-		i, q.lanes = len(q.lanes), append(q.lanes, &lane{key: key})
+		i, q.lanes = len(q.lanes), append(q.lanes, &lane{key: key, due: time.Now()})
 	}
 	q.lanes[i].items = append(q.lanes[i].items, item{number, message{e.ID, body}})
 	q.size++
@@ -120,7 +120,7 @@ func (q *queue) push(v *fsm.State, key laneKey, number uint64, e *appevent.Event
 
 // pop removes a lane's first item.
 func (q *queue) pop(l *lane) {
-	*l = lane{key: l.key, items: l.items[1:]}
+	*l = lane{key: l.key, items: l.items[1:], due: time.Now()}
 	if q.size--; len(l.items) == 0 {
 		q.lanes = slices.DeleteFunc(q.lanes, func(o *lane) bool { return o == l })
 	}

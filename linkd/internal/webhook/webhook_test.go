@@ -181,6 +181,15 @@ func TestRejectedEventHoldsUpOnlyItsCall(t *testing.T) {
 	})
 }
 
+func TestRetryIsNotStarvedByNewEvents(t *testing.T) {
+	now := time.Now()
+	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{failures: 1, due: now.Add(-time.Second)}}}}
+	s.queue.push(fsm.New().View(), laneKey{call: 2}, 2, new(appevent.Event))
+	if l, wait := s.next(); l.failures != 1 || wait > 0 {
+		t.Errorf("next is %+v, in %s", l, wait)
+	}
+}
+
 func TestOverflowIsReported(t *testing.T) {
 	inBubble(t, func(o *Options) { o.Backlog, o.Events = 50_000, []string{appevent.Ended} }, func(r *rig) {
 		r.stop()
