@@ -32,7 +32,7 @@ import (
 // rig is a listener that serves strangers, on a switch with the DNs 1001 to 1003.
 type rig struct {
 	*instant.PBX
-	t      *testing.T
+	t      testing.TB
 	s      *Server
 	http   *http.Client
 	base   string
@@ -52,7 +52,7 @@ func inBubble(t *testing.T, test func(*rig)) {
 	})
 }
 
-func newRig(t *testing.T, l net.Listener) *rig {
+func newRig(t testing.TB, l net.Listener) *rig {
 	r := &rig{PBX: instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001", "1002", "1003"), t: t}
 	o := setting.Of[Options](nil)
 	o.Place, o.Strangers, o.HostNames = clients.Place{Name: "apps", Switch: instant.Switch}, clients.ServeStrangers, []string{"cti.example"}
