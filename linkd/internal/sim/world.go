@@ -85,6 +85,7 @@ type Result struct {
 	Routed       int                    // callers who reached the Router's destination
 	Votes        int                    // found on their voter's disk
 	CiscoEvents  int                    // checked by the Cisco client
+	AppEvents    int                    // of calls, equal in the stream and the webhook
 	Requests     int                    // that reached the switch
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
