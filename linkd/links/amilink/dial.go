@@ -177,10 +177,21 @@ func (p *picture) dialEnd(m *ami.Message) {
 			p.tellCall(to.call, fsmpb.EventType_DIVERTED, to.device, why{cause: "callForwardImmediate", to: party(forward)})
 		}
 		p.drop(to, why{cause: "callForwardImmediate", to: party(forward)})
+	case status == "NOANSWER" && p.timedOut(from, to):
+		p.drop(to, why{cause: "callNotAnswered", to: partyOr("")})
 	case unreached[status] != "" && !to.wire():
 		to.failed = unreached[status]
 		p.update(to.call, to.device, why{cause: to.failed})
 	}
+}
+
+// timedOut reports whether a caller's own Dial has given up on a ringing phone. That must not wait for
+// the phone's Hangup, which races with the dialplan's next step and would make it look like a cancel.
+func (p *picture) timedOut(from, to *channel) bool {
+	if p.asReleased() || from == nil || from.call != to.call || from.wire() || to.wire() {
+		return false
+	}
+	return from.caller && !from.hanging && from.queue == "" && to.ringing && len(to.call.talking("")) == 1
 }
 
 // answers is for who was called and took the call.

@@ -52,6 +52,22 @@ func TestRecordedCallsHaveTheirOutcomes(t *testing.T) {
 	}
 }
 
+func TestDialTimeOutIsNoAnswerAlthoughTheCallerIsClearedFirst(t *testing.T) {
+	events, _, _ := recorded(t, "call-no-answer-busy-cancel")
+	cancel := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Get("DialStatus") == "CANCEL" })
+	timeOut, err := ami.Parse("Event: DialEnd\r\nDialStatus: NOANSWER\r\nUniqueid: " + events[cancel].Get("Uniqueid") + "\r\nDestUniqueid: " + events[cancel].Get("DestUniqueid") +
+		"\r\nChannel: " + events[cancel].Get("Channel") + "\r\nDestChannel: " + events[cancel].Get("DestChannel"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rings := slices.IndexFunc(events, func(m *ami.Message) bool {
+		return m.Get("Uniqueid") == timeOut.Get("DestUniqueid") && m.Get("ChannelStateDesc") == "Ringing"
+	})
+	if got := records(t, slices.Insert(events, rings+1, timeOut))[1]; got != "internal 1003>1002 no_answer queue= by= hangup=" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestMailboxAfterQueueTimeoutIsVoicemail(t *testing.T) {
 	events, _, _ := recorded(t, "queue-timeout")
 	left := slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == "QueueCallerLeave" })
