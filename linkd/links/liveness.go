@@ -43,6 +43,8 @@ type vitals struct {
 	probing  bool
 	rtts     []time.Duration
 
+	overlapped bool // the connection was open while an active link worked
+
 	checked       time.Time
 	behind, muted int // surveys in a row
 }

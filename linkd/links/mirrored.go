@@ -159,6 +159,9 @@ func (l *link) overlaps(heard time.Duration) {
 	if h != nil {
 		standing = l.vitals.standing
 	}
+	if l.conn != nil {
+		l.vitals.overlapped = true
+	}
 	l.mu.Unlock()
 	if standing.IsZero() {
 		return
@@ -175,6 +178,21 @@ func (a *activeLink) continues(v *fsm.State) bool {
 	sw, _ := v.Switch(a.sw)
 	old, _ := v.Link(sw.GetLink())
 	return a.before != nil || a.conn.Redelivers() || a.handedOver && old.GetUp() && a.m.mayRead(old)
+}
+
+// reportOutage reports to a switch's journal that no connection may have received some events. A
+// driver that keeps its events has only those since its connection opened, and its clients get no
+// messagesLost for the others. The resync that follows every claim repairs the live calls.
+func (a *activeLink) reportOutage(v *fsm.State, sw *fsm.Switch) {
+	_, keeps := a.conn.(driver.Keeper)
+	_, hasJournal := v.Journal(a.sw)
+	a.link.mu.Lock()
+	covered := a.link.vitals.overlapped
+	a.link.vitals.overlapped = true // for a later claim of the same connection
+	a.link.mu.Unlock()
+	if keeps && hasJournal && sw.Epoch != 0 && !covered {
+		a.sink.send(driver.LostFact("", "no standby connection overlapped the last active link"))
+	}
 }
 
 // needCover notes whether the coming claim leaves a gap that only a hot standby can fill.

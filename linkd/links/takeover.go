@@ -63,6 +63,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	a.epoch, a.leader.complete = claim.ID, false
 	a.inheritResumed(v, sw)
 	covered := a.sink.open(a.epoch, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
+	a.reportOutage(v, sw)
 	a.read() // not before: what a driver kept may be more than the sink keeps
 	a.m.o.Mark(failover.Claimed, a.sw)
 	a.claimed = a.sink.Last()

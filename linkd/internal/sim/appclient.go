@@ -25,8 +25,8 @@ const (
 	appSilence     = 15 * time.Second // longer than a stream's heartbeat
 )
 
-// application reads the event stream from any node, and receives a webhook that it fails at times.
-type application struct {
+// appClient reads the event stream from any node, and receives a webhook that it fails at times.
+type appClient struct {
 	w       *world
 	sockets *stack
 
@@ -39,19 +39,20 @@ type application struct {
 	hooked   map[string]string
 	sequence map[string]uint32 // by call, of the webhook's events
 	requests int
+	outages  int // resets of this episode
 	// What the journal had at a recent time, and the stream and the webhook must reach.
 	goal  appevent.Cursor
 	since time.Time
 }
 
-func newApplication(w *world) attachment {
-	return &application{
+func newAppClient(w *world) attachment {
+	return &appClient{
 		w: w, sockets: &stack{network: w.net, ip: appIP}, calls: map[string]*appevent.Call{}, ended: map[string]bool{},
 		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
 	}
 }
 
-func (a *application) settings(m *machine) string {
+func (a *appClient) settings(m *machine) string {
 	secret := filepath.Join(a.w.o.Dir, "webhook.secret")
 	if err := os.WriteFile(secret, []byte("whsec_"+strings.Repeat("A", 32)), 0o600); err != nil {
 		a.w.fail("write the webhook's secret: %v", err)
@@ -69,7 +70,7 @@ client "crm" { addresses = [%q] }
 `, m.ip+appPort, firstSwitch, receiver, secret, appIP)
 }
 
-func (a *application) run(ctx context.Context) {
+func (a *appClient) run(ctx context.Context) {
 	l, err := a.sockets.listen(receiver)
 	if err != nil {
 		a.w.fail("open the webhook's receiver: %v", err)
@@ -93,7 +94,7 @@ func (a *application) run(ctx context.Context) {
 }
 
 // read follows one node's stream until it ends or is silent.
-func (a *application) read(ctx context.Context, client *http.Client, m *machine) {
+func (a *appClient) read(ctx context.Context, client *http.Client, m *machine) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silent := time.AfterFunc(appSilence, cancel)
@@ -119,7 +120,7 @@ func (a *application) read(ctx context.Context, client *http.Client, m *machine)
 	}
 }
 
-func (a *application) streamEvent(body string) {
+func (a *appClient) streamEvent(body string) {
 	var e appevent.Event
 	err := json.Unmarshal([]byte(body), &e)
 	at, _ := appevent.ParseCursor(e.ID)
@@ -135,6 +136,8 @@ func (a *application) streamEvent(body string) {
 		}
 	case !follows:
 		a.w.fail("the stream skipped or repeated events before %s", body)
+	case e.Reason == appevent.ReasonOutage:
+		a.outages++
 	case c != nil:
 		known := a.calls[c.ID]
 		starts := known == nil && (!a.ended[c.ID] || a.w.o.Island)
@@ -149,7 +152,7 @@ func (a *application) streamEvent(body string) {
 }
 
 // ServeHTTP receives the webhook. Duplicates are allowed, but no event may overtake one of its call.
-func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	var e appevent.Event
 	a.mu.Lock()
@@ -167,7 +170,7 @@ func (a *application) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.sequence[e.Call.ID], a.hooked[e.ID] = max(a.sequence[e.Call.ID], e.Sequence), string(body)
 }
 
-func (a *application) lacks() string {
+func (a *appClient) lacks() string {
 	leader := a.w.leader()
 	if leader == nil {
 		return "there is no leader"
@@ -193,7 +196,7 @@ func (a *application) lacks() string {
 	return ""
 }
 
-func (a *application) disagreement() string {
+func (a *appClient) disagreement() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var ringing []string
@@ -224,7 +227,7 @@ func (a *application) disagreement() string {
 }
 
 // liveCallsDiffer compares the stream's calls with the call model's, which other checks compare with the switch.
-func (a *application) liveCallsDiffer() string {
+func (a *appClient) liveCallsDiffer() string {
 	calls := maps.Clone(a.calls)
 	for _, m := range a.w.machines {
 		if n := m.running(); n != nil && n.Role().Leading() {
@@ -243,6 +246,18 @@ func (a *application) liveCallsDiffer() string {
 	return ""
 }
 
-func (a *application) disturb() {}
+func (a *appClient) disturb() {}
 
-func (a *application) check(*expectation) {}
+// check requires a reset after an outage, and none after a failover. BroadWorks keeps its events meanwhile.
+func (a *appClient) check(want *expectation) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case want == nil, a.w.o.Island, a.w.o.Protocol == BroadWorks:
+	case want.episode.only(Outage) && a.outages == 0:
+		a.w.fail("the stream has no reset after an outage")
+	case want.episode.only(Crash) && a.w.promise(want).NoNotice && a.outages > 0:
+		a.w.fail("the stream has a reset although a standby covered the failover")
+	}
+	a.outages = 0
+}

@@ -16,7 +16,7 @@ const (
 	CiscoDesktop ClientKind = "desktop" // one with the CLIENT_EVENTS of a station
 	Desk         ClientKind = "desk"    // the first T-Server leads consultations
 	Router       ClientKind = "router"  // it keeps callers waiting at a route point
-	Application  ClientKind = "app"     // a reader of the event stream, and a webhook's receiver
+	AppClient    ClientKind = "app"     // a reader of the event stream, and a webhook's receiver
 )
 
 // attachment is a client of the first switch with checks of its own.
@@ -40,7 +40,7 @@ var attachments = map[ClientKind]func(*world) attachment{
 	CiscoDesktop: newCiscoDesktop,
 	Desk:         newDesk,
 	Router:       newRouter,
-	Application:  newApplication,
+	AppClient:    newAppClient,
 }
 
 // ClientKinds lists the kinds of client.
