@@ -2021,17 +2021,18 @@ type Device struct {
 	Silent          uint32       `protobuf:"varint,52,opt,name=silent,proto3" json:"silent,omitempty"`     // level 4: monitors that the switch didn't answer for, in a row, up to 2: then clients were told that it is out of service
 	Compared        bool         `protobuf:"varint,53,opt,name=compared,proto3" json:"compared,omitempty"` // level 4: with the switch, since its events are heard
 	// Level 11, on a relayed switch.
-	Gap            bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                            // the next snapshot repairs its stream at once, other parties and owed agent events included
-	HeldEvents     []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`             // wait for a snapshot that identifies their calls, oldest first
-	MonitorData    []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`          // private data that its clients gave in MonitorStart
-	MonitorPrivate []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"` // private data of the switch's response
-	Owed           []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                           // agent events that only another monitor has carried so far
-	EventsLost     bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`            // level 12: its events have a gap that is neither repaired nor reported yet
-	Doubts         []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                       // level 12: how its last snapshot differed although its events had no gap
-	WasOut         bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                        // level 12: it was out of service before a gap, which may hide its return
-	Spellings      []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                 // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Gap             bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                                  // the next snapshot repairs its stream at once, other parties and owed agent events included
+	HeldEvents      []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`                   // wait for a snapshot that identifies their calls, oldest first
+	MonitorData     []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`                // private data that its clients gave in MonitorStart
+	MonitorPrivate  []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"`       // private data of the switch's response
+	Owed            []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                                 // agent events that only another monitor has carried so far
+	EventsLost      bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`                  // level 12: its events have a gap that is neither repaired nor reported yet
+	Doubts          []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                             // level 12: how its last snapshot differed although its events had no gap
+	WasOut          bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
+	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
+	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Device) Reset() {
@@ -2398,6 +2399,13 @@ func (x *Device) GetSpellings() []string {
 		return x.Spellings
 	}
 	return nil
+}
+
+func (x *Device) GetMonitorDataAdds() bool {
+	if x != nil {
+		return x.MonitorDataAdds
+	}
+	return false
 }
 
 // Doubt is a difference between a snapshot and events that had no gap.
@@ -8832,7 +8840,7 @@ const file_state_proto_rawDesc = "" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
 	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
-	"\fdestinations\x18\b \x03(\tR\fdestinations\"\xc9\r\n" +
+	"\fdestinations\x18\b \x03(\tR\fdestinations\"\xf5\r\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8889,7 +8897,8 @@ const file_state_proto_rawDesc = "" +
 	"eventsLost\x12.\n" +
 	"\x06doubts\x18G \x03(\v2\x16.holdline.fsm.v1.DoubtR\x06doubts\x12\x17\n" +
 	"\awas_out\x18H \x01(\bR\x06wasOut\x12\x1c\n" +
-	"\tspellings\x18P \x03(\tR\tspellings\":\n" +
+	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
+	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xa2\x01\n" +

@@ -1320,6 +1320,18 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MonitorDataAdds {
+		i--
+		if m.MonitorDataAdds {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x5
+		i--
+		dAtA[i] = 0x88
+	}
 	if len(m.Spellings) > 0 {
 		for iNdEx := len(m.Spellings) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Spellings[iNdEx])
@@ -8673,6 +8685,9 @@ func (m *Device) SizeVT() (n int) {
 			l = len(s)
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.MonitorDataAdds {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

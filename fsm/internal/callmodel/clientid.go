@@ -38,8 +38,8 @@ func (t *Calls) AssignClientID(sw string, call, same uint64, name string) {
 	id := name
 	if had, ok := t.ClientCallIDs.Get(call); ok {
 		id = had.Id
-	} else if substitute == nil { // the setting was removed, and the number may be an earlier call's ID
-		if id = state.Decimal(call); t.AssignedTo(sw, id) == 0 {
+	} else if substitute == nil || t.exists(call) { // the setting was removed, or is newer than the call
+		if id = state.Decimal(call); t.AssignedTo(sw, id) == 0 { // else the number is another call's ID
 			return
 		}
 	}
@@ -51,6 +51,11 @@ func (t *Calls) AssignClientID(sw string, call, same uint64, name string) {
 	}
 	t.clientIDTable.Put(&fsmpb.ClientCallID{Call: call, Switch: sw, Id: id, Assigned: t.Index, Checked: t.Index})
 	t.pruneClientIDs()
+}
+
+// exists reports whether the model or the relay has stored a call, live or ended.
+func (t *Calls) exists(call uint64) bool {
+	return t.Calls.At(call) != nil || t.Tombstones.At(call) != nil || t.RelayedCalls.At(call) != nil
 }
 
 // substituteOf returns the form of a switch's call_ids; nil if clients get numbers.
@@ -98,7 +103,7 @@ func (t *Calls) pruneClientIDs() {
 		if c == nil || c.Checked >= t.Feed.Floor().Index {
 			return
 		}
-		gone := t.Calls.At(c.Call) == nil && t.Tombstones.At(c.Call) == nil && t.RelayedCalls.At(c.Call) == nil
+		gone := !t.exists(c.Call)
 		if gone && c.Gone {
 			t.clientIDTable.Delete(c.Call)
 		} else {

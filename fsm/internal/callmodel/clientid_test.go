@@ -107,3 +107,13 @@ func TestCallIDsSettingNeedsItsLevel(t *testing.T) {
 	ring(r, "A", "77")
 	wantClientID(r, 1, "1")
 }
+
+func TestCallFromBeforeTheSettingKeepsItsClientIDInAFailover(t *testing.T) {
+	bothWays(t, []string{"A"}, func(r *fsmtest.Rig) {
+		ring(r, "A", "77")
+		setCallIDs(r.SetRelay(true), "decimal")
+		r.Failover("A").Snapshot("A", r.Ordinal, "77:alerting far=+A")
+		r.Copies("A: Established 77/A calling=+A called=A local=connected")
+		wantClientID(r, 1, "1")
+	})
+}

@@ -67,7 +67,7 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 		return state.Result{ID: m.Xref}
 	}
 	d := t.devices.Watch(sw, m.Device, fsmpb.DeviceKind_STATION)
-	d = t.relay.SetMonitorData(d, c.Data)
+	d = t.relay.SetMonitorData(d, c)
 	m.Pending = true
 	t.table.Put(m)
 	if d.Silent == 0 {

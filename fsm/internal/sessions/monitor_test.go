@@ -352,3 +352,18 @@ func TestMonitorWaitsForTheCallsThatAreUp(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainClientSharesAMonitorWhoseDataOnlyAddsEvents(t *testing.T) {
+	for _, adds := range []bool{false, true} {
+		r := fsmtest.NewStand(t)
+		fsmtest.Data(r.M).Level = state.MaxLevel
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{
+			Name: "pbx", Settings: []*fsmpb.Option{{Name: "relay", Value: "true"}},
+		}}}})
+		r.Connect("inverting", "a").Start(&fsmpb.StartMonitor{Device: "2000", Data: []byte("events"), DataAdds: adds})
+		shared := r.Connect("plain", "b").Start(&fsmpb.StartMonitor{Device: "2000"}) != 0
+		if d, _ := r.M.View().Device("pbx", "2000"); shared != adds || string(d.MonitorData) != "events" {
+			t.Errorf("data adds: %t, shared: %t, device %v", adds, shared, d)
+		}
+	}
+}

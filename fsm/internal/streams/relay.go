@@ -66,7 +66,7 @@ func (t *Relay) Discard(sw string) {
 	t.devices.EditEach(sw, func(d *fsmpb.Device) bool {
 		return d.Gap || len(d.HeldEvents)+len(d.Owed)+len(d.MonitorData)+len(d.MonitorPrivate) > 0
 	}, func(d *fsmpb.Device) {
-		d.Gap, d.HeldEvents, d.Owed, d.MonitorData, d.MonitorPrivate = false, nil, nil, nil, nil
+		d.Gap, d.HeldEvents, d.Owed, d.MonitorData, d.MonitorPrivate, d.MonitorDataAdds = false, nil, nil, nil, nil, false
 	})
 }
 
@@ -252,17 +252,25 @@ func (t *Relay) MonitorStarted(d *fsmpb.Device, m *fsmpb.UpstreamMonitor) bool {
 func (t *Relay) CanShareMonitor(m *fsmpb.Monitor, c *fsmpb.StartMonitor) bool {
 	d, ok := t.DeviceByID(m.Switch, m.Device)
 	adds := t.Level >= state.LevelAddedMonitorData && c.DataAdds && len(d.GetMonitorData()) == 0
-	return !ok || !t.Relayed(m.Switch) || bytes.Equal(d.MonitorData, c.Data) || adds ||
+	return !ok || !t.Relayed(m.Switch) || bytes.Equal(d.MonitorData, c.Data) || adds || joinsAddedData(d, c) ||
 		!state.Any(t.MonitorsOn(m.Switch, m.Device), func(*fsmpb.Monitor) bool { return true })
 }
 
-// SetMonitorData has the device's monitor at the switch restarted if it has other private data.
-func (t *Relay) SetMonitorData(d *fsmpb.Device, data []byte) *fsmpb.Device {
-	if !t.Relayed(d.Switch) || bytes.Equal(d.MonitorData, data) {
+// joinsAddedData reports whether a client without private data meets a monitor whose data only adds events.
+func joinsAddedData(d *fsmpb.Device, c *fsmpb.StartMonitor) bool {
+	return d.MonitorDataAdds && len(c.Data) == 0
+}
+
+// SetMonitorData has the device's monitor at the switch restarted if a client needs other private data.
+func (t *Relay) SetMonitorData(d *fsmpb.Device, c *fsmpb.StartMonitor) *fsmpb.Device {
+	same, adds := bytes.Equal(d.MonitorData, c.Data), t.Level >= state.LevelAddedMonitorData && c.DataAdds
+	if !t.Relayed(d.Switch) || joinsAddedData(d, c) || same && adds == d.MonitorDataAdds {
 		return d
 	}
 	return t.devices.Edit(d, func(d *fsmpb.Device) {
-		d.MonitorData, d.MonitorPrivate, d.MonitoredEpoch, d.VerifiedEpoch = data, nil, 0, 0
+		if d.MonitorDataAdds = adds; !same {
+			d.MonitorData, d.MonitorPrivate, d.MonitoredEpoch, d.VerifiedEpoch = c.Data, nil, 0, 0
+		}
 	})
 }
 

@@ -112,7 +112,7 @@ func (t *Relay) Unwatched(d *fsmpb.Device) {
 		t.edit(c, func(c *fsmpb.RelayedCall) { editPart(c, d.Id).State = fsmpb.ConnectionState_NULL })
 	}
 	if len(d.HeldEvents)+len(d.Owed)+len(d.MonitorData) > 0 {
-		t.devices.Edit(d, func(d *fsmpb.Device) { d.HeldEvents, d.Owed, d.MonitorData = nil, nil, nil })
+		t.devices.Edit(d, func(d *fsmpb.Device) { d.HeldEvents, d.Owed, d.MonitorData, d.MonitorDataAdds = nil, nil, nil, false })
 	}
 }
 

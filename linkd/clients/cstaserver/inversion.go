@@ -73,9 +73,5 @@ func (c *conn) monitorData(m *csta.MonitorStart) (data []byte, adds bool) {
 	if data = cstamap.Pack(m.Extensions); data != nil && needed {
 		return data, inversion.Inverted
 	}
-	d, _ := c.View().Device(c.o.Switch, cstamap.Number(m.MonitorObject.DeviceObject))
-	if cstamap.InversionOf(cstamap.Extensions(d.GetMonitorData())).Inverted {
-		return d.MonitorData, true
-	}
 	return nil, false
 }
