@@ -18,6 +18,9 @@ import (
 // minute. deniedWait follows.
 var loginRetries = [...]time.Duration{4 * time.Second, 12 * time.Second, 35 * time.Second}
 
+// deadAssociationLife is how long after the loss of a link the switch may still count its association.
+const deadAssociationLife = 5 * time.Minute
+
 // rejection is a link's last counted rejection. Only link.run uses it.
 type rejection struct {
 	logMS int64
@@ -25,7 +28,7 @@ type rejection struct {
 }
 
 // countRejection commits an unexplained rejection of the leader's login while its switch has no working
-// link, and reports whether it did. A login that has never worked is not retried.
+// link, and reports whether the login is to be retried. It is only if a link has worked lately.
 func (l *link) countRejection(ctx context.Context, err error) bool {
 	v := l.m.o.Replica.View()
 	sw, _ := v.Switch(l.config.Load().Switch)
@@ -35,7 +38,8 @@ func (l *link) countRejection(ctx context.Context, err error) bool {
 	ctx, cancel := context.WithTimeout(ctx, loginRetries[0])
 	defer cancel()
 	_, err = l.m.propose(ctx, "rejected login", &fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: l.name, Rejected: true}}})
-	return err == nil
+	now := l.m.o.Replica.View().TimeMS() // the commit has advanced the log time
+	return err == nil && (sw.LinkUp || now-sw.SinceMs < deadAssociationLife.Milliseconds())
 }
 
 // loginDue is the earliest time for the link's next login, by the rejections of all its switch's links.

@@ -20,11 +20,13 @@ func TestUnexplainedRejectionIsRetriedThreeTimes(t *testing.T) {
 		rejections      int32
 		wantLogins      int32
 		wantUp, newLead bool
+		outage          time.Duration
 	}{
-		"freed late":     {err: unexplained, rejections: 2, wantLogins: 3, wantUp: true},
-		"never freed":    {err: unexplained, rejections: 99, wantLogins: 4},
-		"another leader": {err: unexplained, rejections: 99, wantLogins: 4, newLead: true},
-		"wrong password": {err: driver.ErrDenied, rejections: 99, wantLogins: 1},
+		"freed late":          {err: unexplained, rejections: 2, wantLogins: 3, wantUp: true},
+		"never freed":         {err: unexplained, rejections: 99, wantLogins: 4},
+		"another leader":      {err: unexplained, rejections: 99, wantLogins: 4, newLead: true},
+		"after a long outage": {err: unexplained, rejections: 99, wantLogins: 1, outage: deadAssociationLife + time.Minute},
+		"wrong password":      {err: driver.ErrDenied, rejections: 99, wantLogins: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -35,9 +37,13 @@ func TestUnexplainedRejectionIsRetriedThreeTimes(t *testing.T) {
 				}}}})
 				r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "l2", Switch: "sw", Address: "switch:2", Disabled: true}}}})
 				var logins atomic.Int32
+				reachable := time.Now().Add(test.outage)
 				for _, n := range r.nodes {
 					n.adjust = func(o *Options) {
 						o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+							if n.id != "a" && time.Now().Before(reachable) {
+								return nil, net.ErrClosed
+							}
 							if n.id != "a" && logins.Add(1) <= test.rejections {
 								return nil, test.err
 							}
@@ -53,7 +59,7 @@ func TestUnexplainedRejectionIsRetriedThreeTimes(t *testing.T) {
 					r.nodes["b"].kill()
 					r.nodes["c"].lead()
 				}
-				time.Sleep(3 * time.Minute)
+				time.Sleep(test.outage + 3*time.Minute)
 				if sw, _ := r.state().Switch("sw"); logins.Load() != test.wantLogins || sw.LinkUp != test.wantUp {
 					t.Errorf("%d logins, link up: %t", logins.Load(), sw.LinkUp)
 				}
