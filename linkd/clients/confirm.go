@@ -38,6 +38,7 @@ type confirmations struct {
 	sent, read checkpoint
 	awaited    []awaited // oldest first
 	responses  uint64
+	optional   bool // the client need not respond to SystemStatus
 }
 
 // add counts messages that need confirmation.
@@ -123,8 +124,18 @@ func (c *Conn) probeOverdue() bool {
 // ignoresProbes reports whether the client is of a kind that responds to the first SystemStatus only.
 // Its silence then proves nothing, and TCP decides whether it is alive.
 func (c *Conn) ignoresProbes() bool {
-	_, _, responses := c.confirmations.state()
-	return responses <= 1 && (c.OptionalResponses || c.talksPastProbes)
+	k := &c.confirmations
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.responses <= 1 && k.optional
+}
+
+// MakeResponsesOptional permits the client to respond to the first SystemStatus only.
+func (c *Conn) MakeResponsesOptional() {
+	k := &c.confirmations
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.optional = true
 }
 
 // confirm sends a probe when one is due. An unanswered one is repeated only at the heartbeat
@@ -161,7 +172,7 @@ type delivery struct {
 // Confirmed implements confirming.
 func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 	at, _, responses := d.c.confirmations.state()
-	return at, d.c.probes() && responses > 0
+	return at, d.c.probes() && responses > 0 && !d.c.ignoresProbes()
 }
 
 // finalPositions is what the log records when the connection has ended. acknowledged is the position

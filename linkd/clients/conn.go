@@ -85,9 +85,6 @@ type Conn struct {
 	fetched  *fsmpb.SecretRef // the secret that was last requested from another node
 	fetching bool             // the feed waits for it
 
-	OptionalResponses bool // the switch's clients need not respond to SystemStatus
-	talksPastProbes   bool // the client has sent a message while a probe was overdue
-
 	probeDue  time.Time // zero: no probe is needed
 	responses uint64    // of the client, when probeDue was last reset
 
@@ -256,7 +253,9 @@ func (c *Conn) loop() error {
 			}
 			c.pump() // what was committed before is told before the answer
 			c.Session.alive()
-			c.talksPastProbes = c.talksPastProbes || c.probeOverdue()
+			if c.probeOverdue() { // the client is alive, but ignores probes
+				c.MakeResponsesOptional()
+			}
 			c.dialect.Message(m)
 		case f := <-c.results:
 			f()

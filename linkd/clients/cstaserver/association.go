@@ -10,7 +10,9 @@ import (
 // Begin implements clients.Dialect.
 func (c *conn) Begin() {
 	c.serving = true
-	c.OptionalResponses = c.switchOption("client_responses") == "optional"
+	if c.switchOption("client_responses") == "optional" {
+		c.MakeResponsesOptional()
+	}
 	if !c.o.StatusFirst || c.ber != nil {
 		return
 	}
