@@ -31,10 +31,10 @@ func (s driverState) DN(name string) string { return s.device(name).GetId() }
 // Routes is for driver.Routes.
 func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
-// Attached implements driver.Sessions.
-func (s driverState) Attached(session uint64) bool {
+// Attachment implements driver.Sessions.
+func (s driverState) Attachment(session uint64) uint64 {
 	own, _ := s.view().Session(session)
-	return own.GetAttachment() != 0
+	return own.GetAttachment()
 }
 
 // KeepsNotes implements driver.Notebook.

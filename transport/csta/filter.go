@@ -94,6 +94,8 @@ type MonitorFilter struct {
 	Groups  FilterGroups // groups whose element is present
 	Present FilterBits   // bits whose element is present
 	Set     FilterBits   // bits that are true, a subset of Present
+	// Voice writes the bits for playing and recording as true, in XML. It is never read.
+	Voice bool
 }
 
 // IsZero reports whether the filter is absent.
@@ -119,12 +121,19 @@ var filterGroups = [...]struct {
 	{"private", nil},
 }
 
+// voiceBits do not fit into FilterBits.
+var voiceBits = []string{"play", "record", "stop", "suspendPlay", "suspendRecord"}
+
 func (f *MonitorFilter) fields(c *coder) {
 	shift := 0
 	for i := range filterGroups {
 		switch {
 		case c.writing:
-			if f.Groups&(1<<i) != 0 || f.Present>>shift != 0 {
+			if f.Voice && 1<<i == GroupVoice {
+				c.start("voice")
+				c.putBits(voiceBits, 1<<len(voiceBits)-1, 1<<len(voiceBits)-1)
+				c.end("voice")
+			} else if f.Groups&(1<<i) != 0 || f.Present>>shift != 0 {
 				f.writeGroup(c, i, shift)
 			}
 		case c.waits(filterGroups[i].name):

@@ -32,7 +32,7 @@ type relaying struct {
 // Values of clients.Request.Asked.
 type (
 	snapshotOf   string   // SnapshotDevice of this device
-	unanswerable struct{} // a response to the switch
+	unanswerable struct{} // a message whose outcome the client does not expect
 )
 
 // isBookkeeping reports whether Holdline serves a request itself although the switch is relayed:
@@ -331,11 +331,16 @@ func (c *conn) relayResponse(in inbound) {
 	delete(c.relay.waiting, in.invoke)
 	if q, body, code := c.cut(in); code == nil {
 		q.Epoch, q.Invoke = k.Epoch, k.Message.GetInvoke()
-		c.Session.Relay(clients.Command{
-			Request: clients.Request{Name: name, Asked: unanswerable{}}, Mute: true,
-			Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{Service: fsmpb.Service_RELAYED, Relay: q}}},
-		}, body)
+		c.relayMute(q, body)
 	}
+}
+
+// relayMute sends a message to the switch whose outcome the client does not receive.
+func (c *conn) relayMute(q *fsmpb.Relay, body []byte) {
+	c.Session.Relay(clients.Command{
+		Request: clients.Request{Name: q.Name, Asked: unanswerable{}}, Mute: true,
+		Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: &fsmpb.Request{Service: fsmpb.Service_RELAYED, Relay: q}}},
+	}, body)
 }
 
 // relayRouting sends a message of a routing dialogue. The router has ms for its response.

@@ -19,7 +19,6 @@ type transmission struct {
 
 	ref     string // the client's cdrCrossRefID; empty until the first response
 	now     string // the switch's
-	former  string // the switch's before the last restart, which may have found the association alive
 	pending bool   // a request waits for its response
 	lost    bool   // the link has changed since that request, or since the last response
 }
@@ -72,8 +71,9 @@ func (c *conn) restartEnded(r clients.Request, k *fsmpb.Reply) bool {
 	}
 	switch t.pending = false; {
 	case !slices.Contains(c.relay.transmissions, t): // the client has stopped it
+		c.stopSuperseded(ref)
 	case ref != "":
-		if t.former, t.now, t.lost = t.now, ref, false; !restarted {
+		if t.now, t.lost = ref, false; !restarted {
 			t.ref = ref
 		}
 	case restarted && t.lost:
@@ -95,7 +95,7 @@ func cutRef(template []byte, values relay.Values) relay.Message {
 }
 
 // withClientRef prepares a request of the switch for the client. It reports false for a report of a
-// transmission that a restart has replaced.
+// transmission that a later start has replaced.
 func (c *conn) withClientRef(v *fsmpb.Verbatim) (template []byte, values relay.Values, wanted bool) {
 	if values = c.valuesOf(v, relay.Values{}); len(c.relay.transmissions) == 0 {
 		return v.Text, values, true
@@ -113,7 +113,27 @@ func (c *conn) withClientRef(v *fsmpb.Verbatim) (template []byte, values relay.V
 			return m.Text, relay.Values{Edition: c.edition, Calls: m.Calls, Registration: t.ref}, true
 		}
 	}
-	return v.Text, values, !slices.ContainsFunc(c.relay.transmissions, func(t *transmission) bool { return t.former == ref })
+	if all := c.relay.transmissions; len(all) == maxRegisters || !slices.ContainsFunc(all, func(t *transmission) bool { return t.ref != "" }) {
+		return v.Text, values, true // a transmission beyond the limit, or of the session's previous connection
+	}
+	if m.Name != relay.StopRecords {
+		c.stopSuperseded(ref)
+	}
+	return nil, values, false
+}
+
+// stopSuperseded ends a transmission at the switch, unless it is one of the client's present ones.
+func (c *conn) stopSuperseded(ref string) {
+	if ref == "" || slices.ContainsFunc(c.relay.transmissions, func(t *transmission) bool { return t.now == ref }) {
+		return
+	}
+	body, err := relay.Body(c.relay.writer.Notice(relay.StopRecords, relay.RecordsRef), &relay.Values{Edition: c.edition, Registration: ref})
+	if err != nil {
+		return
+	}
+	if m, err := new(relay.Cutter).Cut(body, relay.KeepSecrets); err == nil {
+		c.relayMute(&fsmpb.Relay{Name: m.Name, Edition: uint32(c.edition), Handles: m.Handles}, m.Text)
+	}
 }
 
 // withSwitchRef gives a client's request the switch's present cdrCrossRefID.

@@ -1,6 +1,7 @@
 package cstaserver
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -95,6 +96,28 @@ func TestClientThatRespondsOnceStaysConnected(t *testing.T) {
 	})
 }
 
+func TestClientThatRespondsOnceGetsNoReplayOfItsHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000")
+		cl.setOption("client_responses", "optional")
+		n := start(t, cl, probing)
+		c := n.client(4)
+		n.monitored(c, "1000")
+		c.expectEvents(cl.calls("1000", "1", 1))
+		c.confirm()
+		c.expectEvents(cl.calls("1000", "1", 1))
+		c.status("normal")
+		time.Sleep(time.Minute)
+		c.close()
+		synctest.Wait()
+		missed := cl.calls("1000", "1", 1)
+		d := n.client(4)
+		d.monitor("0001", "1000")
+		d.expectEvents(missed)
+		d.expectLost()
+	})
+}
+
 func TestCallRecordsContinueOnANewLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := relayedCluster(t, "1000")
@@ -130,8 +153,33 @@ func TestCallRecordsContinueOnANewLink(t *testing.T) {
 		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: &fsmpb.SwitchMessage{Sessions: []uint64{session}, Invoke: 5}}, Verbatim: verbatim("CDRReport", "22")})
 		c.nextWith("<cdrCrossRefID>11</cdrCrossRefID></CDRReport>")
 
+		wantStop := func(stale string) {
+			t.Helper()
+			synctest.Wait()
+			intents := slices.Collect(cl.View().Intents())
+			if len(intents) != 1 || intents[0].Request.Relay.Name != relay.StopRecords || relay.HandleOf(intents[0].Request.Relay.Handles, relay.RecordsRef) != stale {
+				t.Fatalf("requests %v, want a stop of %s", intents, stale)
+			}
+			respond(fsmpb.OutcomeResult_DONE, "", nil)
+		}
+		newLink() // the first association again, which still has its transmission
+		respond(fsmpb.OutcomeResult_DONE, "", verbatim("StartCDRTransmissionResponse", "33"))
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: &fsmpb.SwitchMessage{Sessions: []uint64{session}, Invoke: 6}}, Verbatim: verbatim("CDRReport", "11")})
+		wantStop("11")
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_FromSwitch{FromSwitch: &fsmpb.SwitchMessage{Sessions: []uint64{session}, Invoke: 7}}, Verbatim: verbatim("CDRReport", "33")})
+		c.nextWith("<cdrCrossRefID>11</cdrCrossRefID></CDRReport>")
+
 		newLink()
 		respond(fsmpb.OutcomeResult_REFUSED, "operation", nil)
 		c.nextWith("<cdrCrossRefID>11</cdrCrossRefID></StopCDRTransmission>")
+
+		// The client stops a transmission whose restart is pending.
+		c.send("0002", "<StartCDRTransmission><transferMode>transferAtEndOfCall</transferMode></StartCDRTransmission>")
+		respond(fsmpb.OutcomeResult_DONE, "", verbatim("StartCDRTransmissionResponse", "44"))
+		newLink()
+		synctest.Wait()
+		c.send("0003", "<StopCDRTransmission><cdrCrossRefID>44</cdrCrossRefID></StopCDRTransmission>")
+		respond(fsmpb.OutcomeResult_DONE, "", verbatim("StartCDRTransmissionResponse", "55"))
+		wantStop("55")
 	})
 }

@@ -38,7 +38,8 @@ var all = []Profile{
 	{
 		Name: "avaya-aes",
 		Settings: Settings{
-			"relay": "true", "association": "explicit", "edition": "3", "call_ids": "decimal", "shared_device_ids": "true",
+			"relay": "true", "association": "explicit", "edition": "3", "call_ids": "decimal",
+			"session_device_ids": "true", "shared_device_ids": "true",
 			"protocol_version": "http://www.ecma-international.org/standards/ecma-323/csta/ed3/priv5",
 		},
 		ports: []string{"4721", "4722"}, sign: regexp.MustCompile(`www\.avaya\.com/csta|/ed3/priv|^\d+:[\w.-]*:[\w.-]*:\d$`),

@@ -56,9 +56,19 @@ type SessionDevice struct{ ID, Extension, Switch, Address, Instance string }
 
 var sessionDevice = regexp.MustCompile(`>\s*(([0-9]+):([\w.-]*):([\w.-]*):([0-9]))\s*<`)
 
-// SessionDevices lists the session device IDs that are the content of a message's elements.
+// uncontrolled matches the elements whose devices a request does not control: destinations and private data.
+var uncontrolled = func() *regexp.Regexp {
+	var elements []string
+	for _, name := range strings.Fields("calledDirectoryNumber consultedDevice newDestination transferredTo routeSelected forwardDN privateData") {
+		tag := `(?:[\w.-]+:)?` + name
+		elements = append(elements, `<`+tag+`(?:\s[^>]*)?>.*?</`+tag+`\s*>`)
+	}
+	return regexp.MustCompile(`(?s)` + strings.Join(elements, "|"))
+}()
+
+// SessionDevices lists the session device IDs that a request controls.
 func SessionDevices(xml []byte) (all []SessionDevice) {
-	for _, m := range sessionDevice.FindAllSubmatch(xml, maxSubjects) {
+	for _, m := range sessionDevice.FindAllSubmatch(uncontrolled.ReplaceAll(xml, nil), maxSubjects) {
 		all = append(all, SessionDevice{string(m[1]), string(m[2]), string(m[3]), string(m[4]), string(m[5])})
 	}
 	return all

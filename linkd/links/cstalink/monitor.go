@@ -272,7 +272,7 @@ const known = csta.FilterBridged | csta.FilterCallCleared | csta.FilterConferenc
 func (f Filter) bits(relayed bool) csta.MonitorFilter {
 	const all = csta.FilterPartiallyInService<<1 - 1
 	if relayed && f == FilterWanted {
-		return csta.MonitorFilter{Present: all, Set: all}
+		return csta.MonitorFilter{Present: all, Set: all, Voice: true}
 	}
 	switch f {
 	case FilterFilteredOut:

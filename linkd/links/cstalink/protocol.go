@@ -53,6 +53,8 @@ type Settings struct {
 	CallIDs string `hcl:"call_ids" oneof:"holdline|decimal|two_bytes|four_hex"`
 	// ClientResponses: "optional" if the switch's clients may leave its requests unanswered.
 	ClientResponses string `hcl:"client_responses" oneof:"required|optional"`
+	// SessionDeviceIDs makes each link request a device ID with GetDeviceId before it first uses it.
+	SessionDeviceIDs bool `hcl:"session_device_ids"`
 	// SharedDeviceIDs makes each GetDeviceId permit other sessions, such as the standbys', to obtain the ID.
 	SharedDeviceIDs bool `hcl:"shared_device_ids"`
 	// TLS: the links speak TLS. ServerName is expected in the certificate; empty: the link's host.

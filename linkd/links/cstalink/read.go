@@ -191,43 +191,6 @@ func (c *Conn) needsResponse(m csta.Message) bool {
 	return c.o.ClientResponses != "optional"
 }
 
-// maxRequestNames bounds Conn.requests.
-const maxRequestNames = 256
-
-// vendorsResponse takes an XML message that has neither a standard name nor that of a response for the
-// response to the request with its invoke ID, unless it is an event or a request. It reports whether
-// it did. The switch numbers its own requests independently, so the IDs may collide.
-func (c *Conn) vendorsResponse(invoke uint16, m csta.Message) bool {
-	name := m.Name()
-	if _, unknown := m.(*csta.UnknownMessage); !unknown || c.ber != nil || invoke == csta.EventInvokeID {
-		return false
-	}
-	awaited, vendors := c.awaits(invoke)
-	switch {
-	case relay.IsNegative(name):
-		m = cstamap.ErrorIn(c.frame)
-	case isResponse(name), relay.IsNeverResponse(name), c.requests[name]:
-		return false
-	case !awaited:
-		if c.requests == nil {
-			c.requests = make(map[string]bool)
-		}
-		if len(c.requests) < maxRequestNames && isRequest(name) {
-			c.requests[strings.Clone(name)] = true
-		}
-		return false
-	default:
-		if cut, ok := c.cut(); !ok || c.handles.owners(cut.Handles) != nil {
-			return false
-		}
-		if !vendors { // a standard service's positive response has its standard name
-			m = cstamap.ErrorIn(c.frame)
-		}
-	}
-	c.response(invoke, m)
-	return true
-}
-
 // response gives a response to the request that waits for it.
 func (c *Conn) response(invoke uint16, m csta.Message) {
 	r := c.take(invoke)
@@ -240,6 +203,9 @@ func (c *Conn) response(invoke uint16, m csta.Message) {
 		r.answered(m, nil)
 	} else if r.late != nil {
 		r.late(m)
+	}
+	if r != nil && r.collision != nil {
+		c.wasRequest(invoke, r.collision)
 	}
 }
 

@@ -4,27 +4,44 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/relay"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/csta"
 )
 
-// A switch may send a call record again on the next association if its acknowledgement was lost. Each
-// report that goes to a client therefore leaves a note with its hash, for the links that follow.
+// A switch may send a call record again if it got no acknowledgement. Each report that goes to a client
+// therefore leaves a note with its hash. A report is sent only live, so its commit proves its delivery
+// only while the client keeps that connection. The client's acknowledgement proves it for good.
 
 const (
 	recordNotes  = 1024 // the newest reports that are remembered
 	recordPrefix = "cdr/"
-	numberBytes  = 8 // a note is the report's number and its hash
 )
+
+// recordNote is the note of one report.
+type recordNote struct {
+	Number     uint64
+	Attachment uint64 // of the connection that was sent the report; 0 once the client has acknowledged it
+	Hash       [16]byte
+}
+
+func (n recordNote) key() string { return fmt.Sprint(recordPrefix, n.Number%recordNotes) }
+
+func (n recordNote) stored() []*fsmpb.Note {
+	value, _ := binary.Append(nil, binary.BigEndian, n) // fails only for a type of variable size
+	return []*fsmpb.Note{{Key: n.key(), Value: value}}
+}
 
 // records is a connection's view of those notes. It is for whoever has the turn.
 type records struct {
-	claim   uint64         // in which earlier was read
-	earlier map[string]int // reports of earlier claims that have not come again, by hash
-	last    uint64         // number of the newest report
+	claim   uint64                // in which the notes were read
+	earlier []recordNote          // reports that the switch may resend: of earlier claims, or without a response
+	open    map[uint16]recordNote // reports that await the client's response, by invoke ID
+	last    uint64                // number of the newest report
 }
 
 // readRecords reads the notes once per claim. It reports false if the feature level has none.
@@ -34,36 +51,83 @@ func (c *Conn) readRecords() bool {
 		return false
 	}
 	r := &c.records
-	if claim, _ := c.o.State.Led(); r.earlier == nil || r.claim != claim {
-		r.claim, r.earlier = claim, make(map[string]int)
-		for key, note := range book.Notes() {
-			if strings.HasPrefix(key, recordPrefix) && len(note) > numberBytes {
-				r.last = max(r.last, binary.BigEndian.Uint64([]byte(note)))
-				r.earlier[note[numberBytes:]]++
+	if claim, _ := c.o.State.Led(); r.open == nil || r.claim != claim {
+		r.claim, r.earlier, r.open = claim, nil, make(map[uint16]recordNote)
+		for key, value := range book.Notes() {
+			var n recordNote
+			if !strings.HasPrefix(key, recordPrefix) {
+				continue
+			}
+			if _, err := binary.Decode([]byte(value), binary.BigEndian, &n); err == nil {
+				r.last, r.earlier = max(r.last, n.Number), append(r.earlier, n)
 			}
 		}
 	}
 	return true
 }
 
-// noteRecord reports whether a session has received the report being dispatched on an earlier
-// association. If not, it returns the note to commit with it.
-func (c *Conn) noteRecord(session uint64) (notes []*fsmpb.Note, repeated bool) {
-	if !c.readRecords() {
+// noteRecord reports whether a session's client already has the report being dispatched. If not, it
+// returns the note to commit with it.
+func (c *Conn) noteRecord(invoke uint16, session uint64) (notes []*fsmpb.Note, repeated bool) {
+	sessions, ok := c.o.State.(driver.Sessions)
+	if !ok || !c.readRecords() {
 		return nil, false
 	}
 	r := &c.records
 	m, _ := (&relay.Cutter{Handle: relay.RecordsRef}).Cut(c.frame, relay.CutSecrets) // it has been cut before
 	sum := sha256.Sum256(fmt.Appendf(m.Text, "%d %q", session, m.Calls))
-	hash := string(sum[:16])
-	if r.earlier[hash] > 0 {
-		r.earlier[hash]--
+	n := recordNote{Number: r.last + 1, Attachment: sessions.Attachment(session), Hash: [16]byte(sum[:])}
+	delivered := func(o recordNote) bool {
+		return o.Hash == n.Hash && (o.Attachment == 0 || o.Attachment == n.Attachment)
+	}
+	if i := slices.IndexFunc(r.earlier, delivered); i >= 0 {
+		r.earlier = slices.Delete(r.earlier, i, i+1)
 		return nil, true
 	}
-	if s, ok := c.o.State.(driver.Sessions); ok && !s.Attached(session) { // no client receives it
+	if n.Attachment == 0 { // no client receives it
 		return nil, false
 	}
-	r.last++
-	value := append(binary.BigEndian.AppendUint64(nil, r.last), hash...)
-	return []*fsmpb.Note{{Key: fmt.Sprint(recordPrefix, r.last%recordNotes), Value: value}}, false
+	r.last, r.open[invoke] = n.Number, n
+	return n.stored(), false
+}
+
+// recordResponded updates a report's note with the client's response. A client that rejects a report
+// must receive it again.
+func (c *Conn) recordResponded(invoke uint16, response string) {
+	n, ok := c.records.open[invoke]
+	delete(c.records.open, invoke)
+	switch {
+	case !ok || c.records.last-n.Number >= recordNotes: // a newer report has its key
+	case relay.IsNegative(response):
+		c.Tell(&fsmpb.Fact{Notes: []*fsmpb.Note{{Key: n.key()}}})
+	default:
+		n.Attachment = 0
+		c.Tell(&fsmpb.Fact{Notes: n.stored()})
+	}
+}
+
+// expire ends the wait for the client's response to a report, which the switch may then resend.
+func (r *records) expire(invoke uint16) {
+	if n, ok := r.open[invoke]; ok {
+		r.earlier = append(r.earlier[max(0, len(r.earlier)+1-recordNotes):], n)
+	}
+	delete(r.open, invoke)
+}
+
+// stopsTransmission ends a report's transmission if another link has become the active one, and reports
+// whether it did. The client's connection starts the transmission again there.
+func (c *Conn) stopsTransmission(report *relay.Message) bool {
+	if c.o.State == nil {
+		return false
+	}
+	if _, others := c.o.State.Led(); !others {
+		return false
+	}
+	c.handles.release(report.Handles)
+	c.ask(&request{class: driver.Urgent, answered: func(csta.Message, error) {}, build: just(&whole{
+		UnknownMessage: csta.UnknownMessage{Root: relay.StopRecords},
+		template:       (&relay.Writer{BER: c.ber}).Notice(relay.StopRecords, relay.RecordsRef),
+		values:         relay.Values{Registration: relay.HandleOf(report.Handles, relay.RecordsRef)},
+	})})
+	return true
 }

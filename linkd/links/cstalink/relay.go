@@ -124,11 +124,12 @@ func (c *Conn) relayRequest(o *driver.Order, r *request) (csta.Message, error) {
 		return nil, errResponded
 	case m.responds:
 		c.handles.own(q.Relay.Handles, []uint64{o.Askers[0].Session})
+		c.recordResponded(m.invoke, m.Root)
 	case q.Service == fsmpb.Service_ROUTE_END:
 		delete(c.dialogues, q.SwitchRoute)
 	case m.Root == relay.SendRecords: // the client wants them again
 		if c.readRecords() {
-			clear(c.records.earlier)
+			c.records.earlier = nil
 		}
 	case m.Root == relay.GetDevice && c.o.SharedDeviceIDs:
 		m.template = relay.Shareable(m.template)
@@ -206,8 +207,11 @@ func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool 
 	c.handles.own(m.Handles, owners)
 	var notes []*fsmpb.Note
 	if m.Name == relay.RecordReport && len(owners) == 1 {
+		if c.stopsTransmission(&m) {
+			return false
+		}
 		var repeated bool
-		if notes, repeated = c.noteRecord(owners[0]); repeated {
+		if notes, repeated = c.noteRecord(invoke, owners[0]); repeated {
 			c.reply(invoke, &whole{UnknownMessage: csta.UnknownMessage{Root: m.Name + "Response"}, template: (&relay.Writer{BER: c.ber}).Acknowledgement(m.Name)})
 			return true
 		}
@@ -241,21 +245,16 @@ func (c *Conn) isOurs(m csta.Message) bool {
 	return isResponse(m.Name())
 }
 
-// awaits reports whether a request with an invoke ID waits for its response, and whether it is a vendor's.
-func (w *wire) awaits(invoke uint16) (awaited, vendors bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	r := w.pending[invoke]
-	return r != nil && !r.expired, r != nil && r.vendors
-}
-
 // awaitResponse waits for a client's response to a request of the switch, and rejects the request if one
 // is needed and none comes in time. It reports false if too many wait.
 func (c *Conn) awaitResponse(invoke uint16, needed bool) bool {
 	return c.handles.await(invoke, func() driver.Timer {
 		return c.After(c.o.RequestTimeout, func() {
 			c.InTurn(func() {
-				if c.handles.respond(invoke) && needed {
+				if !c.handles.respond(invoke) {
+					return
+				}
+				if c.records.expire(invoke); needed {
 					c.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpServiceNotSupported))
 				}
 			})

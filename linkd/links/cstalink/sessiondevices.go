@@ -1,6 +1,7 @@
 package cstalink
 
 import (
+	"errors"
 	"strings"
 	"time"
 
@@ -21,11 +22,11 @@ const (
 	lookupWait = time.Second
 )
 
-// sessionDevices are the IDs that an association has requested. Nil: it has no application session.
+// sessionDevices are the IDs that an association has requested. Nil: the switch has no such IDs.
 type sessionDevices struct{ requested *lru.Cache }
 
 func newSessionDevices(s *Settings) *sessionDevices {
-	if s.Association != "explicit" {
+	if !s.SessionDeviceIDs {
 		return nil
 	}
 	requested, _ := lru.New(maxSessionDevices) // fails only for a size below 1
@@ -40,10 +41,9 @@ func (s *sessionDevices) in(xml []byte) []relay.SessionDevice {
 	return relay.SessionDevices(xml)
 }
 
-// first reports whether an ID is yet to be requested, and notes that it is now.
-func (s *sessionDevices) first(d relay.SessionDevice) bool {
-	had, _ := s.requested.ContainsOrAdd(strings.ToLower(d.ID), nil)
-	return !had
+// lacks reports whether the request for an ID is yet to be written.
+func (s *sessionDevices) lacks(d relay.SessionDevice) bool {
+	return !s.requested.Contains(strings.ToLower(d.ID))
 }
 
 func (s *sessionDevices) forget(devices []relay.SessionDevice) {
@@ -65,9 +65,14 @@ func (w *wire) lookup(d relay.SessionDevice, class driver.Class, then func()) *r
 	name, template := d.Request()
 	return &request{
 		class: class, vendors: true, limit: lookupWait,
-		build: just(&whole{UnknownMessage: csta.UnknownMessage{Root: name}, template: template}),
+		build: func() (csta.Message, error) { // not earlier: other requests can overtake a queued lookup
+			if had, _ := w.sessionDevices.requested.ContainsOrAdd(strings.ToLower(d.ID), nil); had {
+				return nil, errAlready
+			}
+			return &whole{UnknownMessage: csta.UnknownMessage{Root: name}, template: template}, nil
+		},
 		answered: func(_ csta.Message, err error) {
-			if !driver.Written(err) {
+			if !driver.Written(err) && !errors.Is(err, errAlready) {
 				w.sessionDevices.forget([]relay.SessionDevice{d})
 			}
 			then()
@@ -77,7 +82,7 @@ func (w *wire) lookup(d relay.SessionDevice, class driver.Class, then func()) *r
 
 // askAbout is ask for a request about a device. Lookups for many devices overlap this way.
 func (w *wire) askAbout(device string, r *request) {
-	if d := w.sessionDevices.in([]byte(">" + device + "<")); len(d) == 1 && w.sessionDevices.first(d[0]) {
+	if d := w.sessionDevices.in([]byte(">" + device + "<")); len(d) == 1 && w.sessionDevices.lacks(d[0]) {
 		w.ask(w.lookup(d[0], r.class, func() { w.ask(r) }))
 		return
 	}
@@ -88,7 +93,7 @@ func (w *wire) askAbout(device string, r *request) {
 func (w *wire) obtain(devices []relay.SessionDevice) {
 	done, open := make(chan struct{}, len(devices)), 0
 	for _, d := range devices {
-		if w.sessionDevices.first(d) {
+		if w.sessionDevices.lacks(d) {
 			w.send(w.lookup(d, driver.Urgent, func() { done <- struct{}{} }))
 			open++
 		}

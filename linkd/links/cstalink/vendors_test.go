@@ -40,6 +40,7 @@ func TestVendorsNegativeResponse(t *testing.T) {
 			f.say(id, `<Escape NS><privateData><string>00</string></privateData></Escape>`) // the switch's own IDs collide
 			want(t, s.told())
 			f.say(id, response)
+			time.Sleep(collisionWait + time.Millisecond)
 			want(t, s.told(), `outcome:{intent:1 result:REFUSED `+outcome+`}`)
 			f.quiet(time.Second)
 		})
@@ -57,8 +58,7 @@ func TestUnregisteredEscapeGetsNoResponse(t *testing.T) {
 
 func TestLinkRequestsSessionDeviceIDsItself(t *testing.T) {
 	const ns = ` xmlns="http://www.avaya.com/csta"`
-	linked(t, func(o *Options) { o.Relay, o.SharedDeviceIDs = laggingState{true}, true }, func(f *fake, c *Conn, _ *sink) {
-		c.InTurn(func() { c.sessionDevices = newSessionDevices(&Settings{Association: "explicit"}) })
+	linked(t, func(o *Options) { o.Relay, o.SessionDeviceIDs, o.SharedDeviceIDs = laggingState{true}, true, true }, func(f *fake, c *Conn, _ *sink) {
 		c.Watch("1000:CM1::0", func(bool) {})
 		id := f.expect(`<GetThirdPartyDeviceId` + ns + `><switchName>CM1</switchName><extension>1000</extension></GetThirdPartyDeviceId>`)
 		f.say(id, `<GetThirdPartyDeviceIdResponse`+ns+`/>`)
@@ -67,6 +67,11 @@ func TestLinkRequestsSessionDeviceIDsItself(t *testing.T) {
 		}
 		if _, sent := relayed(f, c, `<SetDisplay><device>1000:cm1::0</device></SetDisplay>`); !strings.HasPrefix(sent, "<SetDisplay") {
 			t.Errorf("for a known ID: %s", sent)
+		}
+		const dial = `<MakeCall><callingDevice>1000:CM1::0</callingDevice><calledDirectoryNumber a="b">5551234:CM1:192.0.2.7:0</calledDirectoryNumber>` +
+			`<extensions><privateData><private><x>7:CM1::0</x></private></privateData></extensions></MakeCall>`
+		if _, sent := relayed(f, c, dial); !strings.HasPrefix(sent, "<MakeCall") {
+			t.Errorf("for a destination: %s", sent)
 		}
 		id, sent := relayed(f, c, `<SetDisplay><device>1001:CM1:192.0.2.7:1</device></SetDisplay>`)
 		if !strings.Contains(sent, "<switchIPInterface>192.0.2.7</switchIPInterface><extension>1001</extension><deviceInstance>1<") {
@@ -81,55 +86,64 @@ func TestLinkRequestsSessionDeviceIDsItself(t *testing.T) {
 	})
 }
 
-// notebook is a state that has only notes.
-type notebook struct {
-	driver.State
-	driver.Notebook
-	notes map[string]string
+func TestSessionDeviceIDsNeedTheirSetting(t *testing.T) {
+	if newSessionDevices(&Settings{Association: "explicit"}) != nil {
+		t.Error("an explicit association enables the lookups")
+	}
 }
 
-func (notebook) Led() (uint64, bool)        { return 1, false }
-func (notebook) KeepsNotes() bool           { return true }
-func (n notebook) Notes() map[string]string { return n.notes }
-
-func TestCallRecordOfAnEarlierAssociationIsNotDeliveredAgain(t *testing.T) {
-	state := notebook{notes: make(map[string]string)}
-	change := func(o *Options) { o.Relay, o.State = laggingState{true}, state }
-	start := func(f *fake, c *Conn, ref string) {
-		id, _ := relayed(f, c, `<StartCDRTransmission><transferMode>transferAtEndOfCall</transferMode></StartCDRTransmission>`)
-		f.say(id, `<StartCDRTransmissionResponse NS><cdrCrossRefID>`+ref+`</cdrCrossRefID></StartCDRTransmissionResponse>`)
-	}
-	report := func(f *fake, ref, record string) {
-		f.say("0009", `<CDRReport NS><cdrCrossRefID>`+ref+`</cdrCrossRefID><cdrInfo>`+record+`</cdrInfo></CDRReport>`)
-	}
-	commit := func(s *sink) (reports int) {
+func TestRequestDoesNotOvertakeAQueuedLookup(t *testing.T) {
+	linked(t, func(o *Options) { o.Relay, o.SessionDeviceIDs, o.MaxOutstanding = laggingState{true}, true, 2 }, func(f *fake, c *Conn, _ *sink) {
+		c.Watch("1", func(bool) {}) // takes the only slot for monitors
+		f.read()
+		c.Watch("1000:CM1::0", func(bool) {})
 		synctest.Wait()
-		for _, fact := range s.facts {
-			for _, note := range fact.Notes {
-				state.notes[note.Key] = string(note.Value)
-			}
-			if fact.GetFromSwitch() != nil {
-				reports++
-			}
-		}
-		return reports
-	}
-	linked(t, change, func(f *fake, c *Conn, s *sink) {
-		start(f, c, "1")
-		report(f, "1", "first")
-		if got := commit(s); got != 1 {
-			t.Errorf("%d reports on the first association", got)
+		if _, sent := relayed(f, c, `<SetDisplay><device>1000:CM1::0</device></SetDisplay>`); !strings.HasPrefix(sent, "<GetThirdPartyDeviceId") {
+			t.Errorf("first message: %s", sent)
 		}
 	})
-	linked(t, change, func(f *fake, c *Conn, s *sink) {
-		start(f, c, "2")
-		report(f, "2", "first")
-		if id, sent := f.read(); id != "0009" || !strings.HasPrefix(sent, "<CDRReportResponse") {
-			t.Errorf("the link sent %s %s", id, sent)
+}
+
+func TestLateVendorsResponseDoesNotBecomeARequest(t *testing.T) {
+	linked(t, func(o *Options) { o.Relay = laggingState{true} }, func(f *fake, c *Conn, s *sink) {
+		for _, delay := range []time.Duration{c.o.RequestTimeout + time.Second, 0} {
+			id, _ := relayed(f, c, `<Foo xmlns="urn:pbx"/>`)
+			time.Sleep(delay)
+			f.say(id, `<FooResult xmlns="urn:pbx"/>`)
+			if got := s.told(); len(got) != 1 || !strings.HasPrefix(got[0], "outcome:{intent:1 result:DONE") {
+				t.Errorf("after %v: %q", delay, got)
+			}
 		}
-		report(f, "2", "second")
-		if got := commit(s); got != 1 {
-			t.Errorf("%d reports on the second association", got)
+	})
+}
+
+func TestCollidingVendorsRequestDoesNotFailAStandardOne(t *testing.T) {
+	for _, relays := range []bool{false, true} {
+		linked(t, func(o *Options) { o.Relay = laggingState{relays} }, func(f *fake, c *Conn, s *sink) {
+			c.Execute(1, answerOrder("77"), func(error) {})
+			id, _ := f.read()
+			f.say(id, `<KeepAlive xmlns="urn:pbx"/>`)
+			time.Sleep(time.Second)
+			f.say(id, `<AnswerCallResponse NS/>`)
+			got := s.told()
+			if len(got) == 0 || got[0] != "outcome:{intent:1 result:DONE}" || strings.Contains(got[len(got)-1], "KeepAlive") != relays {
+				t.Errorf("relay %t: %q", relays, got)
+			}
+			if to, sent := f.read(); to != id || !strings.Contains(sent, "serviceNotSupported") {
+				t.Errorf("relay %t: the switch received %s %s", relays, to, sent)
+			}
+		})
+	}
+}
+
+func TestInvertedFilterRequestsVoiceEvents(t *testing.T) {
+	change := func(o *Options) {
+		o.Relay, o.MonitorPrivate = laggingState{true}, `<AvayaEvents><invertFilter>true</invertFilter></AvayaEvents>`
+	}
+	linked(t, change, func(f *fake, c *Conn, _ *sink) {
+		c.Watch("1000", func(bool) {})
+		if _, sent := f.read(); !strings.Contains(sent, "</maintenance><voice><play>true</play><record>true</record><stop>true</stop>") {
+			t.Error(sent)
 		}
 	})
 }

@@ -82,6 +82,8 @@ type request struct {
 	// vendors: it is no standard service, so its response may have any name.
 	vendors bool
 
+	collision *collision // for whoever has the turn
+
 	devices []relay.SessionDevice // that it names
 	service string
 	at      time.Time

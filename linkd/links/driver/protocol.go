@@ -188,8 +188,8 @@ type Notebook interface {
 
 // Sessions is implemented by a State that knows the clients' sessions.
 type Sessions interface {
-	// Attached reports whether a client's connection holds a session.
-	Attached(session uint64) bool
+	// Attachment identifies the client's connection that holds a session; 0 if none does.
+	Attachment(session uint64) uint64
 }
 
 // Routes reports whether the cluster's feature level has durable routing dialogues. Below it, a
