@@ -187,9 +187,7 @@ func (c *Conn) commit(facts []*fsmpb.Fact, fence bool) {
 		}
 		facts[len(facts)-1].Notes = notes
 	}
-	for _, f := range facts {
-		c.Tell(f)
-	}
+	c.forward(facts)
 }
 
 // checkpointSoon writes the picture's changes, unless a fact carries them first.

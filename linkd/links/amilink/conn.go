@@ -84,9 +84,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 			c.picture.holdsAs(c.o.State.Parts)
 			c.picture.adopt(c.o.State.Parts)
 			c.picture.changed = nil
-			for _, f := range c.kept.left(c.o.State) {
-				c.Tell(f)
-			}
+			c.forward(c.kept.left(c.o.State))
 			c.checkpointSoon()
 			clear(c.guarded)
 			c.guardTaps()

@@ -192,6 +192,7 @@ func (p *picture) blindTransfer(m *ami.Message) {
 		return
 	}
 	call, to := c.call, strings.Clone(m.Get("Extension"))
+	p.restate(call)
 	p.leave(call, c.device)
 	p.tellCall(call, fsmpb.EventType_TRANSFERRED, c.device, why{cause: "singleStepTransfer", more: func(e *fsmpb.CallEvent) {
 		e.Other, e.Connections = party(to), call.items(nil)
@@ -230,6 +231,7 @@ func (p *picture) attendedTransfer(m *ami.Message) {
 	if one == two && len(second.talking(device)) == 0 {
 		one.recalls = first.name
 	}
+	p.restate(first, second)
 	p.leave(first, device)
 	p.leave(second, device)
 	far := ""
@@ -260,6 +262,7 @@ func (p *picture) succeed(transferee, c *channel) {
 
 // confer makes one call of two, in which all go on.
 func (p *picture) confer(first, second *call, device string) {
+	p.restate(first, second)
 	joins := ""
 	for _, x := range second.parts {
 		if x.device != device {

@@ -49,8 +49,9 @@ func eventID(m *ami.Message) string {
 	return fmt.Sprintf("%s-%08x", m.Get("Timestamp"), h.Sum32())
 }
 
-// numbered gives the facts of an event its ID.
+// numbered gives the facts of an event its ID, except the snapshots of restate.
 func numbered(facts []*fsmpb.Fact, m *ami.Message) {
+	facts = slices.DeleteFunc(slices.Clone(facts), func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
 	if len(facts) == 0 {
 		return
 	}

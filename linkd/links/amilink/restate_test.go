@@ -1,0 +1,82 @@
+package amilink
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// A connection may begin after any event. If a transfer or conference then precedes the resync, the
+// state has already received each station's old connection, which it may have missed in the gap.
+func TestMergerAfterAGapFollowsItsPartiesStates(t *testing.T) {
+	checked := 0
+	for _, name := range slices.Sorted(maps.Keys(expected)) {
+		events, _, _ := recorded(t, name)
+		start := before(t)
+		pbx := newPBX(start)
+		for begin, m := range events {
+			if pbx.event(m); handlers[m.Event()] == nil {
+				continue
+			}
+			p := draw(pbx.lists(start.devices), everybody, nobody)
+			reported := make(map[[2]string]bool) // call and device
+			p.tell = func(f *fsmpb.Fact) {
+				for _, c := range f.GetDeviceSnapshot().GetCalls() {
+					for _, x := range c.Parties {
+						reported[[2]string{c.Call, x.Device}] = true
+					}
+				}
+				e := f.GetCall()
+				reported[[2]string{e.GetSubject().GetCall(), e.GetSubject().GetDevice()}] = true
+				for _, x := range e.GetConnections() {
+					old, now := x.OldConnection, x.NewConnection
+					isStation := p.calls[now.Call].find(func(c *channel) bool { return c.device == now.Device && c.phone }) != nil
+					if isStation && p.wanted(now.Device) && !reported[[2]string{old.Call, old.Device}] {
+						t.Errorf("%s, begun after event %d: %s lists %s, whose connection was never reported", name, begin, e.Type, old.Device)
+					}
+					reported[[2]string{now.Call, now.Device}] = true
+					checked++
+				}
+			}
+			for _, m := range events[begin+1:] {
+				p.event(m)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no recording has a transfer or conference")
+	}
+}
+
+// factLog is a sink that keeps its facts.
+type factLog []*fsmpb.Fact
+
+func (l *factLog) Fact(f *fsmpb.Fact) { *l = append(*l, f) }
+func (l *factLog) Last() uint64       { return uint64(len(*l)) }
+func (l *factLog) Settled(func(bool)) {}
+
+// heardOne is a state that has one event.
+type heardOne struct {
+	driver.State
+	event string
+}
+
+func (h heardOne) Heard(event string) (some, all bool) { return event == h.event, event == h.event }
+
+func TestSnapshotBeforeAMergerIsNoPartOfItsEvent(t *testing.T) {
+	m := trunkChannel("any")
+	for heard, want := range map[string]int{"another": 3, eventID(m): 2} {
+		s := new(fsmpb.DeviceSnapshot)
+		facts, sent := []*fsmpb.Fact{{}, driver.SnapshotFact(s), {}}, new(factLog)
+		numbered(facts, m)
+		c := newLeader(t).Conn
+		c.o.State, c.Sink = heardOne{c.o.State, heard}, sent
+		c.forward(facts)
+		if len(*sent) != want || s.Began != 1 || facts[1].Event != "" || facts[2].Part != 2 {
+			t.Errorf("the state has event %s: sent %v, want %d facts, of which two are numbered", heard, *sent, want)
+		}
+	}
+}
