@@ -2896,7 +2896,7 @@ type EventsLost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
-	Unrepaired    bool                   `protobuf:"varint,3,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"` // level 12: the device's snapshot failed, so its gap is reported without a repair
+	Unrepaired    bool                   `protobuf:"varint,3,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"` // level 12: report the gap at once: a snapshot failed, or sequence numbers prove a loss
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -53,6 +53,9 @@ func (t *Links) Lost(src *callmodel.Source, lost *fsmpb.EventsLost) {
 	case lost.Device != "":
 		src.BeginGap(t.DeviceID(src.Switch, lost.Device))
 		src.RequestSnapshots(t.DeviceID(src.Switch, lost.Device))
+		if d, ok := t.Device(src.Switch, lost.Device); ok && lost.Unrepaired && t.Level >= state.LevelSequenceGaps {
+			src.ReportGap(d, lost.Reason)
+		}
 	case src.Ordinal == 1 && t.Level >= state.LevelGaps: // the claim has already made everything unverified
 		t.EmitStatus(t.Switches.At(src.Switch), state.StatusMessagesLost, lost.Reason, "")
 	default:

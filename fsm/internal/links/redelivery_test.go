@@ -3,6 +3,7 @@ package links_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdline/holdline/fsm"
@@ -177,4 +178,22 @@ func TestLaggingSubscriptionDoesNotRestartAConnection(t *testing.T) {
 	r.Want(`1 held A | A=hold`)
 	own("A: Delivered x/A called=A") // a hold recall
 	r.Want(`1 delivered A | A=alerting`)
+}
+
+func TestProvenLossIsReportedOnBroadWorks(t *testing.T) {
+	for _, c := range []struct {
+		level        uint32
+		proven, want bool
+	}{{state.LevelSequenceGaps, true, true}, {state.LevelSequenceGaps, false, false}, {state.LevelSequenceGaps - 1, true, false}} {
+		r := fsmtest.NewRig(t, "B")
+		r.Raise(c.level)
+		fsmtest.Data(r.M).Switches.At("pbx").Protocol = "broadworks"
+		r.Seen()
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "B", Unrepaired: c.proven}}})
+		got := slices.ContainsFunc(r.Seen(), func(x *fsmpb.Record) bool { return x.GetStatus().GetStatus() == state.StatusMessagesLost })
+		if got != c.want {
+			t.Errorf("level %d, proven %v: messagesLost = %v, want %v", c.level, c.proven, got, c.want)
+		}
+		r.WantVerified("B", false)
+	}
 }
