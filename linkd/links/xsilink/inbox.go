@@ -16,6 +16,7 @@ type arrival struct {
 	event   *xsi.SubscriptionEvent
 	at      time.Time
 	claim   uint64 // of the switch when it came
+	ordinal uint64 // of the last fact when it came; 0 on a standby
 	extra   bool   // it is from a device's extra subscription
 }
 
@@ -75,6 +76,7 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 // take deals with an event now, or keeps it while another node leads.
 func (i *inbox) take(a arrival) {
 	i.Hear(func() {
+		a.ordinal = i.Last()
 		switch {
 		case i.Sink != nil:
 			i.enter(a)

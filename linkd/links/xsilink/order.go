@@ -201,7 +201,9 @@ func (i *inbox) skip(device string, o *ordering) {
 	o.last = before(first)
 	i.views.noteGap(device)
 	i.drain(device, o)
-	i.Tell(driver.LostFact(device, "events are missing"))
+	lost := driver.LostFact(device, "events of device "+device+" are missing")
+	lost.GetLost().Unrepaired = true // a snapshot cannot show a call that began and ended in the gap
+	i.Tell(lost)
 }
 
 // awaitGap gives what is missing its time.
@@ -253,6 +255,10 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 		i.views.noteGap(device)
 	}
 	facts := i.views.facts(device, a.event)
+	if len(facts) > 0 && facts[0].GetDeviceSnapshot() != nil { // it may have waited for older events
+		s := facts[0].GetDeviceSnapshot()
+		s.Began = min(s.Began, a.ordinal)
+	}
 	i.commit(device, a, facts, restarted)
 	switch {
 	case failover != nil:

@@ -71,6 +71,9 @@ func (s *subscriptions) unask(device string, a *ask) {
 		delete(s.asked, device)
 	}
 	s.askedAt[device] = time.Now() // it may still come
+	if s.overdue[device] == nil {
+		s.overdue[device] = a
+	}
 	a.done(false)
 }
 
@@ -80,11 +83,14 @@ func (s *subscriptions) wasAsked(device string, now time.Time) bool {
 	return ok && now.Sub(at) < solicited || len(s.asked[device]) > 0
 }
 
-// complete makes the fact of a snapshot that came. One that nobody asked for spans nothing
-// but itself.
+// complete makes the fact of a snapshot that came. Other users' events can overtake it, so its span
+// begins at the oldest request that it may answer.
 func (s *subscriptions) complete(d *fsmpb.DeviceSnapshot) []*fsmpb.Fact {
 	d.Began, d.CallsKnown = s.Last(), true
 	for _, a := range s.asked[d.Device] {
+		d.Began = min(d.Began, a.began)
+	}
+	if a := s.overdue[d.Device]; a != nil {
 		d.Began = min(d.Began, a.began)
 	}
 	return []*fsmpb.Fact{driver.SnapshotFact(d)}
@@ -94,6 +100,10 @@ func (s *subscriptions) complete(d *fsmpb.DeviceSnapshot) []*fsmpb.Fact {
 func (s *subscriptions) came(device string) {
 	list := s.asked[device]
 	delete(s.asked, device)
+	delete(s.overdue, device)
+	if len(list) > 1 { // each request has its own snapshot
+		s.overdue[device] = list[1]
+	}
 	for _, a := range list {
 		a.limit.Stop()
 		a.done(true)

@@ -29,6 +29,7 @@ type subscriptions struct {
 
 	asked   map[string][]*ask    // snapshots that are awaited, by device
 	askedAt map[string]time.Time // when one was last asked for
+	overdue map[string]*ask      // the oldest request that is no longer awaited, but whose snapshot may be the next
 }
 
 func newSubscriptions(l *link) *subscriptions {
@@ -36,6 +37,7 @@ func newSubscriptions(l *link) *subscriptions {
 		link: l, Monitors: driver.NewMonitors(), learnt: make(chan struct{}), listed: make(map[string]xsi.Subscription),
 		combined: make(map[string]bool), extras: make(map[extra]string),
 		changed: make(chan struct{}, 1), asked: make(map[string][]*ask), askedAt: make(map[string]time.Time),
+		overdue: make(map[string]*ask),
 	}
 }
 
