@@ -32,7 +32,12 @@ const (
 // Needs is the feature level that a node must support to understand a command.
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
-	case *fsmpb.Command_PutClient, *fsmpb.Command_DeleteClient:
+	case *fsmpb.Command_PutClient:
+		if client := k.PutClient.GetClient(); len(client.GetTokens())+len(client.GetDestinations()) > 0 {
+			return state.LevelApplicationRights
+		}
+		return state.LevelOperators
+	case *fsmpb.Command_DeleteClient:
 		return state.LevelOperators
 	case *fsmpb.Command_Subscribe, *fsmpb.Command_WebhookProgress:
 		return state.LevelJournal

@@ -3,7 +3,19 @@ package fsm_test
 import (
 	"testing"
 
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 )
 
 func TestScenariosAtTheHighestLevel(t *testing.T) { fsmtest.RunAtHighestLevel(t) }
+
+func TestClientWithApplicationRightsNeedsTheirLevel(t *testing.T) {
+	for c, want := range map[*fsm.Client]uint32{
+		{Dns: []string{"1"}}: fsm.LevelOperators, {Tokens: []string{"t"}}: fsm.LevelApplicationRights, {Destinations: []string{"1"}}: fsm.LevelApplicationRights,
+	} {
+		if got := fsm.Needs(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: c}}}); got != want {
+			t.Errorf("%v needs level %d, want %d", c, got, want)
+		}
+	}
+}

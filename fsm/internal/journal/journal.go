@@ -69,6 +69,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 	case *fsmpb.Command_BeginIsland:
 		t.restart()
 	case *fsmpb.Command_Recover:
+		t.skipSequences()
 		t.restart()
 		t.dropStale()
 	case *fsmpb.Command_DeleteNode, *fsmpb.Command_DeleteSwitch, *fsmpb.Command_TakeStep:
@@ -77,6 +78,10 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 }
 
 func (t *Journals) add(x *fsmpb.Record) {
+	if ch := x.GetCall(); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.mayBeOnIsland(x.Switch) {
+		t.suspend(ch.Call)
+		return
+	}
 	fold(t.Data, t, x)
 	switch k := x.Kind.(type) {
 	case *fsmpb.Record_Agent:
@@ -86,6 +91,9 @@ func (t *Journals) add(x *fsmpb.Record) {
 			t.noteGap(x.Switch)
 		}
 	case *fsmpb.Record_Link:
+		for _, c := range t.at(x.Switch, "") {
+			t.touched = append(t.touched, c.Id) // a suspended record ends once the link is up
+		}
 		if j := t.Journals.At(x.Switch); j.Down == k.Link.Up {
 			t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Down = !k.Link.Up })
 			event := fsmpb.JournalEvent_SWITCH_DOWN
@@ -94,6 +102,21 @@ func (t *Journals) add(x *fsmpb.Record) {
 			}
 			t.append(x.Switch, &fsmpb.JournalEvent{Type: event})
 		}
+	}
+}
+
+// mayBeOnIsland reports whether an island may be serving a switch, and may return its calls.
+func (t *Journals) mayBeOnIsland(sw string) bool {
+	return t.Island == nil && t.Switches.At(sw).GetIsland() != "" && !t.LinkUp(sw)
+}
+
+// suspend keeps the record of a call that linger has cleared, so that the call does not start again
+// if an island returns it.
+func (t *Journals) suspend(id uint64) {
+	if c := t.get(id); c != nil {
+		r := edit(t.Data, c, c.ChangedMs)
+		r.lost()
+		t.put(r)
 	}
 }
 
@@ -145,7 +168,7 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 // endTouched ends the records of the calls that the command has ended.
 func (t *Journals) endTouched() {
 	for _, id := range t.touched {
-		if c := t.get(id); c != nil && t.Calls.At(id) == nil {
+		if c := t.get(id); c != nil && t.Calls.At(id) == nil && !t.mayBeOnIsland(c.Switch) {
 			t.end(edit(t.Data, c, t.TimeMS))
 		}
 	}
@@ -174,6 +197,18 @@ func (t *Journals) noteGap(sw string) {
 func (t *Journals) ReportGap(sw string) {
 	if t.HasJournal(sw) {
 		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_GAP})
+	}
+}
+
+// recoveryStep is how far a live call's sequence jumps in a recovery.
+const recoveryStep = 1_000_000
+
+// skipSequences skips the sequence numbers that the lost nodes may have sent to receivers.
+func (t *Journals) skipSequences() {
+	for _, c := range slices.Collect(t.CallRecords.Values()) {
+		if c.Sequence > 0 {
+			t.tables.CallRecords.Edit(c, func(c *fsmpb.CallRecord) { c.Sequence += recoveryStep })
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package journal_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -212,5 +213,100 @@ func TestWebhookHoldsEventsUpToItsBacklog(t *testing.T) {
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_WebhookProgress{WebhookProgress: progress}})
 	if s := fill(100); s.Floor != 499 {
 		t.Errorf("with event 500 pending: %v", s)
+	}
+}
+
+func TestRejectedMonitorMakesNoDN(t *testing.T) {
+	r := subscribed(t, &fsmpb.Subscription{Switch: "pbx", Device: "55"})
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "55", Category: "operation", Value: "invalidMonitorObject"}}})
+	say(r, answeredByA)
+	if c, _ := r.M.View().CallRecord("pbx", 1); c.Direction != fsmpb.CallRecord_INBOUND {
+		t.Errorf("record: %v", c)
+	}
+}
+
+func TestRenamedPartyLeavesTheOthersInTheCall(t *testing.T) {
+	r := subscribed(t)
+	say(r, `A: Originated x/A calling=A called=101 local=connected
+		A: Delivered x/101 calling=A called=101 local=connected
+		B: Delivered x/101 calling=A called=101 local=alerting`)
+	c, _ := r.M.View().CallRecord("pbx", 1)
+	for _, p := range c.Parties {
+		if (p.Left != 0) != (p.Device == "101") {
+			t.Errorf("party: %v", p)
+		}
+	}
+}
+
+func TestLongConferenceForgetsExternalPartiesFirst(t *testing.T) {
+	r := subscribed(t)
+	say(r, answeredByA+"B: Established x/B\nA: ConnectionCleared x/A")
+	for i := range 2 * state.MaxParties {
+		say(r, fmt.Sprintf("B: Established x/9%[1]d\nB: ConnectionCleared x/9%[1]d", i))
+	}
+	if c, _ := r.M.View().CallRecord("pbx", 1); len(c.Parties) != 2*state.MaxParties || !slices.ContainsFunc(c.Parties, func(p *fsmpb.CallParty) bool { return p.Device == "A" }) {
+		t.Errorf("parties: %v", c.Parties)
+	}
+}
+
+func TestSequenceSkipsWhatLostNodesMayHaveSent(t *testing.T) {
+	r := subscribed(t)
+	say(r, answeredByA)
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Recover{Recover: &fsmpb.Recover{Node: "n1"}}})
+	if c, _ := r.M.View().CallRecord("pbx", 1); c.Sequence != 1_000_004 {
+		t.Errorf("record: %v", c)
+	}
+}
+
+func TestCallOnAnIslandStartsAndEndsOnce(t *testing.T) {
+	for _, heals := range []bool{true, false} {
+		r := fsmtest.NewIslands(t)
+		fsmtest.Data(r.M).Level = fsm.MaxLevel
+		r.Monitored("1000")
+		id := r.Call("s1", fsmtest.Part("1000", fsmpb.ConnectionState_CONNECTED))
+		r.Ok(fsmtest.Subscribe("n-east", &fsmpb.Subscription{Switch: "pbx"})[1])
+		want := func(when string, ends int) {
+			count := make(map[fsmpb.JournalEvent_Type]int)
+			for x := range r.M.View().JournalAfter("pbx", 0) {
+				count[fsm.EventOf(x).Type]++
+			}
+			if count[fsmpb.JournalEvent_STARTED] != 1 || count[fsmpb.JournalEvent_ENDED] != ends {
+				t.Errorf("heals %v, %s: %v", heals, when, count)
+			}
+		}
+		i := r.CutOff("n-west", false)
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "l1", Epoch: r.Link().Epoch}}})
+		r.Wait(fsm.DefaultLinger)
+		r.WantCalls()
+		want("after linger", 0)
+		if heals {
+			r.Heal(i)
+			r.WantCalls(id)
+			want("after the import", 0)
+			r.Wait(fsm.DefaultLinger)
+		}
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "l1", Node: "n-west", Term: r.Term}}})
+		want("with a link", 1)
+	}
+}
+
+func TestClosedJournalIsDeletedInBatches(t *testing.T) {
+	r := subscribed(t)
+	for t, n := r.Txn(), 0; n < 3*state.BatchLimit; n++ {
+		t.Journals.ReportGap("pbx")
+	}
+	r.Apply(fsmtest.Subscribe("n1")...)
+	s := fsmtest.Data(r.M)
+	if n := s.JournalEntries.Len(); n != 2*state.BatchLimit {
+		t.Errorf("%d entries after the first batch", n)
+	}
+	r.Apply(fsmtest.Subscribe("n1", &fsmpb.Subscription{Switch: "pbx"})...)
+	say(r, answeredByA)
+	for s.HasDeadline(fsmpb.DeadlineKind_JOURNAL_SWEEP, "pbx") {
+		due := s.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_JOURNAL_SWEEP, "pbx"))
+		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: due.Kind, Key: due.Key, DueMs: due.DueMs}}})
+	}
+	if got := events(r); got != "1:started 1:ringing 1:answered" {
+		t.Errorf("the new journal has %.100s", got)
 	}
 }

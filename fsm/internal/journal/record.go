@@ -9,7 +9,7 @@ import (
 )
 
 // maxParties bounds the present and former parties of a record. A standing conference forgets its
-// earliest former ones.
+// earliest former ones, external parties first, because readers find their calls by the DNs.
 const maxParties = 2 * state.MaxParties
 
 // nameVariable is the call variable in which a link driver reports the caller's name.
@@ -70,9 +70,10 @@ func (r record) count(states ...fsmpb.ConnectionState) (n int) {
 	return n
 }
 
-// kind returns the kind of one of the switch's devices. Any other party counts as a trunk.
+// kind returns the kind of one of the switch's devices. Any other party counts as a trunk, like an
+// unprovisioned one whose monitor the switch has rejected.
 func (r record) kind(device string) fsmpb.DeviceKind {
-	if d, ok := r.s.DeviceByID(r.Switch, device); ok {
+	if d, ok := r.s.DeviceByID(r.Switch, device); ok && (d.Provisioned || !d.Refused) {
 		return d.Kind
 	}
 	return fsmpb.DeviceKind_TRUNK
@@ -101,17 +102,21 @@ func (r record) setParty(device string, to fsmpb.ConnectionState) {
 		return
 	}
 	if len(r.Parties) >= maxParties {
-		first := max(slices.IndexFunc(r.Parties, func(p *fsmpb.CallParty) bool { return p.Left != 0 }), 0)
+		first := slices.IndexFunc(r.Parties, func(p *fsmpb.CallParty) bool { return p.Left != 0 && !p.Dn })
+		if first < 0 {
+			first = max(slices.IndexFunc(r.Parties, func(p *fsmpb.CallParty) bool { return p.Left != 0 }), 0)
+		}
 		r.Parties = slices.Delete(r.Parties, first, first+1)
 	}
 	r.Parties = append(r.Parties, p)
 }
 
 // setParties takes the parties of a change, which lists all that are in the call. A party that it
-// omits has left or got its name.
+// omits has left or got its name. The events that are reconstructed for a renamed party list only that one.
 func (r record) setParties(ch *fsmpb.CallChange) {
 	for _, p := range r.Parties {
-		if !slices.ContainsFunc(ch.Heard, func(h *fsmpb.Hearer) bool { return h.Device == p.Device }) {
+		stays := ch.Reconstructed && state.HasDevice(r.s.Calls.At(r.Id).GetConnections(), p.Device)
+		if !stays && !slices.ContainsFunc(ch.Heard, func(h *fsmpb.Hearer) bool { return h.Device == p.Device }) {
 			r.setParty(p.Device, fsmpb.ConnectionState_NULL)
 		}
 	}

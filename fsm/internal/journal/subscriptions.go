@@ -114,7 +114,8 @@ func (t *Journals) match() {
 	for _, x := range all {
 		if !t.HasJournal(x.Switch) {
 			down := t.Switches.At(x.Switch).Epoch != 0 && !t.LinkUp(x.Switch)
-			t.tables.Journals.Put(&fsmpb.Journal{Switch: x.Switch, Epoch: t.Index, Events: new(fsmpb.Span), Ended: new(fsmpb.Span), Down: down})
+			events, ended := emptySpan(&t.JournalEntries, x.Switch), emptySpan(&t.EndedCalls, x.Switch)
+			t.tables.Journals.Put(&fsmpb.Journal{Switch: x.Switch, Epoch: t.Index, Events: events, Ended: ended, Down: down})
 			t.devices.WatchAll(x.Switch)
 			t.adoptCalls(x.Switch)
 		}
@@ -125,16 +126,11 @@ func (t *Journals) match() {
 }
 
 func (t *Journals) close(j *fsmpb.Journal) {
-	for n := j.Events.Floor + 1; n <= j.Events.Last; n++ {
-		t.tables.Entries.Delete(state.JournalKey(j.Switch, n))
-	}
-	for n := j.Ended.Floor + 1; n <= j.Ended.Last; n++ {
-		t.tables.EndedCalls.Delete(state.JournalKey(j.Switch, n))
-	}
 	for _, c := range t.at(j.Switch, "") {
 		t.tables.CallRecords.Delete(c.Id)
 	}
 	t.tables.Journals.Delete(j.Switch)
+	t.Sweep(j.Switch)
 	t.ClearDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, j.Switch)
 	if t.Switches.At(j.Switch) != nil {
 		t.devices.ReleaseAllLater(j.Switch)

@@ -45,6 +45,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Devices.Recheck(c.Key)
 	case fsmpb.DeadlineKind_JOURNAL_GAP:
 		t.Journals.ReportGap(c.Key)
+	case fsmpb.DeadlineKind_JOURNAL_SWEEP:
+		t.Journals.Sweep(c.Key)
 	case fsmpb.DeadlineKind_STREAM:
 		t.Relay.ResyncDue(c.Key)
 	case fsmpb.DeadlineKind_COMPARISON:

@@ -66,7 +66,7 @@ func NewLayers(store *state.Store) *Layers {
 			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,
 			OfClients: []interface{ Clear() }{w.Sessions, w.Monitors, w.Intents, w.Registrations, w.Routes, w.Subscriptions},
 		},
-		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Sessions: t.Sessions, Links: t.Links})
+		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Sessions: t.Sessions, Links: t.Links})
 	t.Provisioning = admin.NewProvisioning(txn,
 		admin.Tables{Switches: w.Switches, Links: w.Links, Nodes: w.Nodes, Clients: w.Clients, Plans: w.Plans, Steps: w.Steps, Notes: w.Notes},
 		admin.Deps{

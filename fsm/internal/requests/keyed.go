@@ -5,12 +5,13 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // A keyed request has no session. Its outcome is stored under its client's idempotency key, so any
 // node can report it, and a retry finds it.
 
-// Outcomes are kept for maxKeyLife, or for minKeyLife while there are maxKeys of them.
+// Outcomes are kept for maxKeyLife, or for minKeyLife while their client has maxKeys of them.
 const (
 	minKeyLife     = 10 * state.Minute
 	maxKeyLife     = 24 * state.Hour
@@ -24,14 +25,14 @@ func (t *Intents) Keyed(c *fsmpb.KeyedRequest) state.Result {
 	switch {
 	case t.Level < state.LevelKeyedRequests || !supported:
 		return state.Refuse("operation", "serviceNotSupported", "keyed request: it is not supported")
-	case !state.ValidName(c.Client) || !state.ValidName(c.Key) || len(c.Fingerprint) > maxFingerprint:
+	case !validKey(c.Client, c.Key, c.Fingerprint):
 		return state.Refuse("operation", "invalidParameterValue", "keyed request: invalid client, key or fingerprint")
 	}
-	t.forgetKeys()
+	t.forgetKeys(c.Client)
 	o := &fsmpb.KeyedOutcome{Client: c.Client, Key: c.Key, Fingerprint: c.Fingerprint, AskedMs: c.AskedMs}
 	switch old := t.KeyedOutcome(c.Client, c.Key); {
-	case old == nil && t.KeyedOutcomes.Len() >= maxKeys:
-		return state.Refuse("subscribedResourceAvailability", "outstandingReqLimitExceeded", "keyed request: %d requests arrived within 10 minutes", maxKeys)
+	case old == nil && t.KeyCounts.At(c.Client) >= maxKeys:
+		return state.Refuse("subscribedResourceAvailability", "outstandingReqLimitExceeded", "keyed request: the client sent %d requests within 10 minutes", maxKeys)
 	case old == nil:
 	case !Retryable(old) || c.AskedMs <= old.AskedMs || !bytes.Equal(c.Fingerprint, old.Fingerprint):
 		return state.Result{ID: old.Number}
@@ -43,6 +44,32 @@ func (t *Intents) Keyed(c *fsmpb.KeyedRequest) state.Result {
 	t.keyedTable.Put(o)
 	t.runKeyed(c, o.Number)
 	return state.Result{ID: o.Number}
+}
+
+func validKey(client, key string, fingerprint []byte) bool {
+	return state.ValidName(client) && state.ValidName(key) && len(fingerprint) <= maxFingerprint
+}
+
+// MayHaveRun reports whether a keyed request may have taken effect. nil stands for an unused key.
+func MayHaveRun(o *fsmpb.KeyedOutcome) bool {
+	return o != nil && o.Result != fsmpb.OutcomeResult_NOT_DONE
+}
+
+// ImportOutcome stores the outcome of an island's request, so that a retry in the cluster finds it.
+func (t *Intents) ImportOutcome(o *fsmpb.KeyedOutcome) {
+	old := t.KeyedOutcome(o.Client, o.Key)
+	if t.Level < state.LevelKeyedRequests || !validKey(o.Client, o.Key, o.Fingerprint) || MayHaveRun(old) {
+		return
+	}
+	if old != nil {
+		t.keyedTable.Delete(old.Number)
+	}
+	t.Counters.Keyed++
+	o = proto.CloneOf(o)
+	if o.Number, o.Intent = t.Counters.Keyed, 0; o.Result == fsmpb.OutcomeResult_OUTCOME_PENDING {
+		o.Result = fsmpb.OutcomeResult_OUTCOME_UNKNOWN
+	}
+	t.keyedTable.Put(o)
 }
 
 func (t *Intents) runKeyed(c *fsmpb.KeyedRequest, number uint64) {
@@ -82,15 +109,15 @@ func (t *Intents) settleKeyed(number uint64, result fsmpb.OutcomeResult, categor
 	}
 }
 
-// forgetKeys drops a batch of the oldest outcomes.
-func (t *Intents) forgetKeys() {
+// forgetKeys drops a batch of the expired outcomes, and makes room for one of a client.
+func (t *Intents) forgetKeys(client string) {
 	for range state.BatchLimit {
-		life := int64(maxKeyLife)
-		if t.KeyedOutcomes.Len() >= maxKeys {
-			life = minKeyLife
+		o, life := t.OldestKeyedOutcome(client), int64(minKeyLife)
+		if t.KeyCounts.At(client) < maxKeys {
+			o, _ = t.KeyedOutcomes.First()
+			life = maxKeyLife
 		}
-		o, ok := t.KeyedOutcomes.First()
-		if !ok || t.TimeMS < o.AskedMs+life {
+		if o == nil || t.TimeMS < o.AskedMs+life {
 			return
 		}
 		t.keyedTable.Delete(o.Number)

@@ -2,6 +2,7 @@ package requests_test
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/holdline/holdline/fsm"
@@ -41,5 +42,54 @@ func TestKeyedRequestRunsOnce(t *testing.T) {
 	send("other", r.Now)
 	if o, kept := r.M.View().KeyedOutcome("crm", "k"); kept {
 		t.Errorf("kept for more than a day: %v", o)
+	}
+}
+
+func makeCall(client, key string, askedMS int64) *fsmpb.KeyedRequest {
+	return &fsmpb.KeyedRequest{
+		Switch: "pbx", Client: client, Key: key, AskedMs: askedMS,
+		Body: &fsmpb.KeyedRequest_Request{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "1000", Destination: "55"}},
+	}
+}
+
+func TestKeysAreLimitedPerClient(t *testing.T) {
+	r := fsmtest.NewRig(t, "1000")
+	fsmtest.Data(r.M).Level = fsm.MaxLevel
+	txn := r.Txn()
+	accepted := func(client, key string) bool { // the request has expired, so it only takes a key
+		return txn.Intents.Keyed(makeCall(client, key, txn.Txn.TimeMS-60_000)).Err == nil
+	}
+	accepted("quiet", "first")
+	for i := range 100_000 {
+		accepted("busy", strconv.Itoa(i))
+	}
+	if accepted("busy", "more") || !accepted("quiet", "second") {
+		t.Error("the limit does not apply to the busy client alone")
+	}
+	txn.Txn.TimeMS += 10 * 60_000
+	if !accepted("busy", "more") || txn.Txn.KeyedOutcome("busy", "0") != nil || txn.Txn.KeyedOutcome("quiet", "first") == nil {
+		t.Error("the busy client's oldest key has not made room")
+	}
+}
+
+func TestIslandHandsItsKeysOver(t *testing.T) {
+	r := fsmtest.NewIslands(t)
+	fsmtest.Data(r.M).Level = fsm.MaxLevel
+	send := func(s *fsmtest.Stand, key string) *fsmpb.KeyedOutcome {
+		s.Now++
+		s.Ok(&fsmpb.Command{Kind: &fsmpb.Command_KeyedRequest{KeyedRequest: makeCall("crm", key, s.Now)}})
+		o, _ := s.M.View().KeyedOutcome("crm", key)
+		return o
+	}
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "l1", Epoch: r.Link().Epoch}}})
+	i := r.CutOff("n-west", false)
+	i.Claim("l1")
+	if there, here := send(i, "k"), send(r, "k"); there.Intent == 0 || !fsm.Retryable(here) {
+		t.Fatalf("on the island: %v; in the cluster: %v", there, here)
+	}
+	r.Heal(i)
+	r.Claim("l1")
+	if o := send(r, "k"); o.Result != fsmpb.OutcomeResult_OUTCOME_UNKNOWN || len(slices.Collect(r.M.View().Intents())) > 0 {
+		t.Errorf("retry after the import: %v", o)
 	}
 }

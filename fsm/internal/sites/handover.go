@@ -2,6 +2,7 @@ package sites
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"google.golang.org/protobuf/proto"
@@ -33,8 +34,8 @@ const (
 	partBytes = 128 << 10
 )
 
-// Homeward returns the commands that import an island's calls, features and sign-ons into the
-// cluster, given the node's copy of the cluster's state. The last command starts the import.
+// Homeward returns the commands that import an island's calls, features, sign-ons and idempotency keys
+// into the cluster, given the node's copy of the cluster's state. The last command starts the import.
 func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	node, id := s.Island.Node, s.Index // the index rises with each attempt
 	part := func(n int) *fsmpb.IslandPart {
@@ -43,7 +44,7 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	parts, size := []*fsmpb.IslandPart{part(1)}, 0
 	room := func(m state.Message) *fsmpb.IslandPart {
 		p := parts[len(parts)-1]
-		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices) == partCalls {
+		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices)+len(p.Outcomes) == partCalls {
 			p = part(len(parts) + 1)
 			parts, size = append(parts, p), m.SizeVT()
 		}
@@ -77,6 +78,12 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	for _, d := range changedFeatures(s, cluster) {
 		p := room(d)
 		p.Devices = append(p.Devices, d)
+	}
+	for o := range s.KeyedOutcomes.Values() {
+		if requests.MayHaveRun(o) && !requests.MayHaveRun(cluster.KeyedOutcome(o.Client, o.Key)) {
+			p := room(o)
+			p.Outcomes = append(p.Outcomes, o)
+		}
 	}
 	var all []*fsmpb.Command
 	for _, p := range parts {

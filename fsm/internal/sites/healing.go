@@ -135,6 +135,9 @@ func (t *Islands) importPart(p *fsmpb.IslandPart) {
 	for _, e := range p.Monitors {
 		t.sessions.ImportIslandMonitor(e)
 	}
+	for _, o := range p.Outcomes {
+		t.intents.ImportOutcome(o)
+	}
 }
 
 // importCall stores an island's call without its stamps, because the island's epochs are not the

@@ -6,6 +6,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -38,6 +39,7 @@ type Islands struct {
 	devices      *callmodel.Devices
 	relay        *streams.Relay
 	signOns      *signon.SignOns
+	intents      *requests.Intents
 	sessions     *sessions.Sessions
 	links        *links.Links
 	sites        *Sites

@@ -4,6 +4,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/links"
+	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/signon"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -25,6 +26,7 @@ type Deps struct {
 	Devices  *callmodel.Devices
 	Relay    *streams.Relay
 	SignOns  *signon.SignOns
+	Intents  *requests.Intents
 	Sessions *sessions.Sessions
 	Links    *links.Links
 }
@@ -34,6 +36,6 @@ func New(txn *state.Txn, w Tables, d Deps) (*Sites, *Islands) {
 	s := &Sites{Txn: txn, nodeTable: w.Nodes, signOns: d.SignOns, sessions: d.Sessions}
 	return s, &Islands{
 		Txn: txn, partTable: w.IslandParts, nodeTable: w.Nodes, switchTable: w.Switches, linkTable: w.Links, clientTables: w.OfClients,
-		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, sessions: d.Sessions, links: d.Links, sites: s,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, intents: d.Intents, sessions: d.Sessions, links: d.Links, sites: s,
 	}
 }

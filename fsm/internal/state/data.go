@@ -87,6 +87,8 @@ type Data struct {
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
+	keyedOrder      Tree[string, uint64]   // client and number → KeyedOutcome.Number
+	KeyCounts       Tree[string, int]      // client → number of its KeyedOutcomes
 	Sited           int                    // number of switches and devices with a site
 	LastProbe       uint64                 // the newest Session.Asked
 	traits          Tree[string, uint64]   // trait and call ID → call ID; views do not read it
@@ -171,10 +173,10 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [22]index {
+func (s *Data) indexes() [24]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.keyedByName}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -32,10 +32,28 @@ func (s *Data) KeyedOutcome(client, key string) *fsmpb.KeyedOutcome {
 	return s.KeyedOutcomes.At(s.keyedByName.At(client + Sep + key))
 }
 
+// OldestKeyedOutcome returns the first of a client's outcomes, or nil.
+func (s *Data) OldestKeyedOutcome(client string) *fsmpb.KeyedOutcome {
+	for _, number := range Under(&s.keyedOrder, client+Sep) {
+		return s.KeyedOutcomes.At(number)
+	}
+	return nil
+}
+
+// keyedOutcomeChanged ignores edits, which change nothing that is indexed.
 func (s *Data) keyedOutcomeChanged(old, o *fsmpb.KeyedOutcome) {
-	if o != nil {
+	switch {
+	case old == nil:
 		s.keyedByName.put(o.Client+Sep+o.Key, o.Number)
-	} else {
+		s.keyedOrder.put(o.Client+Sep+IDKey(o.Number), o.Number)
+		s.KeyCounts.put(o.Client, s.KeyCounts.At(o.Client)+1)
+	case o == nil:
 		s.keyedByName.delete(old.Client + Sep + old.Key)
+		s.keyedOrder.delete(old.Client + Sep + IDKey(old.Number))
+		if n := s.KeyCounts.At(old.Client) - 1; n > 0 {
+			s.KeyCounts.put(old.Client, n)
+		} else {
+			s.KeyCounts.delete(old.Client)
+		}
 	}
 }

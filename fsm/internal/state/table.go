@@ -67,6 +67,12 @@ func (t *Table[K, V]) From(first K) iter.Seq2[K, V] {
 	}
 }
 
+// LastUpTo returns the object with the highest key that is not above last, or nil.
+func (t *Table[K, V]) LastUpTo(last K) (v V) {
+	t.rows.m.Descend(last, func(_ K, row any) bool { v = row.(V); return false })
+	return v
+}
+
 // RowsUnder yields the objects whose keys begin with a prefix, in key order.
 func RowsUnder[V Message](t *Table[string, V], prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
