@@ -12,7 +12,7 @@ import (
 // MayCall returns the refusal if a destination is not among the client's, or nil. An empty one is none.
 func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 	allowed := c.Setup.GetDestinations()
-	if len(allowed) == 0 || destination == "" || slices.Contains(allowed, destination) {
+	if len(allowed) == 0 || destination == "" || slices.Contains(allowed, destination) && !IsPattern(destination) {
 		return nil
 	}
 	// A prefix covers only plain numbers, because a switch may read more than a number from anything else.
@@ -24,6 +24,30 @@ func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCalledDevice", Text: fmt.Sprintf("the destination is not among the destinations of %s", c.Name)}
 }
 
+// MayDial returns the refusal if a request makes the switch call a number that is not among the
+// client's destinations, or nil. A switch also calls the device that makes a call or joins a queue.
+func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
+	callsDevice := r.Service == fsmpb.Service_MAKE_CALL || r.Service == fsmpb.Service_SET_AGENT_STATE
+	if callsDevice && !c.isDN(v, sw, r.Device) && c.MayCall(v, sw, r.Device) != nil {
+		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not among the destinations of %s: provision it if it is a DN", c.Name)}
+	}
+	return c.MayCall(v, sw, r.Destination)
+}
+
+// isDN reports whether an operator has declared a device a DN. A prefix in dns may cover external numbers too.
+func (c Client) isDN(v *fsm.State, sw, device string) bool {
+	d, _ := v.Device(sw, device)
+	return d.GetProvisioned() || slices.ContainsFunc(c.Setup.GetDns(), func(numbers string) bool {
+		return !strings.HasSuffix(numbers, "*") && hasNumber(numbers, device) && !IsPattern(device)
+	})
+}
+
+// IsPattern reports whether an entry of dns or destinations is a range or a prefix.
+func IsPattern(numbers string) bool {
+	from, to, isRange := strings.Cut(numbers, "-")
+	return strings.HasSuffix(numbers, "*") || isRange && len(from) == len(to) && strings.Trim(from+to, "0123456789") == ""
+}
+
 // HasDestinations reports whether the client's destinations are restricted.
 func (c *Conn) HasDestinations() bool { return len(c.client.Setup.GetDestinations()) > 0 }
 
@@ -32,7 +56,7 @@ func (c *Conn) allowCall(r *fsmpb.Request) error {
 	if r.Service == fsmpb.Service_ESCAPE && c.HasDestinations() {
 		return c.refuseDestination(&fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s has destinations, so it may not send Escape", c.client.Name)})
 	}
-	return c.allowDestination(r.Destination)
+	return c.refuseDestination(c.client.MayDial(c.View(), c.l.place.Switch, r))
 }
 
 func (c *Conn) allowDestination(destination string) error {

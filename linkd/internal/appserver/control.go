@@ -128,7 +128,7 @@ func (q *request) allow(c *fsmpb.KeyedRequest) *problem {
 	refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Call: c.GetSetCallData().GetConnection().GetCall()})
 	if r := c.GetRequest(); r != nil {
 		if refusal = q.client.May(q.v, q.sw, clients.MayControl, clients.ObjectsOn(q.v, q.sw, r)...); refusal == nil {
-			refusal = q.client.MayCall(q.v, q.sw, r.Destination)
+			refusal = q.client.MayDial(q.v, q.sw, r)
 		}
 	}
 	switch {
