@@ -35,6 +35,11 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 	}
 	logger := d.log.Named("apps")
 	s := subscriber.New(d.c.Node.ID, needs, served{d}, served{d}, logger)
+	for _, w := range d.c.Webhooks {
+		if err := w.Hold(s.Hold); err != nil {
+			logger.Warn("unprovisioned DNs not monitored", "error", err)
+		}
+	}
 	deps := appserver.Deps{
 		Node: d.c.Node.ID, Replica: served{d}, Log: served{d}, Live: roleServed{d}.Live, Hold: s.Hold, Known: d.c.Clients,
 		Secrets: d.secrets, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,

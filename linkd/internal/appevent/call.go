@@ -67,6 +67,13 @@ func (w Viewer) has(v *fsm.State, device, agent string) bool {
 	return wanted && (len(w.Rights) == 0 || clients.Covers(v, w.Switch, w.Rights, device))
 }
 
+// owns reports whether a DN is the viewer's by an operator's decision. A filter or a monitor alone
+// must not reveal a withheld number.
+func (w Viewer) owns(v *fsm.State, p *fsmpb.CallParty) bool {
+	d, _ := v.Device(w.Switch, p.Device)
+	return w.has(v, p.Device, p.Agent) && (d.GetProvisioned() || len(w.Rights) > 0)
+}
+
 // span returns the sequence numbers of the first and the last event of a call in which the viewer
 // has a DN. A queue stays in its calls to their end. first is 0 if it has none.
 func (w Viewer) span(v *fsm.State, c *fsmpb.CallRecord) (first, last uint32) {
@@ -98,7 +105,7 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 		Parties: []Party{}, AnsweredBy: name(c.AnsweredBy), Began: Time(c.BeganMs), Answered: Time(c.AnsweredMs),
 		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap,
 	}
-	if !out.CallingWithheld {
+	if !out.CallingWithheld && name(c.Calling) == c.Calling { // a transfer can bring a later party in as the caller
 		out.Calling, out.CallingName = c.Calling, c.CallingName
 	}
 	for _, p := range c.Parties {
@@ -150,7 +157,7 @@ func (w Viewer) names(v *fsm.State, c *fsmpb.CallRecord, last uint32) func(strin
 		switch i := slices.Index(withheld, device); {
 		case device == "" || p.GetJoined() > last:
 			return ""
-		case i < 0 || p.GetDn() && w.has(v, device, p.Agent):
+		case i < 0 || p.GetDn() && w.owns(v, p):
 			return device
 		default:
 			return clients.Pseudonym(i)

@@ -24,6 +24,8 @@ func TestWithheldNumbersAreHidden(t *testing.T) {
 		"caller named by its connection":  {call("555", false, &fsmpb.CallRecord{CallingWithheld: true}), Viewer{}, false},
 		"DN, for the called DN's client":  {call("555", true, &fsmpb.CallRecord{Calling: "555", CallingWithheld: true}), Viewer{Rights: []string{"1002"}}, false},
 		"DN, for the called DN's desktop": {call("555", true, &fsmpb.CallRecord{Calling: "555", Withheld: []string{"555"}}), Viewer{Devices: []string{"1002"}}, false},
+		"number that a filter names":      {call("555", true, &fsmpb.CallRecord{Calling: "555", Withheld: []string{"555"}}), Viewer{Devices: []string{"555"}}, false},
+		"number that is only monitored":   {call("555", true, &fsmpb.CallRecord{Calling: "555", Withheld: []string{"555"}}), Viewer{}, false},
 		"DN, for its own client":          {call("555", true, &fsmpb.CallRecord{Calling: "555", Withheld: []string{"555"}}), Viewer{Rights: []string{"555"}}, true},
 	} {
 		got := c.viewer.Call(fsm.New().View(), c.call)
@@ -31,6 +33,15 @@ func TestWithheldNumbersAreHidden(t *testing.T) {
 		if strings.Contains(string(text), "555") != c.shown || got.Calling+got.CallingName != "" || !got.CallingWithheld {
 			t.Errorf("%s: %s", name, text)
 		}
+	}
+}
+
+func TestCallerWhoJoinedAfterTheViewerLeftIsHidden(t *testing.T) {
+	c := &fsmpb.CallRecord{Sequence: 6, Ended: true, Calling: "555", CallingName: "Pat", Parties: []*fsmpb.CallParty{
+		{Device: "1002", Dn: true, Joined: 1, Left: 3}, {Device: "555", Joined: 5, Left: 6},
+	}}
+	if got := (Viewer{Rights: []string{"1002"}}).Call(fsm.New().View(), c); got.Calling+got.CallingName != "" {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -144,10 +144,11 @@ func (s *Server) valid(t *fsm.Token) bool {
 }
 
 // mayBeFromPage reports whether a web page may have made its visitor's browser send a request, with
-// the visitor's address or certificate. A page on another origin marks it. A page whose own name was
-// rebound to this node does not, but the Host header has that name, for which TLS would have failed.
+// the visitor's address or certificate. A page on another origin marks it, but over plain HTTP only the
+// browser's other headers may show. A page whose own name was rebound to this node is of the same
+// origin, but the Host header has that name, for which TLS would have failed.
 func (s *Server) mayBeFromPage(r *http.Request) bool {
-	if site := r.Header.Get("Sec-Fetch-Site"); r.Header.Get("Origin") != "" || site != "" && site != "none" {
+	if site := r.Header.Get("Sec-Fetch-Site"); r.Header.Get("Origin") != "" || site != "none" && (site != "" || fromBrowser(r.Header)) {
 		return true
 	}
 	host := r.Host
@@ -159,6 +160,12 @@ func (s *Server) mayBeFromPage(r *http.Request) bool {
 	return r.TLS == nil && err != nil && !named("localhost") && !slices.ContainsFunc(s.o.HostNames, named)
 }
 
+// fromBrowser looks for headers that a page cannot remove. PowerShell also calls itself Mozilla.
+func fromBrowser(h http.Header) bool {
+	agent := h.Get("User-Agent")
+	return h.Get("Referer") != "" || strings.HasPrefix(agent, "Mozilla/") && (strings.Contains(agent, "Gecko") || h["Accept-Language"] != nil)
+}
+
 // share is the name under which limits count a request's client.
 func (q *request) share() string {
 	if q.client.Stranger {
@@ -167,11 +174,21 @@ func (q *request) share() string {
 	return q.client.Identity
 }
 
-func (s *Server) limitRate(q *request) *problem {
-	limiter, ok := s.rates.Get(q.share())
+// rated is a client's requests, or its openings of streams, all of which may move here at once.
+type rated struct {
+	share   string
+	streams bool
+}
+
+func (s *Server) limitRate(q *request, stream bool) *problem {
+	key, burst := rated{q.share(), stream}, 2*s.o.RequestsPerSecond
+	if stream {
+		burst += s.o.MaxStreamsPerClient
+	}
+	limiter, ok := s.rates.Get(key)
 	if !ok {
-		limiter = rate.NewLimiter(rate.Limit(s.o.RequestsPerSecond), 2*s.o.RequestsPerSecond)
-		s.rates.Add(q.share(), limiter)
+		limiter = rate.NewLimiter(rate.Limit(s.o.RequestsPerSecond), burst)
+		s.rates.Add(key, limiter)
 	}
 	if !limiter.(*rate.Limiter).Allow() {
 		return fail(http.StatusTooManyRequests, "too_many_requests", "a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)

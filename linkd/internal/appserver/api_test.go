@@ -94,6 +94,7 @@ func TestRightsAndBadInput(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		all, reader := r.client(&fsm.Client{Name: "all"}), r.client(&fsm.Client{Name: "reader", May: []string{"monitor"}})
 		desk := r.client(&fsm.Client{Name: "desk", Dns: []string{"1002"}, Destinations: []string{"1000-1999", "030*"}})
+		dialler := r.client(&fsm.Client{Name: "dialler", Destinations: []string{"1000-1999"}})
 		elsewhere := r.client(&fsm.Client{Name: "elsewhere", Addresses: []string{"10.9.0.0/16"}})
 		r.Must(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: "host", Addresses: []string{"10.0.0.9"}}}}})
 		r.event(fsmpb.EventType_DELIVERED, "x", "1001")
@@ -104,6 +105,13 @@ func TestRightsAndBadInput(t *testing.T) {
 			{"GET /v1/calls", "Host: rebound.example", "401"},
 			{"GET /v1/calls", "Origin: https://page.example", "401"},
 			{"GET /v1/events", "Sec-Fetch-Site: cross-site", "401"},
+			{"GET /v1/calls", "User-Agent: Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0", "401"},
+			{"GET /v1/calls", "Referer: http://page.example/", "401"},
+			{"GET /v1/calls", "User-Agent: Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0", "200"},
+			{"GET /v1/events?dn=%2B15550100", "", "400"},
+			{"GET /v1/events?dn=5550100", all, "400"},
+			{`PUT /v1/agents/0900123 {"state":"logged_on"}`, dialler, "403"},
+			{`POST /v1/calls {"dn":"0900123","to":"1001"}`, dialler, "403"},
 			{"GET /v1/calls", "Authorization: Bearer wrong", "401"},
 			{"GET /v1/calls", elsewhere, "403"},
 			{"POST /v1/calls/1/answer", "", "401"},

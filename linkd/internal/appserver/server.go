@@ -62,7 +62,7 @@ type Deps struct {
 	Log     proposer.Log
 	Live    func() bool // the node's state is current
 	// Hold has an unprovisioned device monitored: see subscriber.Subscriber.Hold.
-	Hold    func(sw, device string) (release func(), ok bool)
+	Hold    func(client, sw, device string) (release func(), ok bool)
 	Known   []clients.Known // the clients of this node's file
 	Secrets access.Secrets
 	Notices *crowd.Notices
@@ -78,7 +78,7 @@ type Server struct {
 	known []*fsm.Client
 	tls   *tlsfiles.Latest[*tls.Config] // nil: plain HTTP
 	hub   *hub
-	rates *lru.Cache // client → *rate.Limiter
+	rates *lru.Cache // rated → *rate.Limiter
 
 	mu      sync.Mutex
 	streams map[string]int // open ones, by client
@@ -223,7 +223,7 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		q, p := s.admit(w, r)
 		if p == nil {
-			p = s.limitRate(q)
+			p = s.limitRate(q, false)
 		}
 		var body any
 		if p == nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,9 @@ type stream struct {
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, p := s.admit(w, r)
 	t := &stream{s: s, q: q, w: w}
+	if p == nil {
+		p = s.limitRate(q, true)
+	}
 	var reset string
 	if p == nil {
 		reset, p = t.prepare()
@@ -80,12 +84,15 @@ func (t *stream) prepare() (reset string, p *problem) {
 		return "", p
 	}
 	devices := t.viewer.Devices
-	if len(devices)+len(t.viewer.Agents) == 0 && len(t.viewer.Rights) <= maxFilters && !slices.ContainsFunc(t.viewer.Rights, isPattern) {
+	if len(devices)+len(t.viewer.Agents) == 0 && len(t.viewer.Rights) <= maxFilters && !slices.ContainsFunc(t.viewer.Rights, clients.IsPattern) {
 		for _, dn := range t.viewer.Rights {
 			devices = append(devices, t.q.v.DeviceID(t.q.sw, dn))
 		}
 	}
 	for _, device := range devices {
+		if !t.mayBeDN(device) {
+			return "", invalid("dn %q is unknown, and may be an external number: if it is a DN, provision it or list it in the client's dns", device)
+		}
 		t.topics = append(t.topics, topic{device: device})
 	}
 	for _, agent := range t.viewer.Agents {
@@ -109,7 +116,14 @@ func (t *stream) prepare() (reset string, p *problem) {
 	return appevent.ReasonStart, nil
 }
 
-func isPattern(dns string) bool { return strings.ContainsAny(dns, "*-") }
+var isExtension = regexp.MustCompile(`^[0-9]{1,6}$`).MatchString
+
+// mayBeDN reports whether the stream may have a device monitored. That makes it a DN in everybody's
+// records, and Asterisk accepts a monitor on any number.
+func (t *stream) mayBeDN(device string) bool {
+	_, known := t.q.v.Device(t.q.sw, device)
+	return known || isExtension(device) || len(t.viewer.Rights) > 0 // the filter is within them
+}
 
 // reserve counts a stream against the limits, and holds monitors on its unprovisioned DNs.
 func (s *Server) reserve(t *stream) (release func(), p *problem) {
@@ -127,10 +141,10 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 	}
 	for _, topic := range t.topics {
 		if d, _ := t.q.v.Device(t.q.sw, topic.device); topic.device != "" && !d.GetProvisioned() {
-			f, ok := s.d.Hold(t.q.sw, topic.device)
+			f, ok := s.d.Hold(share, t.q.sw, topic.device)
 			if !ok {
 				letGo()
-				return nil, fail(http.StatusTooManyRequests, "too_many_streams", "this node monitors too many unprovisioned DNs: provision them")
+				return nil, fail(http.StatusTooManyRequests, "too_many_streams", "this node monitors too many unprovisioned DNs, in all or for this client: provision them")
 			}
 			holds = append(holds, f)
 		}
@@ -177,7 +191,7 @@ func (t *stream) awaitCursor(ctx context.Context) {
 	})
 }
 
-var errStale = errors.New("the node no longer serves, or the client's rights have changed")
+var errStale = errors.New("the node is behind or no longer serves, or the client's rights have changed")
 
 // check reports whether the stream may go on. If not, its reader reconnects and is admitted again.
 func (t *stream) check(v *fsm.State) bool {
@@ -202,8 +216,12 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 	end := t.q.cursor(t.q.journal.Events.Last)
 	switch {
 	case reset != "":
-	case t.at.Origin != end.Origin || t.at.Number > end.Number:
+	case t.at.Origin != end.Origin:
 		reset = appevent.ReasonUnknown
+	case t.at.Number > end.Number: // a reset would take the reader back
+		t.write([]byte(": this node is behind the cursor: try another node\n\n"))
+		t.err = cmp.Or(t.err, errStale)
+		return false
 	case t.at.Number < t.q.journal.Events.Floor:
 		reset = appevent.ReasonTooOld
 	}

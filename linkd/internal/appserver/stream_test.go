@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/appevent"
 )
 
 func TestStreamResumesAfterEveryEvent(t *testing.T) {
@@ -137,6 +138,33 @@ func TestStreamHoldsAMonitorOnAnUnprovisionedDN(t *testing.T) {
 		if d, _ := r.View().Device("pbx", "2000"); d.GetMonitors() != 0 {
 			t.Errorf("after it: %v", d)
 		}
+	})
+}
+
+func TestNodeBehindTheCursorClosesTheStream(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		at, _ := appevent.ParseCursor(r.stream("").events[0].ID)
+		at.Number++
+		ahead := r.stream("?after=" + at.String())
+		pass(cursorWait)
+		if r.wantEvents(ahead, ""); !ahead.closed {
+			t.Error("the stream is open")
+		}
+	})
+}
+
+func TestOpeningsOfStreamsAreLimited(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.s.o.RequestsPerSecond, r.s.o.MaxStreamsPerClient = 1, 3
+		var got []int
+		for range 6 {
+			res := r.send("GET /v1/events")
+			got = append(got, res.StatusCode)
+			res.Body.Close()
+			pass(0)
+		}
+		r.want(fmt.Sprint(got), "[200 200 200 200 200 429]")
+		r.want(r.do("GET /v1/calls"), "200")
 	})
 }
 

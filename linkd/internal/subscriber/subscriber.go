@@ -17,10 +17,11 @@ import (
 )
 
 const (
-	maxDevices = fsm.MaxSubscriptions / 2 // that a node's streams hold
-	deviceLife = 5 * time.Minute          // a device stays monitored after its last stream, which may return
-	checkEvery = time.Second
-	proposeFor = 10 * time.Second
+	maxDevices  = fsm.MaxSubscriptions / 2 // that a node's streams and webhooks hold
+	maxOfClient = maxDevices / 2
+	deviceLife  = 5 * time.Minute // a device stays monitored after its last stream, which may return
+	checkEvery  = time.Second
+	proposeFor  = 10 * time.Second
 )
 
 // Subscriber proposes a node's subscriptions whenever the state has others.
@@ -34,31 +35,34 @@ type Subscriber struct {
 
 	mu      sync.Mutex
 	devices map[device]*hold
+	held    map[string]int // devices, by their client
 }
 
 type device struct{ sw, id string }
 
 type hold struct {
+	client   string // that held it first
 	streams  int
 	released time.Time
 }
 
 // New returns the Subscriber of a node whose file asks for fixed.
 func New(node string, fixed []*fsmpb.Subscription, log proposer.Log, state replica.Changing, logger hclog.Logger) *Subscriber {
-	return &Subscriber{node: node, fixed: fixed, log: log, state: state, logger: logger, changed: make(chan struct{}, 1), devices: make(map[device]*hold)}
+	return &Subscriber{node: node, fixed: fixed, log: log, state: state, logger: logger, changed: make(chan struct{}, 1), devices: make(map[device]*hold), held: make(map[string]int)}
 }
 
 // Hold has a device monitored until some time after release is called. ok is false if the node
-// holds too many.
-func (s *Subscriber) Hold(sw, id string) (release func(), ok bool) {
+// holds too many, in all or for the client.
+func (s *Subscriber) Hold(client, sw, id string) (release func(), ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h := s.devices[device{sw, id}]
 	if h == nil {
-		if len(s.devices) >= maxDevices {
+		if len(s.devices) >= maxDevices || s.held[client] >= maxOfClient {
 			return nil, false
 		}
-		h = new(hold)
+		h = &hold{client: client}
+		s.held[client]++
 		s.devices[device{sw, id}] = h
 		select {
 		case s.changed <- struct{}{}:
@@ -111,10 +115,17 @@ func (s *Subscriber) propose(ctx context.Context) bool {
 func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.devices, func(_ device, h *hold) bool { return h.streams == 0 && time.Since(h.released) > deviceLife })
+	for d, h := range s.devices {
+		if h.streams == 0 && time.Since(h.released) > deviceLife {
+			delete(s.devices, d)
+			if s.held[h.client]--; s.held[h.client] == 0 {
+				delete(s.held, h.client)
+			}
+		}
+	}
 	all := slices.Clone(s.fixed)
 	for _, d := range slices.SortedFunc(maps.Keys(s.devices), func(a, b device) int { return cmp.Or(cmp.Compare(a.sw, b.sw), cmp.Compare(a.id, b.id)) }) {
-		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: d.id})
+		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: v.DeviceID(d.sw, d.id)})
 	}
 	return slices.DeleteFunc(all, func(x *fsmpb.Subscription) bool {
 		_, ok := v.Switch(x.Switch)

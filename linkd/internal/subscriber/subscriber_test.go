@@ -1,6 +1,7 @@
 package subscriber
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,5 +40,28 @@ func TestNodeWithoutListenersDropsItsOldSubscriptions(t *testing.T) {
 	p.Wait("no journal", func(v *fsm.State) bool {
 		_, ok := v.Journal(instant.Switch)
 		return !ok
+	})
+}
+
+func TestHoldsAreLimitedPerClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New("n1", nil, nil, nil, hclog.NewNullLogger())
+		holds := func(client, id string) bool {
+			release, ok := s.Hold(client, "pbx", id)
+			if ok {
+				release()
+			}
+			return ok
+		}
+		for i := range maxOfClient {
+			holds("greedy", strconv.Itoa(i))
+		}
+		if holds("greedy", "x") || !holds("greedy", "0") || !holds("other", "y") {
+			t.Error("the limit does not apply to the greedy client's new devices alone")
+		}
+		time.Sleep(2 * deviceLife)
+		if s.wanted(fsm.New().View()); !holds("greedy", "x") {
+			t.Error("expired holds still count")
+		}
 	})
 }

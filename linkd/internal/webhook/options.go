@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/appevent"
 	"github.com/holdline/holdline/transport/textfile"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -25,7 +26,7 @@ type Options struct {
 	CA          string        `hcl:"tls_ca" form:"text"`
 	DNs         []string      `hcl:"dns" form:"numbers"`
 	Events      []string      `hcl:"events" form:"text"`
-	Backlog     int           `hcl:"backlog" range:"50000..4000000" default:"500000"` // events
+	Backlog     int           `hcl:"backlog" range:"50000..4000000" default:"1000000"` // events
 	Concurrency int           `hcl:"concurrency" range:"1..256" default:"8"`
 	Timeout     time.Duration `hcl:"timeout" range:"1s..1m" default:"15s"`
 }
@@ -33,6 +34,16 @@ type Options struct {
 // Subscription is what the cluster stores of the webhook.
 func (o *Options) Subscription() *fsmpb.Subscription {
 	return &fsmpb.Subscription{Switch: o.Switch, Webhook: o.Name, Backlog: uint32(o.Backlog)}
+}
+
+// Hold has the single DNs of dns monitored for good, provisioned or not: see subscriber.Subscriber.Hold.
+func (o *Options) Hold(hold func(client, sw, device string) (release func(), ok bool)) error {
+	for _, dn := range slices.DeleteFunc(slices.Clone(o.DNs), clients.IsPattern) {
+		if _, ok := hold("webhook "+o.Name, o.Switch, dn); !ok {
+			return fmt.Errorf("webhook %q lists too many DNs: provision those from %s on", o.Name, dn)
+		}
+	}
+	return nil
 }
 
 // Check returns the first invalid setting, and why it is.

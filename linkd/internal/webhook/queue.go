@@ -27,8 +27,8 @@ type lane struct {
 	failures int
 	due      time.Time // lanes take turns in this order, so new events do not starve a retry
 	since    time.Time // the first failure
-	accepted uint64    // what the receiver had accepted by then
-	rejected bool      // its last attempt failed although the receiver had accepted others since
+	accepted uint64    // what the receiver had accepted at the last failure
+	strikes  int       // rejections although the receiver had accepted another message since the failure before
 }
 
 // laneKey is a call, an agent's DN, or as the zero value the switch.

@@ -18,7 +18,7 @@ const (
 	firstPause, longestPause = 500 * time.Millisecond, 30 * time.Second
 	longestRetryAfter        = 5 * time.Minute
 	commitEvery              = 100 * time.Millisecond // bounds the duplicates after a failover
-	zammadTries              = 3
+	zammadStrikes            = 2
 )
 
 // sender delivers one webhook's queue during one term.
@@ -179,11 +179,12 @@ func (s *sender) settle(a attempt) bool {
 	}
 	s.deliveries.WithLabelValues("failed").Inc()
 	if l.failures++; l.failures == 1 {
-		l.since, l.accepted = now, s.accepted
+		l.since = now
 	}
-	l.due, s.lastErr = now.Add(pause(l.failures)), a.err
-	// A receiver that responds, and fails the same message again, may well take others.
-	if (l.failures == 1 || a.unavailable()) && !now.Before(s.resume) {
+	l.due, l.accepted, s.lastErr = now.Add(pause(l.failures)), s.accepted, a.err
+	// A receiver may well take other messages if it has failed only one, or responds and fails the same again.
+	othersFail := slices.ContainsFunc(s.queue.lanes, func(o *lane) bool { return o != l && o.failures > 0 })
+	if othersFail && (l.failures == 1 || a.unavailable()) && !now.Before(s.resume) {
 		s.failures++
 		s.resume = now.Add(pause(s.failures))
 	}
@@ -196,9 +197,13 @@ func (s *sender) settle(a attempt) bool {
 // hopeless reports whether Zammad will never accept a message: it says so, or it keeps rejecting
 // that one while it accepts others.
 func (s *sender) hopeless(a attempt) bool {
-	singled := a.lane.failures+1 >= zammadTries && s.accepted > a.lane.accepted && a.lane.rejected
-	a.lane.rejected = zammadRejects(a.response) && s.accepted > a.lane.accepted
-	return s.o.Format == zammad && zammadRejects(a.response) && (zammadExplains(a.response) || singled)
+	if s.o.Format != zammad || !zammadRejects(a.response) {
+		return false
+	}
+	if a.lane.failures > 0 && s.accepted > a.lane.accepted {
+		a.lane.strikes++
+	}
+	return zammadExplains(a.response) || a.lane.strikes >= zammadStrikes
 }
 
 // report publishes the oldest failure, and logs when delivery starts or stops failing.

@@ -181,6 +181,46 @@ func TestRejectedEventHoldsUpOnlyItsCall(t *testing.T) {
 	})
 }
 
+func TestGatewayErrorOfOneCallDelaysNoOther(t *testing.T) {
+	inBubble(t, defaults, func(r *rig) {
+		r.fail(http.StatusBadGateway, `"call":{"id":"1"`)
+		r.call("x")
+		r.after(time.Hour)
+		r.call("y")
+		if got := r.after(time.Millisecond); got["2"] != "1234" {
+			t.Errorf("got %v", got)
+		}
+	})
+}
+
+func TestLateDeliveryIsATrouble(t *testing.T) {
+	inBubble(t, func(o *Options) { o.Backlog = 50_000 }, func(r *rig) {
+		r.stop() // no message fails
+		want := func(condition string) {
+			if got := r.hooks.Troubles(true); len(got) != 1 || !strings.Contains(got[0].Condition, condition) || r.hooks.Troubles(false) != nil {
+				t.Errorf("got %v, want %s", got, condition)
+			}
+		}
+		r.call("x")
+		r.after(maxDelay + time.Second)
+		r.call("y")
+		want("5 minutes late")
+		for i := range 420 {
+			r.call(fmt.Sprint(i), make([]byte, 16_000)...)
+		}
+		want("dropped events")
+	})
+}
+
+func TestSingleDNsAreHeld(t *testing.T) {
+	var held []string
+	o := Options{DNs: []string{"1001", "2000-2999", "70*", "front-desk"}}
+	err := o.Hold(func(_, _, dn string) (func(), bool) { held = append(held, dn); return nil, true })
+	if got := strings.Join(held, " "); err != nil || got != "1001 front-desk" {
+		t.Errorf("held %s: %v", got, err)
+	}
+}
+
 func TestRetryIsNotStarvedByNewEvents(t *testing.T) {
 	now := time.Now()
 	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{failures: 1, due: now.Add(-time.Second)}}}}
@@ -221,8 +261,12 @@ func TestZammadGetsItsEventsDespiteADuplicate(t *testing.T) {
 			t.Errorf("an event was skipped although Zammad may be down: %q", r.bodies)
 		}
 		r.call("z")
+		if r.after(time.Hour); len(r.bodies) != 6 {
+			t.Errorf("an event was skipped although Zammad may have been up only briefly: %q", r.bodies)
+		}
+		r.call("last")
 		r.after(2 * time.Minute)
-		if last := r.bodies[len(r.bodies)-1]; len(r.bodies) != 8 || !strings.Contains(last, `"hangup","callId":"2@`) {
+		if last := r.bodies[len(r.bodies)-1]; len(r.bodies) != 11 || !strings.Contains(last, `"hangup","callId":"2@`) {
 			t.Errorf("got %q", r.bodies)
 		}
 	})

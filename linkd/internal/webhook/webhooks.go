@@ -18,8 +18,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// alarmAfter is how long a message may fail before that needs a person.
-const alarmAfter = 10 * time.Second
+// A message needs a person once it has failed for alarmAfter, or has waited for maxDelay.
+const (
+	alarmAfter = 10 * time.Second
+	maxDelay   = 5 * time.Minute
+)
 
 // Deps is what Webhooks needs of its node.
 type Deps struct {
@@ -91,6 +94,7 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 	for i, o := range w.all {
 		_, err := o.CheckFiles()
 		_, hasSwitch := v.Switch(o.Switch)
+		q, _ := v.Webhook(o.Name)
 		switch f := w.failures[i].Load(); {
 		case err != nil:
 			all = append(all, Trouble{o.Name, "cannot use " + err.Error(), "correct the file; it is read again without a restart"})
@@ -98,10 +102,16 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 			all = append(all, Trouble{o.Name, fmt.Sprintf("has webhook %s for switch %s, which the cluster lacks", o.Name, o.Switch), "add the switch with linkctl apply, or correct the webhook block"})
 		case f != nil && time.Since(f.since) >= alarmAfter:
 			condition := fmt.Sprintf("cannot deliver webhook %s (%v)", o.Name, f.err)
-			if q, ok := v.Webhook(o.Name); ok && overflowed(v, q) {
+			if q != nil && overflowed(v, q) {
 				condition += ", and its backlog has dropped events"
 			}
 			all = append(all, Trouble{o.Name, condition, "check the receiver; events wait in the backlog meanwhile"})
+		case leading && q != nil && v.Island() == nil && (overflowed(v, q) || delayed(v, q)):
+			condition := fmt.Sprintf("delivers webhook %s more than %.0f minutes late", o.Name, maxDelay.Minutes())
+			if overflowed(v, q) {
+				condition = fmt.Sprintf("delivers webhook %s so late that its backlog has dropped events", o.Name)
+			}
+			all = append(all, Trouble{o.Name, condition, "make the receiver faster, raise concurrency, or narrow events and dns"})
 		}
 	}
 	for q := range v.Webhooks() {
@@ -116,4 +126,12 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
 	j, _ := v.Journal(w.Switch)
 	return w.Position < j.Events.Floor
+}
+
+// delayed reports whether the first event that a webhook has not taken up has waited for maxDelay.
+func delayed(v *fsm.State, w *fsmpb.Webhook) bool {
+	for x := range v.JournalAfter(w.Switch, w.Position) {
+		return v.TimeMS()-fsm.EventOf(x).TimeMs > maxDelay.Milliseconds()
+	}
+	return false
 }
