@@ -24,24 +24,25 @@ func TestHugePages(t *testing.T) {
 	if metrics.Read(goal); goal[0].Value.Uint64() > heapMost/4 {
 		t.Errorf("the next collection waits for a heap of %d octets", goal[0].Value.Uint64())
 	}
-	const used = 64 << 20
-	var heap [][]byte
-	for range used >> 10 {
-		heap = append(heap, make([]byte, 1<<10))
-	}
-	rollup, err := os.ReadFile("/proc/self/smaps_rollup")
+	// Whether the kernel has huge pages left varies, so the test looks for the advice.
+	maps, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, _ := bytes.Cut(rollup, []byte("AnonHugePages:"))
-	var huge int
-	if _, err := fmt.Sscan(string(rest), &huge); err != nil {
-		t.Fatal(err)
+	var size, advised int
+	for line := range bytes.Lines(maps) {
+		if rest, ok := bytes.CutPrefix(line, []byte("Size:")); ok {
+			if _, err := fmt.Sscan(string(rest), &size); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if bytes.HasPrefix(line, []byte("VmFlags:")) && bytes.Contains(line, []byte(" hg")) {
+			advised += size << 10
+		}
 	}
-	if huge == 0 { // how many there are is up to the kernel, which may have few left
-		t.Errorf("none of %d octets lies in huge pages", used)
+	if advised < heapMost {
+		t.Errorf("huge pages are requested for %d bytes, want %d", advised, heapMost)
 	}
-	runtime.KeepAlive(heap)
 }
 
 // The runtime zeroes a large allocation that begins on pages which were used before.
