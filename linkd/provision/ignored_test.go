@@ -54,6 +54,8 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"session": {`"9s"` + explicit, "csta"}, "keepalive": {`"1s"`, "csta"}, "keepalive_misses": {"5", "csta"}, "encoding": {`"ber"`, "csta"},
 		"framing": {`"hipath"` + ber, "csta"}, "device_ids": {`"number"` + ber, "csta"}, "relay": {"true", "csta"}, "protocol_version": {`"x"` + explicit, "csta"},
 		"monitor_private_data": {`"<x/>"`, "csta"}, "login_file": {`"x"` + explicit, "csta"},
+		"profile": {`"eltex-ecss"`, "csta"}, "call_ids": {`"decimal"`, "csta"}, "client_responses": {`"optional"`, "csta"},
+		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"},
 	}
 	sw := config.NewSwitch()
 	for _, f := range setting.Fields(reflect.ValueOf(&sw).Elem()) {
@@ -86,7 +88,7 @@ func checkNamed(t *testing.T, file, name string, want bool) {
 	const node = "node {\nid = \"n1\"\ndata_dir = \"/d\"\n}\ncluster {\npeer \"n1\" {\naddress = \"127.0.0.1:7400\"\n}\n}\n"
 	c, err := config.Parse("f", []byte(node+file))
 	if err != nil {
-		if !want || !strings.Contains(err.Error(), name+" is for") { // a refusal names it too
+		if text := err.Error(); !want || !strings.Contains(text, name+" is for") && !strings.Contains(text, "remove "+name) { // a refusal names it too
 			t.Errorf("%s: %v", file, err)
 		}
 		return
