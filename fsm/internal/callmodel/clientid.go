@@ -46,6 +46,7 @@ func (t *Calls) AssignClientID(sw string, call, same uint64, name string) {
 	switch holder := t.CallOfClient(sw, id); {
 	case holder == call && t.ClientCallIDs.At(call) != nil:
 		return
+	case t.ClientCallIDs.At(call) != nil && state.Ongoing(t.RelayedCalls.At(call)): // its clients would lose it
 	case !state.ValidName(id), holder != call && holder != same && t.inUse(sw, holder, name):
 		id = t.freeSubstitute(sw, call, substitute)
 	}

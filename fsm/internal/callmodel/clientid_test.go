@@ -117,3 +117,17 @@ func TestCallFromBeforeTheSettingKeepsItsClientIDInAFailover(t *testing.T) {
 		wantClientID(r, 1, "1")
 	})
 }
+
+// The model takes a returning call for a new one, and the relay does not.
+func TestRelayedCallKeepsItsClientIDWhenTheModelHasAnother(t *testing.T) {
+	r := fsmtest.NewRelayRig(t, "A", "B")
+	r.Raise(state.LevelClientCallIDs)
+	setCallIDs(r, "decimal")
+	ring(r, "A", "77")
+	hangUp(r, "A", "77")
+	r.Copies("B: Delivered 77/B calling=+A called=A local=alerting")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch, RelayedCalls: []*fsmpb.KnownCall{{Call: 1, Name: "77"}}}, nil)
+	if id := r.WantCalls("2 +A=connected B=alerting").M.View().ClientCallID(1); id != "77" {
+		t.Errorf("after the failover the call has the ID %s", id)
+	}
+}

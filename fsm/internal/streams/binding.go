@@ -248,7 +248,7 @@ func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.Rel
 	if o := t.byCallID(name); o != nil && o.Id != c.Id {
 		t.edit(o, func(o *fsmpb.RelayedCall) { o.Name = nil })
 	}
-	t.calls.AssignClientID(src.Switch, c.Id, model, name)
+	t.calls.AssignClientID(src.Switch, c.Id, cmp.Or(model, c.Model), name)
 	return t.edit(c, func(c *fsmpb.RelayedCall) {
 		if !named {
 			c.Name = &fsmpb.CallName{Link: src.Link.Name, Call: name, Epoch: src.NameEpoch()}
