@@ -84,7 +84,7 @@ func (m *machine) run(ctx context.Context, p *process) {
 	defer close(p.ended)
 	defer m.restoreImage(p)
 	defer p.kill()
-	log := logger{hclog.New(&hclog.LoggerOptions{Name: m.id, Level: m.w.o.LogLevel, Output: lines{m.w, p}, DisableTime: true}), m}
+	log := logger{hclog.New(&hclog.LoggerOptions{Name: m.id, Level: m.w.o.LogLevel, Output: lines{m.w, p}, DisableTime: true}), m, p}
 	err := linkd.RunOn(ctx, host.Host{Listen: p.stack.listen, Dial: p.stack.dial, Clock: m, Simulation: &host.Simulation{
 		Disk: func(o *store.Options) {
 			o.Disk, o.SegmentBytes = func(l raft.LogStore) raft.LogStore { return m.disk.mount(l, &p.off, func() { m.takeImage(p) }) }, segmentBytes
@@ -180,11 +180,12 @@ type pause struct {
 type logger struct {
 	hclog.Logger
 	m *machine
+	p *process
 }
 
-func (l logger) Named(name string) hclog.Logger { return logger{l.Logger.Named(name), l.m} }
+func (l logger) Named(name string) hclog.Logger { return logger{l.Logger.Named(name), l.m, l.p} }
 
-func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(args...), l.m} }
+func (l logger) With(args ...any) hclog.Logger { return logger{l.Logger.With(args...), l.m, l.p} }
 
 func (l logger) Info(text string, args ...any) {
 	l.Logger.Info(text, args...)
@@ -203,7 +204,7 @@ func (l logger) Info(text string, args ...any) {
 }
 
 func (l logger) Debug(text string, args ...any) {
-	if l.Logger.Debug(text, args...); text == "vote granted" && !strings.Contains(l.Name(), "island") {
+	if l.Logger.Debug(text, args...); text == "vote granted" && !l.p.dead.Load() && !strings.Contains(l.Name(), "island") {
 		go l.m.w.checkVote(string(args[1].(raft.ServerID)), args[3].(uint64))
 	}
 }
