@@ -4,17 +4,14 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net"
-	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/ami"
+	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/textfile"
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
@@ -58,10 +55,10 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return fmt.Errorf("read the lists of Asterisk at %s: %w", c.String("ami"), err)
 	}
-	if rows, err = ofTenant(rows, c.StringSlice("context")); err != nil {
-		return err
+	if rows, err = rows.OfTenant(c.StringSlice("context")); err != nil {
+		return usagef("%v", err)
 	}
-	table := discovered(c.String("switch"), rows)
+	table := deviceTable(c.String("switch"), rows.Devices())
 	write := func(w io.Writer) error { return csv.NewWriter(w).WriteAll(table) }
 	if file == "" || file == "-" {
 		return write(c.std.Out)
@@ -75,10 +72,9 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	})
 }
 
-// asteriskLists reads the rows of the lists of hints, devices and queues. An Asterisk may lack the
-// module for some of them.
-func (c *cmd) asteriskLists(ctx context.Context) (rows []*ami.Message, err error) {
-	o := ami.Options{User: c.String("user"), Classes: []string{"system", "dialplan"}}
+// asteriskLists connects to the Asterisk that the flags name, and reads its lists.
+func (c *cmd) asteriskLists(ctx context.Context) (rows inventory.Lists, err error) {
+	o := ami.Options{User: c.String("user")}
 	if o.Secret, err = textfile.ReadPassword(c.String("password-file")); err != nil {
 		return nil, err
 	}
@@ -95,78 +91,15 @@ func (c *cmd) asteriskLists(ctx context.Context) (rows []*ami.Message, err error
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
-	client, err := ami.Open(ctx, conn, o)
-	if err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, func() { _ = client.Close() })
-	go func() { _ = client.Run(func(*ami.Message) {}, func(error) {}) }() // it ends with the connection, and fails what is pending
-	for _, list := range []string{"ExtensionStateList", "DeviceStateList", "QueueStatus"} {
-		done := make(chan error, 1)
-		if err := client.Ask(ami.NewAction(list), func(a ami.Answer, err error) {
-			rows = append(rows, a.Rows...)
-			done <- err
-		}); err != nil {
-			return nil, err
-		}
-		if err := <-done; err != nil && (!errors.Is(err, ami.ErrRefused) || strings.Contains(err.Error(), "Permission denied")) {
-			return nil, fmt.Errorf("%s (the user needs write = reporting): %w", list, err)
-		}
-	}
-	return rows, nil
+	return inventory.Read(ctx, conn, o)
 }
 
-func isExtension(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
-
-// asteriskEndpoint returns the endpoint in a device name such as PJSIP/1001; empty if it has none.
-func asteriskEndpoint(device string) string {
-	if tech, name, _ := strings.Cut(strings.TrimSpace(device), "/"); slices.Contains([]string{"PJSIP", "SIP", "IAX2"}, strings.ToUpper(tech)) {
-		return name
-	}
-	return ""
-}
-
-// hintedEndpoints returns the endpoints of a row that is the hint of a numeric extension.
-func hintedEndpoints(m *ami.Message) []string {
-	if m.Event() != "ExtensionStatus" || !isExtension(m.Get("Exten")) {
-		return nil
-	}
-	devices, _, _ := strings.Cut(m.Get("Hint"), ",")
-	return slices.DeleteFunc(each(strings.Split(devices, "&"), asteriskEndpoint), func(name string) bool { return name == "" })
-}
-
-// discovered makes the CSV table of the rows, in which hints come first. An endpoint belongs to the
-// first DN that names it, and a hint for another DN's endpoint is only a lamp.
-func discovered(sw string, rows []*ami.Message) [][]string {
-	kinds, aliases, taken := map[string]string{}, map[string][]string{}, map[string]bool{}
-	for _, ownName := range []bool{true, false} {
-		for _, m := range rows {
-			dn, names := m.Get("Exten"), hintedEndpoints(m)
-			if slices.Contains(names, dn) != ownName {
-				continue
-			}
-			for _, name := range names {
-				if !taken[name] {
-					if kinds[dn], taken[name], taken[dn] = "station", true, true; name != dn {
-						aliases[dn] = append(aliases[dn], name)
-					}
-				}
-			}
-		}
-	}
-	for _, m := range rows {
-		switch name, queue := asteriskEndpoint(m.Get("Device")), m.Get("Queue"); {
-		case m.Event() == "DeviceStateChange" && isExtension(name) && !taken[name]:
-			kinds[name] = "station"
-		case m.Event() == "QueueParams" && kinds[queue] == "":
-			kinds[queue] = "acd"
-		}
-	}
+// deviceTable makes the CSV table of a switch's devices.
+func deviceTable(sw string, devices []inventory.Device) [][]string {
 	table := [][]string{columns[:4]}
-	for _, dn := range slices.Sorted(maps.Keys(kinds)) {
+	for _, d := range devices {
 		table = append(table, []string{
-			writeCell("switch", []string{sw}, false), writeCell("id", []string{dn}, false), kinds[dn], writeCell("aliases", aliases[dn], false),
+			writeCell("switch", []string{sw}, false), writeCell("id", []string{d.Number}, false), d.Kind, writeCell("aliases", d.Aliases, false),
 		})
 	}
 	return table

@@ -7,27 +7,14 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdline/holdline/transport/ami"
+	"github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-func TestDiscoveredDNs(t *testing.T) {
-	var rows []*ami.Message
-	add := func(event string, headers ...string) {
-		rows = append(rows, &ami.Message{Headers: append([]ami.Header{{Key: "Event", Value: event}}, ami.NewAction("", headers...).Headers...)})
-	}
-	add("ExtensionStatus", "Exten", "600", "Hint", "PJSIP/1001") // a lamp for another DN
-	add("ExtensionStatus", "Exten", "1001", "Hint", "PJSIP/1001&PJSIP/991001&Custom:DND1001,CustomPresence:1001")
-	add("ExtensionStatus", "Exten", "1002", "Hint", "SIP/alice")
-	add("ExtensionStatus", "Exten", "701", "Hint", "park:701@parkedcalls")
-	add("ExtensionStatus", "Exten", "*761001", "Hint", "PJSIP/1003")
-	for _, device := range []string{"PJSIP/991001", "PJSIP/1003", "PJSIP/trunk", "Local/1004@queue", "Queue:sales"} {
-		add("DeviceStateChange", "Device", device)
-	}
-	add("QueueParams", "Queue", "=sales")
-	add("QueueMember", "Queue", "other")
-	const want = "[[switch id kind aliases] [pbx 1001 station 991001] [pbx 1002 station alice] [pbx 1003 station ] [pbx '=sales acd ]]"
-	if got := fmt.Sprint(discovered("pbx", rows)); got != want {
+func TestDeviceTableEscapesFormulas(t *testing.T) {
+	devices := []inventory.Device{{Number: "1001", Kind: "station", Aliases: []string{"991001"}}, {Number: "=sales", Kind: "acd"}}
+	const want = "[[switch id kind aliases] [pbx 1001 station 991001] [pbx '=sales acd ]]"
+	if got := fmt.Sprint(deviceTable("pbx", devices)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

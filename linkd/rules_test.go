@@ -28,11 +28,11 @@ var mayImport = map[string][]string{
 	"fsm/fsmpb":     {},
 	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
-	"ctl":           {"transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami", "transport/tlsfiles"},
+	"ctl":           {"transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/tlsfiles"},
 	"docs/example":  {},
 	"cmd/linkd":     {"linkd", "linkd/config", "linkd/demo", "linkd/drill"},
 	"cmd/linkctl":   {"ctl"},
-	"cmd/switchsim": {"transport/switchsim/...", "transport/csta/cstaber"},
+	"cmd/switchsim": {"transport/switchsim/...", "transport/csta/cstaber", "transport/api/release"},
 }
 
 // topLevel is what the repository's root holds, beside dot files.

@@ -1,4 +1,4 @@
-package ctl
+package inventory
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestDiscoverKeepsTenantsApart(t *testing.T) {
-	var rows []*ami.Message
+	var rows Lists
 	add := func(event string, headers ...string) {
 		rows = append(rows, &ami.Message{Headers: append([]ami.Header{{Key: "Event", Value: event}}, ami.NewAction("", headers...).Headers...)})
 	}
@@ -26,14 +26,14 @@ func TestDiscoverKeepsTenantsApart(t *testing.T) {
 		"":                "extension 100 is acme-100 in context acme and beta-100 in context beta",
 		"acme beta":       "select one tenant with --context",
 		"acne":            "context acne has no hints for phones; these have: acme, acme-lamps, beta",
-		"acme":            "[[pbx 100 station acme-100] [pbx acme-sales acd ] [pbx empty acd ]]",
+		"acme":            "[{100 station [acme-100] acme} {acme-sales acd [] } {empty acd [] }]",
 		"acme acme-lamps": "acme-app",
-		"beta":            "[[pbx 100 station beta-100] [pbx 101 station 2101] [pbx beta-help acd ] [pbx beta-sales acd ] [pbx empty acd ]]",
+		"beta":            "[{100 station [beta-100] beta} {101 station [2101] beta} {beta-help acd [] } {beta-sales acd [] } {empty acd [] }]",
 	} {
-		selected, err := ofTenant(rows, strings.Fields(contexts))
+		selected, err := rows.OfTenant(strings.Fields(contexts))
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprint(discovered("pbx", selected)[1:])
+			got = fmt.Sprint(selected.Devices())
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("contexts %q: %s, want %s", contexts, got, want)
