@@ -5,7 +5,9 @@ STATICCHECK := go run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 APIDIFF     := go run golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 NFPM        := go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.46.0
 
-# The commit is in the programs, whatever GOFLAGS says: packages have their version from it.
+VERSION := $(shell sed -n 's/^const Version = "\(.*\)"/\1/p' transport/api/release/release.go)
+
+# The programs record their commit, whatever GOFLAGS says.
 BUILD := CGO_ENABLED=0 go build -trimpath -buildvcs=auto
 
 MODULE := github.com/holdline/holdline
@@ -36,7 +38,7 @@ RACE_FLAGS := -race -cpu 1
 # costs a minute at the first build, which go run and the tests do without.
 PGO := cmd/linkd/linkd.pgo
 
-# The last release: nodes of it must work together with today's.
+# The commit of the last release, 0.11, whose nodes must work together with this tree's.
 RELEASE := b0c1f72
 
 # How long each fuzz test runs, and how often the soak repeats its tests.
@@ -67,9 +69,9 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	for shell in bash zsh fish; do CGO_ENABLED=0 go run -trimpath ./cmd/linkctl completion $$shell > dist/completion/$$shell || exit 1; done
 	set -e; for arch in $(ARCHS); do \
 	  GOOS=linux GOARCH=$$arch $(MAKE) build BIN=dist/$$arch; \
-	  export ARCH=$$arch VERSION=$${VERSION:-$$(go version -m dist/$$arch/linkd | awk '$$1 == "mod" { sub(/[(]devel[)]/, "v0.0.0"); print $$3 }')}; \
+	  export ARCH=$$arch VERSION=$(VERSION); \
 	  for format in deb rpm; do $(NFPM) package --config docs/deploy/package/nfpm.yaml --packager $$format --target dist/; done; \
-	  tar -C dist/$$arch -czf dist/holdline_$${VERSION}_linux_$$arch.tar.gz linkd linkctl switchsim; \
+	  tar -czf dist/holdline_$(VERSION)_linux_$$arch.tar.gz README.md CHANGELOG.md CONTRIBUTING.md LICENSE docs -C dist/$$arch linkd linkctl switchsim; \
 	done
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 

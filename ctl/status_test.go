@@ -104,7 +104,7 @@ func TestStatusIsWatchedThroughFailures(t *testing.T) {
 	}
 }
 
-// A node of release 74f3047 sends no health.
+// A node of version 0.3 sends no health.
 func TestStatusOfAnOldNode(t *testing.T) {
 	for want, change := range map[string]func(*fake){
 		"ok  ":        func(*fake) {},

@@ -8,7 +8,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// judgeOld fills in the health, findings and links of a status from a node of release 74f3047,
+// judgeOld fills in the health, findings and links of a status from a node of version 0.3,
 // which leaves them to linkctl. Such nodes still respond during a rolling upgrade.
 func (c *cmd) judgeOld(ctx context.Context, r *apipb.StatusResponse) {
 	r.Health = "ok"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/holdline/holdline/transport/api/release"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -28,6 +29,7 @@ func app() *cli.App {
 	return &cli.App{
 		Name:            "switchsim",
 		Usage:           "simulate a telephony switch: CSTA (XML or BER) or AMI over TCP, or Xsi over HTTP",
+		Version:         release.Version,
 		Description:     description,
 		HideHelpCommand: true,
 		Flags:           flags(&opt),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/transport/api/release"
 )
 
 // Nodes compare their states beside the log: what a leader with a wrong state wrote
@@ -31,6 +32,7 @@ const (
 type hashed struct {
 	Hash    uint64
 	Version string // states are compared within one release: encodings may differ where states don't
+	Commit  string // and within one commit, since builds from the repository share a version
 	Doubted bool   // something speaks against it
 }
 
@@ -43,7 +45,7 @@ func (n *Node) answerHash(_ context.Context, _ string, index []byte) ([]byte, er
 	if !ok {
 		return nil, fmt.Errorf("no hash was taken here after entry %d, or long ago", i)
 	}
-	return json.Marshal(hashed{Hash: hash, Version: n.o.Self.GetVersion(), Doubted: n.Replica().Doubt() != nil})
+	return json.Marshal(hashed{Hash: hash, Version: n.o.Self.GetVersion(), Commit: release.Commit(), Doubted: n.Replica().Doubt() != nil})
 }
 
 // What the others' hashes can say against a node's state, and what to do about it.
@@ -136,7 +138,7 @@ func (n *Node) hashes(ctx context.Context, index uint64) (others map[string]hash
 		asked.Go(func() {
 			var h hashed
 			answer, err := n.port.Call(ctx, string(s.Address), methodHash, strconv.AppendUint(nil, index, 10))
-			if err != nil || json.Unmarshal(answer, &h) != nil || h.Version != n.o.Self.GetVersion() {
+			if err != nil || json.Unmarshal(answer, &h) != nil || h.Version != n.o.Self.GetVersion() || h.Commit != release.Commit() {
 				return // it is behind, away, or of another release: next time
 			}
 			mu.Lock()

@@ -4,15 +4,12 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+
+	"github.com/holdline/holdline/transport/api/release"
 )
 
-// Version is the release that this program was built from, or its commit.
-func Version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-		return info.Main.Version
-	}
-	return "(devel)"
-}
+// Version is the program's version, such as 0.12.0.
+func Version() string { return release.Version }
 
 // Build says what this program was built from, and with what: its commit, the day of that,
 // and Go's release.

@@ -9,8 +9,8 @@ chgrp holdline /etc/holdline
 
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
-	# Three hosts may be upgraded at once, and a cluster bears the restart of one.
+	# All hosts may be upgraded at once, but only one node may restart at a time.
 	if systemctl is-active --quiet holdline; then
-		echo "The node goes on with the release that it was started with. When linkctl status says ok: systemctl restart holdline; then the next host."
+		echo "The node still runs the previous version. Run systemctl restart holdline on one host at a time, when linkctl status prints ok."
 	fi
 fi

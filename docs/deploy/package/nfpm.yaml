@@ -4,12 +4,13 @@ arch: ${ARCH}
 version: ${VERSION}
 section: net
 maintainer: The Holdline Authors
-homepage: https://github.com/holdline/holdline
 license: Apache-2.0
 description: |
-  CTI links, calls and clients that outlive a node
-  Three nodes stand between a telephony switch and its T-Servers, so that
-  nothing is lost, doubled or stuck when a node, a link or a host dies.
+  High availability for CTI links
+  A Raft cluster between a telephony switch (CSTA, Asterisk or BroadWorks) and
+  its CTI clients. It replicates calls, agents and monitors, so that clients keep
+  their call IDs when a node or link fails. Events can still be duplicated or
+  lost: see /usr/share/doc/holdline/docs/reference/guarantees.md.
 
 contents:
   - src: dist/${ARCH}/linkd
@@ -30,6 +31,13 @@ contents:
     type: dir
   - dst: /usr/share/doc/holdline/monitoring
     type: dir
+  - src: docs # messages cite its pages as docs/...
+    dst: /usr/share/doc/holdline/docs
+    type: tree
+  - src: "*.md"
+    dst: /usr/share/doc/holdline/
+  - src: LICENSE
+    dst: /usr/share/doc/holdline/LICENSE
   - src: docs/example/
     dst: /usr/share/doc/holdline/examples
   - src: docs/deploy/asterisk/holdline.conf

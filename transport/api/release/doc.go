@@ -1,0 +1,2 @@
+// Package release identifies the build that the programs come from. It never reads the repository at run time.
+package release
