@@ -16,6 +16,20 @@ func (s *State) Node(id string) (*Node, bool) { return s.data().Nodes.Get(id) }
 // Nodes yields the nodes by ID.
 func (s *State) Nodes() iter.Seq[*Node] { return s.data().Nodes.Values() }
 
+// IsEdge reports whether a node is an edge.
+func (s *State) IsEdge(id string) bool { return s.data().Nodes.At(id).GetEdge() }
+
+// CoreNodes yields the voters and spares by ID: the nodes that can hold links.
+func (s *State) CoreNodes() iter.Seq[*Node] {
+	return func(yield func(*Node) bool) {
+		for n := range s.Nodes() {
+			if !n.Edge && !yield(n) {
+				return
+			}
+		}
+	}
+}
+
 // Client finds a configured client.
 func (s *State) Client(name string) (*Client, bool) { return s.data().Clients.Get(name) }
 
@@ -46,6 +60,17 @@ func SetupOf(d *Device) *fsmpb.DeviceSetup { return admin.SetupOf(d) }
 
 // DefaultSettings returns the settings of a new cluster.
 func DefaultSettings() *fsmpb.Settings { return state.DefaultSettings() }
+
+// SizedLimit is a limit that grows with the provisioned DNs, unless the operator has set it.
+type SizedLimit = state.SizedLimit
+
+// SizedLimits returns the rules for feed_records, feed_bytes and monitors_per_session.
+func SizedLimits() (feedRecords, feedBytes, monitors SizedLimit) {
+	return state.FeedRecordsLimit(), state.FeedBytesLimit(), state.MonitorsLimit()
+}
+
+// MaxMonitors is the number of monitors that one session may have.
+func (s *State) MaxMonitors() uint32 { return s.data().MaxMonitors() }
 
 // CheckSettings names a setting that is out of range, with its range. Zero selects the default.
 func CheckSettings(s *fsmpb.Settings) error {

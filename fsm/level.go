@@ -27,6 +27,8 @@ const (
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
+	LevelEdges             = state.LevelEdges             // a node can be an edge
+	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -57,6 +59,8 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelNotes
 	case f.GetCall().GetVoicemail():
 		return state.LevelVoicemail
+	case c.GetPutNode().GetNode().GetEdge():
+		return state.LevelEdges
 	case c.GetPutToken().GetToken().GetApplication():
 		return state.LevelApplicationRights
 	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:

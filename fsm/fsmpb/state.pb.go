@@ -626,10 +626,11 @@ type Settings struct {
 	SnapshotTries      uint32                 `protobuf:"varint,13,opt,name=snapshot_tries,json=snapshotTries,proto3" json:"snapshot_tries,omitempty"`
 	// The stuck-call watch asks about a connection that has been in a state for so
 	// long without an event of its call.
-	StuckAlertingMs  int64 `protobuf:"varint,14,opt,name=stuck_alerting_ms,json=stuckAlertingMs,proto3" json:"stuck_alerting_ms,omitempty"` // initiated and failed ones too
-	StuckQueuedMs    int64 `protobuf:"varint,15,opt,name=stuck_queued_ms,json=stuckQueuedMs,proto3" json:"stuck_queued_ms,omitempty"`
-	StuckHeldMs      int64 `protobuf:"varint,16,opt,name=stuck_held_ms,json=stuckHeldMs,proto3" json:"stuck_held_ms,omitempty"`
-	StuckConnectedMs int64 `protobuf:"varint,17,opt,name=stuck_connected_ms,json=stuckConnectedMs,proto3" json:"stuck_connected_ms,omitempty"`
+	StuckAlertingMs  int64    `protobuf:"varint,14,opt,name=stuck_alerting_ms,json=stuckAlertingMs,proto3" json:"stuck_alerting_ms,omitempty"` // initiated and failed ones too
+	StuckQueuedMs    int64    `protobuf:"varint,15,opt,name=stuck_queued_ms,json=stuckQueuedMs,proto3" json:"stuck_queued_ms,omitempty"`
+	StuckHeldMs      int64    `protobuf:"varint,16,opt,name=stuck_held_ms,json=stuckHeldMs,proto3" json:"stuck_held_ms,omitempty"`
+	StuckConnectedMs int64    `protobuf:"varint,17,opt,name=stuck_connected_ms,json=stuckConnectedMs,proto3" json:"stuck_connected_ms,omitempty"`
+	Fixed            []string `protobuf:"bytes,20,rep,name=fixed,proto3" json:"fixed,omitempty"` // level 12: limits that the operator set to their base value, so that they do not grow
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -781,6 +782,13 @@ func (x *Settings) GetStuckConnectedMs() int64 {
 		return x.StuckConnectedMs
 	}
 	return 0
+}
+
+func (x *Settings) GetFixed() []string {
+	if x != nil {
+		return x.Fixed
+	}
+	return nil
 }
 
 // Token lets an operator in from elsewhere than a node's own host. Level 6.
@@ -1556,6 +1564,7 @@ type Node struct {
 	DrainedMs     int64                  `protobuf:"varint,25,opt,name=drained_ms,json=drainedMs,proto3" json:"drained_ms,omitempty"`               // level 11: when it was drained; 0: it is not, or the time is unknown
 	Cuts          uint64                 `protobuf:"varint,26,opt,name=cuts,proto3" json:"cuts,omitempty"`                                          // level 11: how often it has been cut off
 	IslandTakenIn uint64                 `protobuf:"varint,30,opt,name=island_taken_in,json=islandTakenIn,proto3" json:"island_taken_in,omitempty"` // level 7: the last of its islands whose calls the cluster took over
+	Edge          bool                   `protobuf:"varint,40,opt,name=edge,proto3" json:"edge,omitempty"`                                          // level 12: it only serves clients; fixed for its disk
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1707,6 +1716,13 @@ func (x *Node) GetIslandTakenIn() uint64 {
 		return x.IslandTakenIn
 	}
 	return 0
+}
+
+func (x *Node) GetEdge() bool {
+	if x != nil {
+		return x.Edge
+	}
+	return false
 }
 
 // Island is what a state says of itself whose node goes on alone. Level 7.
@@ -8708,7 +8724,7 @@ const file_state_proto_rawDesc = "" +
 	"fact.proto\x1a\rjournal.proto\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\rR\x06offset\"\xee\x04\n" +
+	"\x06offset\x18\x02 \x01(\rR\x06offset\"\x84\x05\n" +
 	"\bSettings\x12!\n" +
 	"\ffeed_records\x18\x01 \x01(\rR\vfeedRecords\x12\x1d\n" +
 	"\n" +
@@ -8728,7 +8744,8 @@ const file_state_proto_rawDesc = "" +
 	"\x11stuck_alerting_ms\x18\x0e \x01(\x03R\x0fstuckAlertingMs\x12&\n" +
 	"\x0fstuck_queued_ms\x18\x0f \x01(\x03R\rstuckQueuedMs\x12\"\n" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
-	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\"\xe2\x01\n" +
+	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\x12\x14\n" +
+	"\x05fixed\x18\x14 \x03(\tR\x05fixed\"\xe2\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
@@ -8805,7 +8822,7 @@ const file_state_proto_rawDesc = "" +
 	"rejections\x18\x14 \x01(\rR\n" +
 	"rejections\x12\x1f\n" +
 	"\vrejected_ms\x18\x15 \x01(\x03R\n" +
-	"rejectedMs\"\xc7\x03\n" +
+	"rejectedMs\"\xdb\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12!\n" +
@@ -8826,7 +8843,8 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"drained_ms\x18\x19 \x01(\x03R\tdrainedMs\x12\x12\n" +
 	"\x04cuts\x18\x1a \x01(\x04R\x04cuts\x12&\n" +
-	"\x0fisland_taken_in\x18\x1e \x01(\x04R\rislandTakenIn\"P\n" +
+	"\x0fisland_taken_in\x18\x1e \x01(\x04R\rislandTakenIn\x12\x12\n" +
+	"\x04edge\x18( \x01(\bR\x04edge\"P\n" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +

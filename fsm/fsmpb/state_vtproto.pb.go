@@ -89,6 +89,17 @@ func (m *Settings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Fixed) > 0 {
+		for iNdEx := len(m.Fixed) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Fixed[iNdEx])
+			copy(dAtA[i:], m.Fixed[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Fixed[iNdEx])))
+			i--
+			dAtA[i] = 0x1
+			i--
+			dAtA[i] = 0xa2
+		}
+	}
 	if m.StuckConnectedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.StuckConnectedMs))
 		i--
@@ -897,6 +908,18 @@ func (m *Node) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Edge {
+		i--
+		if m.Edge {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xc0
 	}
 	if m.IslandTakenIn != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.IslandTakenIn))
@@ -8006,6 +8029,12 @@ func (m *Settings) SizeVT() (n int) {
 	if m.StuckConnectedMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.StuckConnectedMs))
 	}
+	if len(m.Fixed) > 0 {
+		for _, s := range m.Fixed {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -8368,6 +8397,9 @@ func (m *Node) SizeVT() (n int) {
 	}
 	if m.IslandTakenIn != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.IslandTakenIn))
+	}
+	if m.Edge {
+		n += 3
 	}
 	n += len(m.unknownFields)
 	return n

@@ -16,6 +16,9 @@ import (
 
 // check looks at what concerns more than one setting.
 func (d *decoder) check(c *Config) {
+	if c.IsEdge() {
+		d.checkEdge(c)
+	}
 	d.checkPeers(c)
 	d.checkAddresses(c)
 	d.checkSIP(c)
@@ -62,7 +65,7 @@ func (d *decoder) checkPeers(c *Config) {
 		}
 		addresses[p.Address] = p.ID
 	}
-	if !member && c.Node.RaftAdvertise == "" {
+	if !member && !c.IsEdge() && c.Node.RaftAdvertise == "" {
 		d.errorf(d.at[&c.Node.ID], "node %q is not among the peers of cluster: add peer %q { ... }, or set raft_advertise if it shall join later", c.Node.ID, c.Node.ID)
 	}
 }

@@ -51,6 +51,7 @@ func (c *Config) Warnings() (all []string) {
 	d := new(decoder)
 	d.checkOwnersExist(c)
 	d.checkIslandsExist(c)
+	d.checkUnusedOnEdge(c)
 	for i := range c.Switches {
 		d.warnIgnored(&c.Switches[i])
 	}

@@ -48,6 +48,8 @@ type Node struct {
 	// ID names the node for ever; not its address, nor its disk. Containers that share a file
 	// are told apart by the variable.
 	ID string `hcl:"id,required" form:"name" env:"HOLDLINE_NODE"`
+	// Role is fixed when the node joins. An edge serves clients, and never votes or holds a link.
+	Role string `hcl:"role" oneof:"voter|edge" default:"voter"`
 	// Site is the place where the node runs.
 	Site string `hcl:"site" form:"name" default:"default"`
 	// DataDir holds the Raft log and snapshots; made with mode 0700.
@@ -112,16 +114,16 @@ type Peer struct {
 }
 
 // Limits bound everything that grows. EntryBytes and HandshakesPending are the
-// node's own; the others seed an empty cluster.
+// node's own; the others seed an empty cluster. A limit of 0 grows with the provisioned DNs.
 type Limits struct {
-	EntryBytes         int   `hcl:"entry_bytes" own:"true" range:"4096..524288" default:"262144"` // one Raft log entry
-	FeedRecords        int   `hcl:"feed_records" range:"1024..4194304" default:"100000"`          // the feed's recent part
-	FeedBytes          int64 `hcl:"feed_bytes" range:"1048576..4294967296" default:"134217728"`   // the same, in bytes
-	Sessions           int   `hcl:"sessions" range:"1..65536" default:"4000"`                     // client sessions of the cluster
-	MonitorsPerSession int   `hcl:"monitors_per_session" range:"1..1000000" default:"20000"`      // of one client
-	Intents            int   `hcl:"intents" range:"16..100000" default:"10000"`                   // requests in progress at once
-	CallDataBytes      int   `hcl:"call_data_bytes" range:"256..65536" default:"16384"`           // correlator, user data and variables of one call
-	HandshakesPending  int   `hcl:"handshakes_pending" own:"true" range:"4..10000" default:"64"`  // connections on the Raft port that have not said who they are
+	EntryBytes         int   `hcl:"entry_bytes" own:"true" range:"4096..524288" default:"262144"`        // one Raft log entry
+	FeedRecords        int   `hcl:"feed_records" range:"1024..4194304" off:"automatic" default:"0"`      // the feed's recent part
+	FeedBytes          int64 `hcl:"feed_bytes" range:"1048576..4294967296" off:"automatic" default:"0"`  // the same, in bytes
+	Sessions           int   `hcl:"sessions" range:"1..65536" default:"4000"`                            // client sessions of the cluster
+	MonitorsPerSession int   `hcl:"monitors_per_session" range:"1..1000000" off:"automatic" default:"0"` // of one client
+	Intents            int   `hcl:"intents" range:"16..100000" default:"10000"`                          // requests in progress at once
+	CallDataBytes      int   `hcl:"call_data_bytes" range:"256..65536" default:"16384"`                  // correlator, user data and variables of one call
+	HandshakesPending  int   `hcl:"handshakes_pending" own:"true" range:"4..10000" default:"64"`         // connections on the Raft port that have not said who they are
 }
 
 // Timers are deadlines of the replicated state, in log time.
@@ -201,7 +203,12 @@ func parse(name string, src []byte, further ...func(*decoder, *Config)) (*Config
 }
 
 // complete fills in what follows from other settings.
-func complete(_ *decoder, c *Config) {
+func complete(d *decoder, c *Config) {
+	for i := range c.Listeners {
+		if l := &c.Listeners[i]; c.IsEdge() && d.at[&l.Serve] == d.at[l] { // serve is not stated
+			l.Serve = clients.ServeAny
+		}
+	}
 	if c.Node.APISocket == "" {
 		c.Node.APISocket = filepath.Join(c.Node.DataDir, "linkd.sock")
 	}

@@ -1,10 +1,10 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
 
-// feedPerDN sizes the feed so that it outlasts a reattachment. Each monitor that a client restarts
-// adds a record, beside the events of that time.
-const feedPerDN = 8
+	"github.com/holdline/holdline/fsm"
+)
 
 // Recommendations are settings that a valid file would be better with.
 func (c *Config) Recommendations() (lines []string) {
@@ -13,8 +13,10 @@ func (c *Config) Recommendations() (lines []string) {
 			lines = append(lines, fmt.Sprintf("switch %q: set relay = true, so that CSTA clients receive the switch's messages unchanged (docs/guides/relay.md)", c.Switches[i].Name))
 		}
 	}
-	if dns := c.Shared().CountDNs(); c.Limits.FeedRecords < feedPerDN*dns {
-		lines = append(lines, fmt.Sprintf("limits: set feed_records = %d for %d DNs, and run linkctl apply if the cluster exists, or clients that reattach after a failover can lose events (docs/reference/guarantees.md)", feedPerDN*dns, dns))
+	feed, _, _ := fsm.SizedLimits()
+	dns := c.Shared().CountDNs()
+	if set, needed := uint64(c.Limits.FeedRecords), feed.For(dns); set != 0 && set < needed && needed > feed.Base {
+		lines = append(lines, fmt.Sprintf("limits: remove feed_records or set it to %d for %d DNs, and run linkctl apply if the cluster exists, or clients that reattach after a failover can lose events (docs/reference/guarantees.md)", needed, dns))
 	}
 	return lines
 }

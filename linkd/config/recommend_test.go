@@ -11,8 +11,9 @@ func TestLargerFeedIsRecommended(t *testing.T) {
 		feed int
 		want string
 	}{
-		"default suffices": {"112499", 100_000, ""},
-		"too many DNs":     {"147999", 100_000, "limits: set feed_records = 384000 for 48000 DNs"},
+		"setting suffices": {"112499", 100_000, ""},
+		"automatic":        {"147999", 0, ""},
+		"too many DNs":     {"147999", 100_000, "limits: remove feed_records or set it to 384000 for 48000 DNs"},
 		"already raised":   {"147999", 384_000, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -63,6 +63,9 @@ func (d *decoder) surroundings(c *Config) {
 	for i := range c.Switches {
 		s := &c.Switches[i]
 		names = append(names, s.Name)
+		if c.IsEdge() { // it needs no credentials for the switch
+			continue
+		}
 		d.checkCSTA(s, (*cstalink.Settings).CheckFiles)
 		d.checkSharedTLSFiles(s)
 		if own, ok := s.block().(driver.Guarded); ok {
@@ -89,7 +92,9 @@ func (d *decoder) surroundings(c *Config) {
 	for i := range c.Apps {
 		listener("app_listener", &c.Apps[i].Place, c.Apps[i].TLS)
 	}
-	d.checkWebhooks(c, (*webhook.Options).CheckFiles)
+	if !c.IsEdge() {
+		d.checkWebhooks(c, (*webhook.Options).CheckFiles)
+	}
 	for i := range c.Webhooks {
 		if w := &c.Webhooks[i]; len(names) > 0 && !slices.Contains(names, w.Switch) {
 			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which the file doesn't have%s", w.Name, w.Switch, hint(w.Switch, names))

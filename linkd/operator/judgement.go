@@ -78,7 +78,7 @@ func (j *judgement) limits(v *fsm.State) {
 	if most := v.Settings().Sessions; sessions >= most {
 		j.say("", LimitReached.Finding(Degraded, "sessions", fmt.Sprintf(more, "sessions"), "there are as many sessions as may be, %d: further clients are refused", most))
 	}
-	most, all := v.Settings().MonitorsPerSession, make(map[string]uint32) // by client
+	most, all := v.MaxMonitors(), make(map[string]uint32) // by client
 	for s := range v.Sessions() {
 		client, _, _ := strings.Cut(s.Switch+" "+s.Identity, fsm.Seat)
 		has, before := v.MonitorsOf(s.Id), all[client]

@@ -32,6 +32,7 @@ func Of(v *fsm.State) *config.Shared {
 			*to = time.Duration(n) * time.Millisecond
 		}
 	}
+	clearGrowingLimits(now, s.Limits)
 	for c := range v.Clients() {
 		s.Clients = append(s.Clients, clients.KnownAs(c))
 	}

@@ -31,7 +31,10 @@ func steps(v *fsm.State, to *config.Shared) (out []step) {
 		out = append(out, who)
 	}
 	next := proto.CloneOf(v.Settings())
-	if settings(to, next); !proto.Equal(next, v.Settings()) {
+	if settings(to, next); v.Level() < fsm.LevelSizedLimits {
+		next.Fixed = nil
+	}
+	if !proto.Equal(next, v.Settings()) {
 		out = append(out, step{{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: next}}}})
 	}
 	newSwitches, oldSwitches := differences(have.switches, want.switches, (*fsm.Switch).GetName)

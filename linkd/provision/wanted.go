@@ -99,7 +99,9 @@ func Settings(s *config.Shared) *fsmpb.Settings {
 
 // settings changes what a file speaks of, which is whole.
 func settings(s *config.Shared, out *fsmpb.Settings) {
-	for _, l := range limits(out, s.Limits, s.Timers) {
+	stored := *s.Limits
+	out.Fixed = fixLimits(&stored)
+	for _, l := range limits(out, &stored, s.Timers) {
 		var n int64
 		switch v := l.file.(type) {
 		case *int:

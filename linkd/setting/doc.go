@@ -7,7 +7,7 @@
 //	         the struct in it stand beside the others
 //	default  what it is if nobody sets it
 //	range    of a number or a length of time, both ends included
-//	off      zero is allowed outside of the range
+//	off      zero is allowed outside of the range; a value other than "true" names its meaning
 //	oneof    the texts that it may be
 //	form     the shape that a text must have, see forms.go
 //	option   its name in the log if that is another one; "-": it never goes there

@@ -77,8 +77,10 @@ func (f Field) Allowed() string {
 	case choices != nil:
 		last := len(choices) - 1
 		return strings.TrimPrefix(strings.Join(choices[:last], ", ")+" or ", " or ") + choices[last]
-	case span != "" && f.Tag.Get("off") != "":
+	case span != "" && f.Tag.Get("off") == "true":
 		return "0 (off) or " + span
+	case span != "" && f.Tag.Get("off") != "":
+		return "0 (" + f.Tag.Get("off") + ") or " + span
 	case span != "":
 		return span
 	case formed:

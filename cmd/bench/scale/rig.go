@@ -34,11 +34,8 @@ const listeners = 3
 // defaultDevices is the size of a switch up to which all settings keep their defaults.
 const defaultDevices = 5000
 
-// The feed must outlast the reattachment of all clients, which adds a record for each monitor.
-const feedPerAgent, defaultFeed = 8, 100_000
-
 // raised are the settings of a larger switch, by block.
-var raised = struct{ limits, sw, desks string }{"monitors_per_session = 100000", "requests_per_second = 12000\n  resync_rate = 1200", "max_per_address = 1000"}
+var raised = struct{ sw, desks string }{"requests_per_second = 12000\n  resync_rate = 1200", "max_per_address = 1000"}
 
 // settings are the listeners, switches and limits in a node's file.
 func (r *rig) settings(n *holdline.Node) string {
@@ -46,12 +43,8 @@ func (r *rig) settings(n *holdline.Node) string {
 	more := raised
 	agents := r.size.Agents / r.size.Switches
 	if agents <= defaultDevices {
-		more.limits, more.sw, more.desks = "", "", ""
+		more.sw, more.desks = "", ""
 	}
-	if records := feedPerAgent * r.size.Agents; records > defaultFeed {
-		more.limits += fmt.Sprintf("\n  feed_records = %d", records)
-	}
-	fmt.Fprintf(&b, "limits {\n  %s\n}\n", more.limits)
 	for i, sw := range r.switches {
 		listener := func(kind, name string, port int, more string) {
 			fmt.Fprintf(&b, "%s_listener \"%s%d\" {\n  address = %q\n  switch = \"pbx%[3]d\"\n  strangers = \"serve\"\n  %[5]s\n}\n", kind, name, i, n.Extra[i*listeners+port], more)

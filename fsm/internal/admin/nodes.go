@@ -37,6 +37,9 @@ func (t *Provisioning) PutNode(n *fsmpb.Node) state.Result {
 	n = proto.CloneOf(n)
 	n.Drained, n.DrainedMs, n.SinceMs = was.GetDrained(), was.GetDrainedMs(), was.GetSinceMs() // not the node's to report
 	n.CutOff, n.IslandTakenIn = was.GetCutOff() && t.Level >= state.LevelSites, was.GetIslandTakenIn()
+	if t.Level >= state.LevelEdges && was != nil && was.Disk == n.Disk {
+		n.Edge = was.Edge
+	}
 	if t.Level >= state.LevelCuts {
 		n.Cuts = was.GetCuts()
 	}

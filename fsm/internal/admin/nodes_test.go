@@ -55,3 +55,15 @@ func TestDrainedNode(t *testing.T) {
 		t.Error("it is not put back")
 	}
 }
+
+func TestRoleIsFixedForADisk(t *testing.T) {
+	r := fsmtest.NewStand(t)
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1", Level: fsm.MaxLevel}}}})
+	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
+	isEdgeAfter := func(disk string, edge bool) bool {
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "e1", Disk: disk, Edge: edge}}}})
+		return r.M.View().IsEdge("e1")
+	}
+	fsmtest.Diff(t, "roles", []bool{isEdgeAfter("a", false), isEdgeAfter("a", true), isEdgeAfter("b", true), isEdgeAfter("b", false)}, []bool{false, false, true, true})
+	r.Refused(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "s", Island: "e1"}}}}, "operation", "requestIncompatibleWithObject")
+}

@@ -29,7 +29,8 @@ func (t *Provisioning) Bootstrap(c *fsmpb.Bootstrap) (state.Result, error) {
 		}
 		t.Level, t.Formed = c.Level, c.Level
 	}
-	t.ClusterID, t.Settings, t.Seeding = c.ClusterId, full, c.Seeding
+	t.ClusterID, t.Seeding = c.ClusterId, c.Seeding
+	t.setSettings(full)
 	return state.Result{}, nil
 }
 
@@ -57,6 +58,9 @@ func (t *Provisioning) putSwitch(c *fsmpb.PutSwitch) state.Result {
 	}
 	if t.Level >= state.LevelSites && in.Island != "" && !c.Seed && t.Nodes.At(in.Island) == nil {
 		return state.Refuse("operation", "objectNotKnown", "switch %s: its island is to be node %.40q, which the cluster doesn't have", in.Name, in.Island)
+	}
+	if t.Nodes.At(in.Island).GetEdge() {
+		return state.Refuse("operation", "requestIncompatibleWithObject", "switch %s: island names node %s, which is an edge and holds no links: name a voter", in.Name, in.Island)
 	}
 	s, exists := t.Switches.Get(in.Name)
 	was := s
@@ -172,8 +176,16 @@ func (t *Provisioning) putSettings(s *fsmpb.Settings) state.Result {
 	if err != nil {
 		return state.Refuse("operation", "valueOutOfRange", "change settings: %v", err)
 	}
-	t.Settings = full
+	t.setSettings(full)
 	return state.Result{}
+}
+
+// setSettings stores settings without the fields that the feature level lacks.
+func (t *Provisioning) setSettings(s *fsmpb.Settings) {
+	if t.Level < state.LevelSizedLimits {
+		s.Fixed = nil
+	}
+	t.Settings = s
 }
 
 // numberIsland sets a switch's island node, with a unique number if the node changes.

@@ -38,7 +38,7 @@ func (t *Routers) Register(a state.Requester, device string) state.Result {
 			return t.confirm(a, r.Id)
 		}
 	}
-	if len(own) >= int(t.Settings.MonitorsPerSession) {
+	if len(own) >= int(t.MaxMonitors()) {
 		return t.Fail(a, "systemResourceAvailibility", "registrationLimitExceeded")
 	}
 	if !t.LinkUp(sw) {

@@ -36,7 +36,7 @@ func (t *Monitors) noteExpired(m *fsmpb.Monitor, identity string) {
 func (t *Monitors) putExpired(e *fsmpb.ExpiredMonitor) {
 	e.Index = t.Index
 	t.expiredTable.Put(e)
-	if t.ExpiredMonitors.Len() <= int(t.Settings.FeedRecords) {
+	if t.ExpiredMonitors.Len() <= int(t.MaxFeedRecords()) {
 		return
 	}
 	oldest := t.OldestExpired()

@@ -52,6 +52,27 @@ func TestMonitorAfterAnUnclaimedOneReportsAGap(t *testing.T) {
 	}
 }
 
+func TestUnclaimedMonitorsLastWhileTheirClientClaimsOthers(t *testing.T) {
+	for _, level := range []uint32{state.LevelClaimProgress - 1, state.LevelClaimProgress} {
+		r := standAt(t, level)
+		c := r.Come(opens("ts", "a"))
+		for range 3 {
+			c.Start(&fsmpb.StartMonitor{Device: "1000"})
+		}
+		c.Leaves()
+		c = r.Come(opens("ts", "b"))
+		timer := r.M.View().Settings().UnclaimedMs
+		r.Wait(timer * 2 / 3)
+		c.Start(&fsmpb.StartMonitor{Device: "1000"})
+		r.Wait(timer * 2 / 3)
+		kept := r.M.View().MonitorCount() == 3
+		r.Wait(timer / 2)
+		if left := r.M.View().MonitorCount(); kept != (level == state.LevelClaimProgress) || left != 1 {
+			t.Errorf("level %d: kept %t, and %d monitors are left in the end", level, kept, left)
+		}
+	}
+}
+
 func TestMonitorReportsAGapWhileItsExpiredSessionIsBeingRemoved(t *testing.T) {
 	r := standAt(t, state.LevelConfirmed)
 	r.Quick = true

@@ -52,9 +52,10 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 		return t.Fail(a, "operation", "requestIncompatibleWithObject")
 	}
 	if old, ok := t.unclaimed(m); ok {
+		t.postponeUnclaimed(a.Session.Id)
 		return t.claim(a, old, c.Filter)
 	}
-	if t.MonitorCounts.At(a.Session.Id) >= t.Settings.MonitorsPerSession || t.Level >= state.LevelDeviceMonitorLimit && t.objectAtLimit(m) || t.clientAtLimit(a.Session) {
+	if t.MonitorCounts.At(a.Session.Id) >= t.MaxMonitors() || t.Level >= state.LevelDeviceMonitorLimit && t.objectAtLimit(m) || t.clientAtLimit(a.Session) {
 		return t.Fail(a, "systemResourceAvailibility", "overallMonitorLimitExceeded")
 	}
 	if !everything && !t.LinkUp(sw) {
@@ -81,6 +82,15 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 	return state.Result{ID: m.Xref}
 }
 
+// postponeUnclaimed restarts the timer of a session's unclaimed monitors once half of it has passed.
+// A client with tens of thousands of monitors may need longer than the timer to claim them all.
+func (t *Monitors) postponeUnclaimed(session uint64) {
+	d, ok := t.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_UNCLAIMED_MONITORS, state.Decimal(session)))
+	if ok && t.Level >= state.LevelClaimProgress && d.DueMs-t.TimeMS < t.Settings.UnclaimedMs/2 {
+		t.SetDeadline(d.Kind, d.Key, t.TimeMS+t.Settings.UnclaimedMs)
+	}
+}
+
 // Limits of the monitors on one device or call, which every MonitorStart scans: in total, and per
 // client so that none can exclude the others.
 const (
@@ -100,7 +110,7 @@ func (t *Monitors) clientAtLimit(s *fsmpb.Session) bool {
 			all += t.MonitorCounts.At(o.Id)
 		}
 	}
-	return all >= SessionsFull*t.Settings.MonitorsPerSession
+	return all >= SessionsFull*t.MaxMonitors()
 }
 
 // SessionsFull is how many sessions' worth of monitors one client may have.

@@ -90,6 +90,7 @@ type Data struct {
 	keyedOrder      Tree[string, uint64]   // client and number → KeyedOutcome.Number
 	KeyCounts       Tree[string, int]      // client → number of its KeyedOutcomes
 	Sited           int                    // number of switches and devices with a site
+	provisioned     int                    // number of provisioned DNs
 	LastProbe       uint64                 // the newest Session.Asked
 	traits          Tree[string, uint64]   // trait and call ID → call ID; views do not read it
 }
@@ -197,7 +198,7 @@ func CompareDerived(a, b *Data) error {
 		}
 	}
 	totals := func(s *Data) string {
-		return fmt.Sprintf("%d objects with a site, %d of %d records in %d bytes up to %s", s.Sited, s.Feed.count, s.Feed.seq, s.Feed.bytes, s.Feed.last)
+		return fmt.Sprintf("%d DNs, %d objects with a site, %d of %d records in %d bytes up to %s", s.provisioned, s.Sited, s.Feed.count, s.Feed.seq, s.Feed.bytes, s.Feed.last)
 	}
 	if totals(a) != totals(b) {
 		return fmt.Errorf("totals differ: %s; %s", totals(a), totals(b))

@@ -80,6 +80,7 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 		s.agentsChanged(old, d)
 	}
 	s.ownerChanged(old, d)
+	s.countProvisioned(old, d)
 	is := cmp.Or(d, old)
 	s.regroup(is.Switch, is.Id, membershipsOf(old, s.Wanted(old)), membershipsOf(d, s.Wanted(d)))
 }

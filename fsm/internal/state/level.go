@@ -147,6 +147,15 @@ const (
 
 	// LevelApplicationRights: clients have tokens and destinations.
 	LevelApplicationRights = 12
+
+	// LevelEdges: a node can be an edge, which serves clients and never votes or holds a link.
+	LevelEdges = 12
+
+	// LevelSizedLimits: the feed and monitor limits grow with the provisioned DNs.
+	LevelSizedLimits = 12
+
+	// LevelClaimProgress: unclaimed monitors do not expire while their client keeps claiming others.
+	LevelClaimProgress = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -23,7 +23,7 @@ func TestSettingsRanges(t *testing.T) {
 		}
 	}
 	full := DefaultSettings()
-	if n, want := full.ProtoReflect().Descriptor().Fields().Len(), len(settings(full)); n != want {
+	if n, want := full.ProtoReflect().Descriptor().Fields().Len()-1, len(settings(full)); n != want { // but for the list Fixed
 		t.Errorf("%d settings have a range, the schema has %d", want, n)
 	}
 }

@@ -82,7 +82,7 @@ func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
 // End finishes an entry: it trims the feed and stores the state hash every HashEvery entries.
 func (st *Store) End() {
 	s := &st.live.data
-	s.Feed.trim(s.Settings.FeedRecords, s.Settings.FeedBytes)
+	s.Feed.trim(s.MaxFeedRecords(), s.MaxFeedBytes())
 	if done := s.Entries % HashEvery; done == 0 {
 		st.TakeHash()
 	} else {

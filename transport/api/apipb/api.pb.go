@@ -362,7 +362,8 @@ type StatusResponse struct {
 	// What the node that answers makes of all this; not in a local answer.
 	Health        string      `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"` // ok, degraded, unhealthy or no_leader
 	Findings      []*Finding  `protobuf:"bytes,16,rep,name=findings,proto3" json:"findings,omitempty"`
-	Links         []*LinkInfo `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"` // on every node
+	Links         []*LinkInfo `protobuf:"bytes,17,rep,name=links,proto3" json:"links,omitempty"`                             // on every node
+	EdgeHealth    string      `protobuf:"bytes,30,opt,name=edge_health,json=edgeHealth,proto3" json:"edge_health,omitempty"` // ok, degraded or unhealthy, from the findings about edges, which health leaves out; empty: there is no edge
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -516,6 +517,13 @@ func (x *StatusResponse) GetLinks() []*LinkInfo {
 	return nil
 }
 
+func (x *StatusResponse) GetEdgeHealth() string {
+	if x != nil {
+		return x.EdgeHealth
+	}
+	return ""
+}
+
 type Counter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -595,6 +603,7 @@ type Member struct {
 	Timing        string `protobuf:"bytes,40,opt,name=timing,proto3" json:"timing,omitempty"`
 	Placement     string `protobuf:"bytes,41,opt,name=placement,proto3" json:"placement,omitempty"`
 	PreferredSite string `protobuf:"bytes,42,opt,name=preferred_site,json=preferredSite,proto3" json:"preferred_site,omitempty"`
+	Edge          bool   `protobuf:"varint,50,opt,name=edge,proto3" json:"edge,omitempty"` // it serves clients, and never votes or holds a link
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -797,6 +806,13 @@ func (x *Member) GetPreferredSite() string {
 	return ""
 }
 
+func (x *Member) GetEdge() bool {
+	if x != nil {
+		return x.Edge
+	}
+	return false
+}
+
 // Unreached is a member whose Raft port another one tried just now, in vain.
 type Unreached struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -868,6 +884,7 @@ type Finding struct {
 	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`     // of its kind, for programs: docs/guides/monitoring.md lists them
 	Object        string                 `protobuf:"bytes,5,opt,name=object,proto3" json:"object,omitempty"` // that it is about: a switch, link or node; empty: the cluster
 	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`     // that the text is about; empty: the cluster
+	Edge          bool                   `protobuf:"varint,20,opt,name=edge,proto3" json:"edge,omitempty"`   // it is about an edge, and counts for edge_health instead of health
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -942,6 +959,13 @@ func (x *Finding) GetNode() string {
 		return x.Node
 	}
 	return ""
+}
+
+func (x *Finding) GetEdge() bool {
+	if x != nil {
+		return x.Edge
+	}
+	return false
 }
 
 type SwitchStatus struct {
@@ -7561,7 +7585,7 @@ const file_api_proto_rawDesc = "" +
 	"\x06island\x18\t \x01(\bR\x06island\";\n" +
 	"\rStatusRequest\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\bR\x05local\x12\x14\n" +
-	"\x05probe\x18\x02 \x01(\bR\x05probe\"\xf1\x04\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\"\x92\x05\n" +
 	"\x0eStatusResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12%\n" +
@@ -7580,10 +7604,12 @@ const file_api_proto_rawDesc = "" +
 	"\aversion\x18\x0e \x01(\tR\aversion\x12\x16\n" +
 	"\x06health\x18\x0f \x01(\tR\x06health\x124\n" +
 	"\bfindings\x18\x10 \x03(\v2\x18.holdline.api.v1.FindingR\bfindings\x12/\n" +
-	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"3\n" +
+	"\x05links\x18\x11 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\x12\x1f\n" +
+	"\vedge_health\x18\x1e \x01(\tR\n" +
+	"edgeHealth\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xbd\x05\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\xd1\x05\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x18\n" +
@@ -7612,18 +7638,20 @@ const file_api_proto_rawDesc = "" +
 	"\x0estate_since_ms\x18\x1f \x01(\x03R\fstateSinceMs\x12\x16\n" +
 	"\x06timing\x18( \x01(\tR\x06timing\x12\x1c\n" +
 	"\tplacement\x18) \x01(\tR\tplacement\x12%\n" +
-	"\x0epreferred_site\x18* \x01(\tR\rpreferredSite\"K\n" +
+	"\x0epreferred_site\x18* \x01(\tR\rpreferredSite\x12\x12\n" +
+	"\x04edge\x182 \x01(\bR\x04edge\"K\n" +
 	"\tUnreached\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\x89\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\x9d\x01\n" +
 	"\aFinding\x12\x16\n" +
 	"\x06health\x18\x01 \x01(\tR\x06health\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
 	"\x04todo\x18\x03 \x01(\tR\x04todo\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x16\n" +
 	"\x06object\x18\x05 \x01(\tR\x06object\x12\x12\n" +
-	"\x04node\x18\x06 \x01(\tR\x04node\"\xa8\x03\n" +
+	"\x04node\x18\x06 \x01(\tR\x04node\x12\x12\n" +
+	"\x04edge\x18\x14 \x01(\bR\x04edge\"\xa8\x03\n" +
 	"\fSwitchStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x12\x16\n" +
