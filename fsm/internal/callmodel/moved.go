@@ -69,10 +69,17 @@ func (r *resync) unwatchedCalls() (ids []uint64) {
 // endUnmatched ends the calls that appeared nowhere, once every device is resynced.
 func (r *resync) endUnmatched() {
 	for _, id := range r.unwatchedCalls() {
-		if c, ok := r.Calls.Get(id); ok && isUnidentified(r.Source, c) {
+		if c, ok := r.Calls.Get(id); ok && isUnidentified(r.Source, c) && !r.awaitsMonitors(c) {
 			r.edit(c).end(CauseTerminated)
 		}
 	}
+}
+
+// awaitsMonitors reports whether no snapshot has judged an unwatched call, as after an island, when
+// clients restart their monitors one by one. Such a call lasts until its deadline.
+func (r *resync) awaitsMonitors(c *fsmpb.Call) bool {
+	leftInEpoch := func(x *fsmpb.Connection) bool { return x.Epoch == r.Epoch }
+	return r.Level >= state.LevelAwaitedMonitors && len(c.Connections) > 0 && !slices.ContainsFunc(c.Gone, leftInEpoch)
 }
 
 // sameCaller reports whether a snapshot's call may be one that was at another device.

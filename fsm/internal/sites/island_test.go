@@ -263,3 +263,31 @@ func TestIslandFeaturesAreImported(t *testing.T) {
 		t.Errorf("the device that is not provisioned is %v", d)
 	}
 }
+
+// Clients restart their monitors one by one, so the first device's resync must not end the calls of
+// the others.
+func TestCallsWaitForTheirMonitorsAcrossAnIsland(t *testing.T) {
+	resyncIdleDevice := func(r *fsmtest.Stand) {
+		r.Claim("l1")
+		r.Connect("client:T", "b").Start(&fsmpb.StartMonitor{Device: "1001"})
+		r.Monitored("1001")
+		r.In(func(t *machine.Layers) {
+			r.Source(t).DeviceSnapshot(&fsmpb.DeviceSnapshot{Device: "1001", CallsKnown: true})
+		})
+	}
+	r := fsmtest.NewIslands(t)
+	r.In(func(t *machine.Layers) { t.Txn.Level = state.LevelAwaitedMonitors })
+	r.Connect("client:T", "a").Start(&fsmpb.StartMonitor{Device: "1000"})
+	r.Monitored("1000")
+	call := r.Call("s1", fsmtest.Part("1000", fsmpb.ConnectionState_CONNECTED))
+
+	i := r.CutOff("n-west", false)
+	resyncIdleDevice(i)
+	i.WantCalls(call)
+
+	r.Heal(i)
+	resyncIdleDevice(r)
+	r.WantCalls(call)
+	r.Wait(state.Minute)
+	r.WantCalls()
+}

@@ -102,6 +102,9 @@ const (
 	// LevelIslandFeatures: the cluster imports an island's agents and features with its calls.
 	LevelIslandFeatures = 12
 
+	// LevelAwaitedMonitors: the end of a resync leaves calls whose devices are not monitored again yet.
+	LevelAwaitedMonitors = 12
+
 	// LevelTokenSecrets: a token is bound to the cluster secret under which it was created.
 	LevelTokenSecrets = 12
 
