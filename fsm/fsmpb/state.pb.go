@@ -3029,6 +3029,7 @@ type RelayedPart struct {
 	// Level 12.
 	AfterGap      bool `protobuf:"varint,10,opt,name=after_gap,json=afterGap,proto3" json:"after_gap,omitempty"` // the stream has had a gap during the call, so its next events may not follow
 	Reconstructed bool `protobuf:"varint,11,opt,name=reconstructed,proto3" json:"reconstructed,omitempty"`       // its state is from a snapshot, and no event has come since
+	Stale         bool `protobuf:"varint,12,opt,name=stale,proto3" json:"stale,omitempty"`                       // a gap has begun since the last event, so the device may have left
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3136,6 +3137,13 @@ func (x *RelayedPart) GetAfterGap() bool {
 func (x *RelayedPart) GetReconstructed() bool {
 	if x != nil {
 		return x.Reconstructed
+	}
+	return false
+}
+
+func (x *RelayedPart) GetStale() bool {
+	if x != nil {
+		return x.Stale
 	}
 	return false
 }
@@ -8989,7 +8997,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06merger\x18\b \x01(\v2\x1b.holdline.fsm.v1.CallChangeR\x06merger\x12\x14\n" +
 	"\x05sites\x18\t \x03(\tR\x05sites\x12\x18\n" +
 	"\acalling\x18\n" +
-	" \x01(\tR\acalling\"\xfe\x02\n" +
+	" \x01(\tR\acalling\"\x94\x03\n" +
 	"\vRelayedPart\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\tR\awritten\x126\n" +
@@ -9002,7 +9010,8 @@ const file_state_proto_rawDesc = "" +
 	"\asubject\x18\t \x01(\tR\asubject\x12\x1b\n" +
 	"\tafter_gap\x18\n" +
 	" \x01(\bR\bafterGap\x12$\n" +
-	"\rreconstructed\x18\v \x01(\bR\rreconstructed\"\x94\x01\n" +
+	"\rreconstructed\x18\v \x01(\bR\rreconstructed\x12\x14\n" +
+	"\x05stale\x18\f \x01(\bR\x05stale\"\x94\x01\n" +
 	"\fClientCallID\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x0e\n" +

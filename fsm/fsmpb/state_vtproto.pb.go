@@ -2451,6 +2451,16 @@ func (m *RelayedPart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Stale {
+		i--
+		if m.Stale {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x60
+	}
 	if m.Reconstructed {
 		i--
 		if m.Reconstructed {
@@ -9036,6 +9046,9 @@ func (m *RelayedPart) SizeVT() (n int) {
 		n += 2
 	}
 	if m.Reconstructed {
+		n += 2
+	}
+	if m.Stale {
 		n += 2
 	}
 	n += len(m.unknownFields)

@@ -66,9 +66,12 @@ func (src *Source) VoidUnobservedIDs(d *fsmpb.Device) {
 }
 
 // HasNoGap reports whether a device's monitor would have shown the end of any of its calls.
-func (src *Source) HasNoGap(device string) bool {
+func (src *Source) HasNoGap(device string) bool { return src.IsMonitored(device) && !src.inGap(device) }
+
+// IsMonitored reports whether a device's monitor runs in the present epoch.
+func (src *Source) IsMonitored(device string) bool {
 	d, ok := src.DeviceByID(src.Switch, device)
-	return ok && src.Reported(d) && !d.EventsLost
+	return ok && src.Reported(d)
 }
 
 // observed reports whether some monitor would have shown the end of a call.

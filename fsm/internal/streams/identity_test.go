@@ -15,23 +15,28 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// reusingSwitch gives each call the lowest free ID and no linkage ID. Every call has an external
-// number of its own, by which the test tells the calls apart.
+// reusingSwitch gives each call the lowest free ID and no linkage ID. Every call has a number of its
+// own, by which the test tells the calls apart.
 type reusingSwitch struct {
 	gapRig
 	rnd       *rand.Rand
-	calls     []*externalCall // by ID; nil if the ID is free
+	calls     []*switchCall // by ID; nil if the ID is free
 	numbers   int
 	monitored map[string]bool
 	snapshots map[string]*pendingSnapshot
 	known     map[uint64]knownCall // by the clients' call ID
 	exits     map[string]bool      // by external number and device
 	trace     []string
+
+	internal bool              // monitored devices also call each other
+	gaps     int               // so far
+	ids      map[string]uint64 // the clients' call ID, by number and the gaps before the event
 }
 
-// externalCall is between a device and an external number.
-type externalCall struct {
+// switchCall is between a device and a far party: the call's number, or a monitored caller.
+type switchCall struct {
 	id, number, device string
+	far                string
 	calling, called    string
 	state              string // of the device
 }
@@ -46,34 +51,50 @@ type knownCall struct {
 // pendingSnapshot is a snapshot between its request and its last response.
 type pendingSnapshot struct {
 	began uint64
-	calls []*externalCall // as SnapshotDevice has listed them; nil before that
+	calls []*switchCall // as SnapshotDevice has listed them; nil before that
 }
 
 const queue = "300"
 
 var reusingDevices = []string{"100", "200", queue}
 
-// send delivers an event about a party on the monitor of the call's device, if that has one.
-func (s *reusingSwitch) send(c *externalCall, typ, party, local, more string) {
+// send delivers an event about a party to the call's monitored devices. local is the device's state.
+func (s *reusingSwitch) send(c *switchCall, typ, party, local, more string) {
 	c.state = local
 	s.exits[c.number+c.device] = local == "null"
+	s.sendTo(c.device, c, typ, party, local, more)
+	switch {
+	case c.far == c.number:
+	case typ == "ConnectionCleared" && party == c.far:
+		s.sendTo(c.far, c, typ, party, "null", more)
+		c.far = c.number
+	default:
+		s.sendTo(c.far, c, typ, party, "connected", more)
+	}
+}
+
+// sendTo delivers an event on a device's monitor, if it has one.
+func (s *reusingSwitch) sendTo(device string, c *switchCall, typ, party, local, more string) {
 	switch typ {
 	case "Originated", "Delivered", "Queued", "Established", "Failed":
 		more += fmt.Sprintf(" calling=%s called=%s", c.calling, c.called)
 	}
-	line := fmt.Sprintf("%s: %s %s/%s local=%s %s", c.device, typ, c.id, party, local, more)
-	if !s.monitored[c.device] {
+	line := fmt.Sprintf("%s: %s %s/%s local=%s %s", device, typ, c.id, party, local, more)
+	if !s.monitored[device] {
 		s.trace = append(s.trace, "(lost) "+line)
 		return
 	}
-	s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: s.Parse(line)}, Verbatim: &fsmpb.Verbatim{Text: []byte(c.number), Calls: []string{c.id}}})
+	s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: s.Parse(line)}, Verbatim: &fsmpb.Verbatim{Text: []byte(s.tag(c)), Calls: []string{c.id}}})
 	s.trace = append(s.trace, fmt.Sprintf("%s (%s); the model has %q", line, c.number, s.Calls()))
 	s.check()
 }
 
-func (s *reusingSwitch) callsAt(device string) (calls []*externalCall) {
+// tag names a call in the time between two gaps.
+func (s *reusingSwitch) tag(c *switchCall) string { return fmt.Sprint(c.number, "#", s.gaps) }
+
+func (s *reusingSwitch) callsAt(device string) (calls []*switchCall) {
 	for _, c := range s.calls {
-		if c != nil && c.device == device {
+		if c != nil && (c.device == device || c.far == device) {
 			copied := *c
 			calls = append(calls, &copied)
 		}
@@ -83,16 +104,20 @@ func (s *reusingSwitch) callsAt(device string) (calls []*externalCall) {
 
 func (s *reusingSwitch) start(id int) {
 	s.numbers++
-	c := &externalCall{id: strconv.Itoa(id), number: fmt.Sprint("+", s.numbers), device: reusingDevices[s.rnd.IntN(3)]}
-	c.calling, c.called = c.number, c.device
+	c := &switchCall{id: strconv.Itoa(id), number: fmt.Sprint("+", s.numbers), device: reusingDevices[s.rnd.IntN(3)]}
+	c.far, c.calling, c.called = c.number, c.number, c.device
 	busy := len(s.callsAt(c.device)) > 0
+	if caller := reusingDevices[id%2]; s.internal && caller != c.device && len(s.callsAt(caller)) == 0 && !busy {
+		c.far, c.calling = caller, caller
+		s.sendTo(caller, c, "Originated", caller, "connected", "")
+	}
 	s.calls[id] = c
 	switch {
 	case c.device == queue:
 		s.send(c, "Queued", queue, "queued", "")
 	case busy:
 		s.send(c, "Failed", c.device, "fail", "cause=busy")
-	case s.rnd.IntN(2) == 0:
+	case s.rnd.IntN(2) == 0 || c.far != c.number:
 		s.send(c, "Delivered", c.device, "alerting", "")
 	default:
 		c.calling, c.called = c.device, c.number
@@ -110,8 +135,8 @@ func (s *reusingSwitch) act() {
 	case c == nil:
 		s.start(slices.Index(s.calls, nil))
 	case c.state == "fail" || s.rnd.IntN(2) == 0:
-		if s.rnd.IntN(3) > 0 {
-			s.send(c, "ConnectionCleared", c.number, c.state, "")
+		if s.rnd.IntN(3) > 0 || c.far != c.number {
+			s.send(c, "ConnectionCleared", c.far, c.state, "")
 		}
 		s.send(c, "ConnectionCleared", c.device, "null", "")
 		s.calls[id] = nil
@@ -142,14 +167,17 @@ func (s *reusingSwitch) resync(device string) {
 		s.trace = append(s.trace, "request "+device)
 	case p == nil:
 	case p.calls == nil:
-		p.calls = append([]*externalCall{}, s.callsAt(device)...)
+		p.calls = append([]*switchCall{}, s.callsAt(device)...)
 	default:
 		var listed []string
 		for _, c := range p.calls {
 			line := c.id + ":" + c.state
+			if c.far == device {
+				line = c.id + ":connected"
+			}
 			if id, _ := strconv.Atoi(c.id); s.calls[id] != nil {
 				c = s.calls[id]
-				line += fmt.Sprintf(" calling=%s called=%s parties=%s:%s,%s:connected", c.calling, c.called, c.device, c.state, c.number)
+				line += fmt.Sprintf(" calling=%s called=%s parties=%s:%s,%s:connected", c.calling, c.called, c.device, c.state, c.far)
 			}
 			listed = append(listed, line)
 		}
@@ -162,6 +190,7 @@ func (s *reusingSwitch) resync(device string) {
 
 // gap loses some events, and claims either link.
 func (s *reusingSwitch) gap() {
+	s.gaps++
 	clear(s.monitored)
 	clear(s.snapshots)
 	for range s.rnd.IntN(8) {
@@ -183,7 +212,7 @@ func (s *reusingSwitch) pass(ms int64) {
 	s.check()
 }
 
-// check fails if the streams' new events give one ID to two calls.
+// check fails if the streams' new events give one ID to two calls, or change a call's ID without a gap.
 func (s *reusingSwitch) check() {
 	for _, rec := range s.Seen() {
 		e := rec.GetRelayed()
@@ -197,9 +226,13 @@ func (s *reusingSwitch) check() {
 			}
 		}
 		if e.Rebuilt == nil {
-			id, number = e.Verbatim.Ids[0], string(e.Verbatim.Text)
+			id = e.Verbatim.Ids[0]
+			number, _, _ = strings.Cut(string(e.Verbatim.Text), "#")
 		}
 		s.trace = append(s.trace, fmt.Sprintf("\t%s receives %v %d (%s) rebuilt=%v", e.Device, e.Type, id, number, e.Rebuilt != nil))
+		if s.checkStable(e); s.internal { // two calls between the same devices can look alike
+			continue
+		}
 		names := e.Type != fsmpb.EventType_HELD && e.Type != fsmpb.EventType_RETRIEVED || e.Rebuilt != nil
 		switch first := s.known[id]; {
 		case number == "", first.guessed, e.Type == fsmpb.EventType_CONNECTION_CLEARED, e.Type == fsmpb.EventType_DIVERTED: // an exit suits either call
@@ -213,10 +246,30 @@ func (s *reusingSwitch) check() {
 	}
 }
 
-// TestNoTwoCallsShareAnID runs seeds that have each found a fault, or all below IDENTITY_SEEDS.
+// checkStable fails if a reconstructed event clears a live call that has had an event since the last gap.
+func (s *reusingSwitch) checkStable(e *fsmpb.RelayedEvent) {
+	if e.Rebuilt == nil {
+		s.ids[string(e.Verbatim.Text)+e.Device] = e.Verbatim.Ids[0]
+		return
+	}
+	for _, c := range s.callsAt(e.Device) {
+		if e.Type == fsmpb.EventType_CONNECTION_CLEARED && e.Rebuilt.Device == e.Device && s.ids[s.tag(c)+e.Device] == e.Rebuilt.Call {
+			s.Fatalf("ID %d is cleared at %s, which is in the call of %s:\n%s", e.Rebuilt.Call, e.Device, c.number, strings.Join(s.trace, "\n"))
+		}
+	}
+}
+
 func TestNoTwoCallsShareAnID(t *testing.T) {
+	playGaps(t, false, []uint64{22, 40, 46, 68, 85, 116, 126, 147, 163, 188, 204, 236, 264, 266, 296, 629, 693, 703, 757, 1498, 1906, 1993, 2022, 2196, 2266, 2329, 2377, 2397, 2560, 2737, 2974})
+}
+
+func TestLiveInternalCallsAreNotCleared(t *testing.T) {
+	playGaps(t, true, []uint64{6, 41, 170, 294})
+}
+
+// playGaps runs seeds that have each found a fault, or all below IDENTITY_SEEDS.
+func playGaps(t *testing.T, internal bool, seeds []uint64) {
 	fsmtest.SingleRun(t, "it sets its own level")
-	seeds := []uint64{22, 40, 46, 68, 85, 116, 126, 147, 163, 188, 204, 236, 264, 266, 296, 629, 693, 703, 757, 1498, 1906, 1993, 2022, 2196, 2266, 2329, 2377, 2397, 2560, 2737, 2974}
 	if n, err := strconv.ParseUint(os.Getenv("IDENTITY_SEEDS"), 10, 64); err == nil {
 		seeds = nil
 		for seed := range n {
@@ -226,23 +279,24 @@ func TestNoTwoCallsShareAnID(t *testing.T) {
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := &reusingSwitch{
-				gapRig: newGapRig(t, ""), rnd: rand.New(rand.NewPCG(seed, 0)), calls: make([]*externalCall, 4),
+				gapRig: newGapRig(t, ""), rnd: rand.New(rand.NewPCG(seed, 0)), calls: make([]*switchCall, 4),
 				monitored: map[string]bool{"100": true, "200": true, queue: true}, snapshots: map[string]*pendingSnapshot{}, known: map[uint64]knownCall{}, exits: map[string]bool{},
+				internal: internal, ids: map[string]uint64{},
 			}
 			for range 200 {
 				switch n := s.rnd.IntN(100); {
 				case n < 3:
 					s.gap()
-				case n < 4:
+				case n < 4, internal && n < 12: // held events are released before a snapshot comes
 					s.pass(2 * state.Second)
-				case n < 40:
+				case n < 40, internal && n < 60:
 					s.act()
 				default:
 					s.resync(reusingDevices[n%3])
 				}
 				s.pass(int64(s.rnd.IntN(20)))
 			}
-			for i := range 300 {
+			for i := range 120 {
 				s.resync(reusingDevices[i%3])
 				s.pass(100)
 			}

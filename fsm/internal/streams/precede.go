@@ -17,7 +17,8 @@ import (
 func (t *Relay) GapBegan(d *fsmpb.Device) {
 	for _, c := range t.callsOf(d) {
 		t.edit(c, func(c *fsmpb.RelayedCall) {
-			editPart(c, d.Id).AfterGap = true
+			p := editPart(c, d.Id)
+			p.AfterGap, p.Stale = true, true
 			if c.Name != nil && !t.observed(c) {
 				c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call}
 			}
@@ -25,9 +26,13 @@ func (t *Relay) GapBegan(d *fsmpb.Device) {
 	}
 }
 
-// observed reports whether a stream would have carried the end of a call.
+// observed reports whether a stream would have carried the end of a call: it has no gap, or its
+// monitor has carried an event of the call since the gap.
 func (t *Relay) observed(c *fsmpb.RelayedCall) bool {
-	return slices.ContainsFunc(c.GetParts(), func(p *fsmpb.RelayedPart) bool { return state.Present(p) && t.src.HasNoGap(p.Device) })
+	return slices.ContainsFunc(c.GetParts(), func(p *fsmpb.RelayedPart) bool {
+		sinceGap := !p.Stale && p.Epoch == t.src.Epoch && t.src.IsMonitored(p.Device)
+		return state.Present(p) && (sinceGap || t.src.HasNoGap(p.Device))
+	})
 }
 
 // precede reconstructs what the stream of d lacks before an event that moves subject to a state. It

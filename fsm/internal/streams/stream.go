@@ -20,7 +20,7 @@ func editPart(c *fsmpb.RelayedCall, device string) *fsmpb.RelayedPart {
 	if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return o.Device == device }); i >= 0 {
 		o := parts[i]
 		p.Written, p.State, p.Others, p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = o.Written, o.State, o.Others, o.Epoch, o.Ordinal, o.TimeMs, o.Type, o.Subject
-		p.AfterGap, p.Reconstructed = o.AfterGap, o.Reconstructed
+		p.AfterGap, p.Reconstructed, p.Stale = o.AfterGap, o.Reconstructed, o.Stale
 		parts = slices.Delete(parts, i, i+1)
 	} else if i := slices.IndexFunc(parts, func(o *fsmpb.RelayedPart) bool { return !state.Present(o) }); i >= 0 && len(parts) >= state.MaxParties+state.MaxGone {
 		parts = slices.Delete(parts, i, i+1)
@@ -184,7 +184,7 @@ func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.Call
 func (t *Relay) touch(c *fsmpb.RelayedCall, e *fsmpb.CallEvent, subject string) *fsmpb.RelayedPart {
 	p := editPart(c, t.via)
 	p.Epoch, p.Ordinal, p.TimeMs, p.Type, p.Subject = t.src.Epoch, t.src.Ordinal, t.TimeMS, e.Type, subject
-	p.Reconstructed = false
+	p.Reconstructed, p.Stale = false, false
 	if len(e.Linkage) <= state.MaxName {
 		c.Linkage = cmp.Or(e.Linkage, c.Linkage)
 	}
