@@ -134,7 +134,7 @@ func (n *Members) double(ctx context.Context, m raft.Server, a applicant) error 
 	switch {
 	case ctx.Err() != nil: // who asked has left: that says nothing of the other one
 		return context.Cause(ctx)
-	case a.ID == n.o.ID, err == nil && id == a.ID && boot != a.Boot:
+	case a.ID == n.o.ID && a.Boot != n.port.BootID(), err == nil && id == a.ID && boot != a.Boot:
 		return fmt.Errorf("a node %s runs at %s: give this one another ID", a.ID, at)
 	case err == nil:
 		return nil
