@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/host"
 )
@@ -59,13 +60,20 @@ func (s *session) write(text string) {
 	}
 }
 
+// end closes the connection at once.
 func (s *session) end() {
+	s.drain()
+	s.conn.Close()
+}
+
+// drain closes the connection after the queued text.
+func (s *session) drain() {
 	if s.over {
 		return
 	}
 	s.over = true
 	close(s.out)
-	s.conn.Close()
+	_ = s.conn.SetWriteDeadline(time.Now().Add(time.Second))
 	for i, x := range s.f.sessions {
 		if x == s {
 			s.f.sessions = append(s.f.sessions[:i:i], s.f.sessions[i+1:]...)
@@ -108,7 +116,7 @@ func (s *session) take(q map[string]string) {
 	case q["Action"] == "Login":
 		if q["Username"] != s.f.opt.User || q["Secret"] != s.f.opt.Secret {
 			answer("", fault("Authentication failed"))
-			s.end()
+			s.drain()
 			return
 		}
 		answer("Authentication accepted", nil)
