@@ -57,7 +57,7 @@ func pages(t *testing.T) map[string]string {
 
 var fence = regexp.MustCompile("(?ms)^ *```.*?^ *```$")
 
-// The install page's example file is valid and fits the systemd unit.
+// The example file is valid and fits the systemd unit.
 func TestQuickStartConfiguration(t *testing.T) {
 	const name = "../docs/example/linkd.hcl"
 	c, err := config.Load(name)

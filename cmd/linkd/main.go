@@ -29,7 +29,7 @@ func main() {
 		err = fmt.Errorf("%w: which node? say --config FILE before anything else", errUsage)
 	}
 	fmt.Fprintln(os.Stderr, "linkd:", err)
-	if errors.Is(err, errUsage) || errors.As(err, new(config.Errors)) {
+	if errors.Is(err, errUsage) || errors.Is(err, linkd.ErrInitInput) || errors.As(err, new(config.Errors)) {
 		os.Exit(2)
 	}
 	os.Exit(1)
@@ -43,8 +43,8 @@ func app() *cli.App {
 		HideHelpCommand: true,
 		Writer:          os.Stdout,
 		ErrWriter:       os.Stderr,
-		Description:     "Start with `linkd dev`, which runs three nodes, a simulated switch and simulated clients on this machine.",
-		Commands:        []*cli.Command{runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
+		Description:     "`linkd init` sets up a cluster for your switch, and `linkd dev` runs a demo.\nThe packages install the manual (docs/...) in /usr/share/doc/holdline.",
+		Commands:        []*cli.Command{initCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
 		ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError:   usageError,

@@ -199,7 +199,7 @@ func TestFilesInUTF16(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return quote(filepath.Join(dir, name))
+		return Quote(filepath.Join(dir, name))
 	}
 	save("n.hcl", "node {\n id = \"n1\"\n data_dir = \"d\"\n}\ncluster {\n secret_file = "+save("secret", strings.Repeat("ab", 32)+"\n")+"\n peer \"n1\" { address = \"h:7400\" }\n}\n"+
 		pbx("p", "protocol = \"asterisk\"\nasterisk {\n user = \"u\"\n password_file = "+save("password", "pw\n")+"\n}"))

@@ -71,7 +71,7 @@ func (w *writer) block(name string, v reflect.Value, indent string) {
 	w.WriteString(indent + name)
 	for _, f := range fields {
 		if f.Label {
-			w.WriteString(" " + quote(f.Value.String()))
+			w.WriteString(" " + Quote(f.Value.String()))
 		}
 	}
 	w.WriteString(" {\n")
@@ -119,25 +119,25 @@ func sameValue(a, b reflect.Value) bool {
 func literal(f setting.Field) string {
 	switch v := f.Value; {
 	case f.Tag.Get("secret") != "":
-		return quote("(secret)")
+		return Quote("(secret)")
 	case f.IsDuration():
-		return quote(shortly(time.Duration(v.Int())))
+		return Quote(shortly(time.Duration(v.Int())))
 	case v.Kind() == reflect.Bool:
 		return strconv.FormatBool(v.Bool())
 	case f.IsList():
 		texts := f.Items()
 		for i := range texts {
-			texts[i] = quote(texts[i])
+			texts[i] = Quote(texts[i])
 		}
 		return "[" + strings.Join(texts, ", ") + "]"
 	case v.Kind() == reflect.String:
-		return quote(v.String())
+		return Quote(v.String())
 	}
 	return strconv.FormatInt(f.Value.Convert(reflect.TypeFor[int64]()).Int(), 10)
 }
 
-// quote returns an HCL string literal that contains no template sequence.
-func quote(s string) string {
+// Quote returns an HCL string literal that contains no template sequence.
+func Quote(s string) string {
 	var b strings.Builder
 	b.Grow(len(s) + 2)
 	b.WriteByte('"')

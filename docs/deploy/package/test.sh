@@ -98,14 +98,12 @@ for host in "${hosts[@]}"; do
 done
 
 say "Form a cluster"
-documented "Create the secret" | on n1
-for i in 1 2 3; do
-	etc=$dir/n$i/root/etc/holdline
-	cp -a "$dir/n1/root/etc/holdline/secret" "$etc/secret.new" && mv "$etc/secret.new" "$etc/secret"
-	sed "/^  id /s/n1/n$i/; /^  site /s/east/site$i/" "$dir/n$i/root/usr/share/doc/holdline/examples/linkd.hcl" >"$etc/linkd.hcl"
-	documented "Write the configuration" | on "n$i"
-	documented Start | on "n$i"
-done
+# The commands that linkd init prints reach host 10.0.0.N through these.
+scp() { cp -rp "$2" "$dir/n${3:7:1}/root/root/${3#*:}"; }
+ssh() { on "n${2##*.}" <<<"cd; $3"; }
+documented "Set up the nodes" | (PATH=$PWD/dist/$arch:$PATH && cd "$dir" && env -u SUDO_UID bash) | tee "$dir/init"
+eval "$(grep '^  scp ' "$dir/init")"
+on n1 <<<'test -f /usr/share/doc/holdline/docs/guides/operations.md' || fail "the package lacks the manual"
 until_ok
 cat "$dir/status"
 id=$(cluster)

@@ -65,9 +65,8 @@ func (r *Report) String() string {
 	}
 	a := r.attempts[0]
 	row("login", "%s", r.login())
-	ber, framing := r.settings.Encoding == relay.BER, cmp.Or(r.settings.Framing, cstaber.FramingLength)
-	if ber {
-		row("encoding", "BER (ECMA-285), framing %s", framing)
+	if r.settings.Encoding == relay.BER {
+		row("encoding", "BER (ECMA-285), framing %s", cmp.Or(r.settings.Framing, cstaber.FramingLength))
 	} else {
 		row("edition", "ECMA-323 edition %s", r.edition())
 	}
@@ -76,13 +75,24 @@ func (r *Report) String() string {
 	row("SnapshotCall", "%s", ifSeen(a.listed, a.details, "no: a resync learns only the monitored parties"))
 	row("GetAgentState", "%s", either(a.agents, "yes", "no, or none of the tried DNs is an agent's"))
 	row("linkage IDs", "%s", ifSeen(a.calls, a.linked, "no: after a gap, calls are matched by their parties"))
-	standby, why := r.standby()
+	_, why := r.standby()
 	row("hot standby", "%s", why)
 	_ = table.Flush() // a strings.Builder does not fail
 
 	fmt.Fprintf(&out, "\nSettings for switch %q:\n", r.o.Switch.Name)
-	set := func(name, value string) { fmt.Fprintf(&out, "  %-11s = %s\n", name, value) }
-	if kind != "" {
+	for _, s := range r.Settings() {
+		fmt.Fprintf(&out, "  %-11s = %s\n", s.Name, s.Value)
+	}
+	return out.String()
+}
+
+// Setting is a line of a switch block. Its value is in HCL.
+type Setting struct{ Name, Value string }
+
+// Settings are the recommended settings of a usable switch, its profile first.
+func (r *Report) Settings() (all []Setting) {
+	set := func(name, value string) { all = append(all, Setting{name, value}) }
+	if kind, _ := r.profile(); kind != "" {
 		set("profile", strconv.Quote(string(kind)))
 	}
 	set("relay", "true")
@@ -90,16 +100,17 @@ func (r *Report) String() string {
 		set("encoding", strconv.Quote(r.settings.Encoding))
 	}
 	set("association", strconv.Quote(r.settings.Association))
-	if ber {
-		set("framing", strconv.Quote(string(framing)))
+	if r.settings.Encoding == relay.BER {
+		set("framing", strconv.Quote(string(cmp.Or(r.settings.Framing, cstaber.FramingLength))))
 	} else {
 		set("edition", r.edition())
 	}
+	standby, _ := r.standby()
 	set("standby", strconv.Quote(standby))
 	if spares := r.attempts[1+r.standbys:][:r.spares]; len(spares) > 0 && standby != "cold" {
 		set("spares", either(slices.ContainsFunc(spares, r.complete), strconv.Itoa(r.o.Switch.Spares), "0"))
 	}
-	return out.String()
+	return all
 }
 
 // profile is the profile that fits the switch, and the reason; no name if none does.

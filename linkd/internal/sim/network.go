@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -148,6 +149,9 @@ func (s *stack) listen(at string) (net.Listener, error) {
 	defer s.mu.Unlock()
 	if s.dead {
 		return nil, net.ErrClosed
+	}
+	if strings.HasPrefix(at, ":") {
+		at = s.ip + at
 	}
 	p := &port{owner: s, at: at, backlog: make(chan net.Conn, 128)}
 	p.open, p.end = context.WithCancel(context.Background())

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"github.com/holdline/holdline/linkd"
+	"github.com/urfave/cli/v2"
+)
+
+func initCommand() *cli.Command {
+	var o linkd.InitOptions
+	text := func(to *string, name, usage string) cli.Flag {
+		return &cli.StringFlag{Name: name, Usage: usage, Destination: to}
+	}
+	list := func(to *string, name, usage string) cli.Flag {
+		return &cli.GenericFlag{Name: name, Usage: usage, Value: (*commaList)(to)}
+	}
+	return &cli.Command{
+		Name:  "init",
+		Usage: "write the secret and each node's configuration",
+		Description: "At a terminal it asks for what the flags leave open. It prints the next commands, and replaces no file.\n" +
+			"The default is one node on this host. Lists are separated by commas.\n\nExamples:\n" +
+			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
+			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11",
+		Flags: []cli.Flag{
+			list(&o.Hosts, "hosts", "one voter on each of these `HOSTS`"),
+			&cli.IntFlag{Name: "nodes", Usage: "`N` voters on this host", DefaultText: "1", Destination: &o.Nodes},
+			list(&o.Edges, "edges", "one edge on each of these `HOSTS`"),
+			text(&o.From, "from", "add nodes to the cluster of this node's `FILE`"),
+			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and one node /etc/holdline)"),
+			list(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
+			list(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, the best first"),
+			list(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
+			text(&o.User, "user", "`NAME` at the switch (Asterisk's default: holdline)"),
+			text(&o.PasswordFile, "password-file", "`FILE` with its password, or - for stdin; otherwise HOLDLINE_PASSWORD_PBX, a prompt, or for Asterisk a new one"),
+			text(&o.LoginFile, "login-file", "`FILE` with a complete CSTA login"),
+			&cli.BoolFlag{Name: "tls", Usage: "connect to the switch with TLS", DisableDefaultText: true, Destination: &o.TLS},
+			text(&o.CAFile, "tls-ca", "`FILE` with the CA of the switch's certificate"),
+			&cli.BoolFlag{Name: "probe", Usage: "connect without asking, to discover Asterisk's DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
+			text(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
+			text(&o.Standby, "standby", "`MODE`: hot, warm or cold"),
+			list(&o.Context, "context", "Asterisk's dialplan `CONTEXT` for phones; selects a tenant"),
+			text(&o.Domain, "domain", "`DOMAIN` of BroadWorks user IDs (default: that of --user)"),
+			list(&o.DNs, "dns", "`NUMBERS` of phones, such as 1000-1099,2000"),
+			list(&o.Queues, "queues", "`NUMBERS` of ACD queues"),
+			list(&o.Clients, "clients", "`[NAME=]IP` or prefix of each CTI client (default: the edges)"),
+			list(&o.Listeners, "listeners", "the clients' `PROTOCOLS`: csta (default), cisco, app"),
+		},
+		Before:       exactly(0, "no argument"),
+		OnUsageError: usageError,
+		Action: func(c *cli.Context) error {
+			if c.IsSet("probe") {
+				o.Probe = new(c.Bool("probe"))
+			}
+			return linkd.Init(c.Context, o, c.App.Reader, c.App.Writer)
+		},
+	}
+}
+
+// commaList is a flag that collects its values if it is repeated.
+type commaList string
+
+func (l *commaList) String() string { return string(*l) }
+
+func (l *commaList) Set(text string) error {
+	if *l != "" {
+		*l += ","
+	}
+	*l += commaList(text)
+	return nil
+}

@@ -1,0 +1,20 @@
+package linkd
+
+import (
+	"context"
+	"io"
+
+	"github.com/holdline/holdline/linkd/internal/setup"
+)
+
+// InitOptions are the flags of linkd init.
+type InitOptions = setup.Options
+
+// ErrInitInput marks an error of Init as a mistake in its options or answers.
+var ErrInitInput = setup.ErrInput
+
+// Init writes the secret and each node's configuration, and prints the next commands. If in is a
+// terminal, it asks for what the options leave open.
+func Init(ctx context.Context, o InitOptions, in io.Reader, out io.Writer) error {
+	return setup.Run(ctx, o, setup.NewSystem(in, out))
+}

@@ -1,0 +1,179 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/ami"
+	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/tlsfiles"
+)
+
+const discoveryTimeout = 20 * time.Second
+
+// discover logs in to Asterisk, and takes its phones and queues unless --dns names the DNs.
+func (d *draft) discover(ctx context.Context) error {
+	lists, err := d.readLists(ctx)
+	if ctx.Err() != nil {
+		return errCancelled
+	} else if err != nil {
+		if !d.sectionShown {
+			d.printf("\nAsterisk's manager.conf needs enabled = yes in [general], and these settings:\n\n%s\n", d.managerSection(ctx, "; and the user's secret line"))
+			d.sectionShown = true
+		}
+		return fmt.Errorf("list the phones of Asterisk at %s: %w", d.links[0], err)
+	}
+	if d.loggedIn = true; d.DNs != "" {
+		d.printf("The login works. The DNs are those of --dns.\n")
+		return nil
+	}
+	tenant, err := d.selectTenant(lists, d.Context)
+	if err != nil && d.sys.Terminal != nil {
+		d.printf("  %v\n", err)
+		err = d.ask(ctx, question{prompt: "The tenant's contexts", essential: true, accept: func(answer string) (err error) {
+			tenant, err = d.selectTenant(lists, answer)
+			return err
+		}})
+	}
+	if err == nil {
+		d.adopt(tenant.Devices())
+	}
+	return err
+}
+
+func (d *draft) readLists(ctx context.Context) (lists inventory.Lists, err error) {
+	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
+	defer cancel()
+	o := ami.Options{User: d.User, Secret: d.password}
+	if d.TLS {
+		if o.TLS, err = tlsfiles.Client(d.CAFile, "", ""); err != nil {
+			return nil, err
+		}
+		o.TLS.ServerName, _ = splitAddress(d.links[0])
+	}
+	conn, err := d.sys.dial(ctx, d.links[0])
+	if err != nil {
+		return nil, err
+	}
+	return inventory.Read(ctx, conn, o)
+}
+
+// selectTenant also accepts a context without hints, such as FreePBX's from-internal, if there is only one tenant.
+func (d *draft) selectTenant(lists inventory.Lists, contexts string) (inventory.Lists, error) {
+	tenant, err := lists.OfTenant(list(contexts))
+	if errors.Is(err, inventory.ErrNoHints) {
+		if all, ambiguous := lists.OfTenant(nil); ambiguous == nil {
+			tenant, err = all, nil
+		}
+	}
+	if err != nil {
+		return nil, inputError(err.Error())
+	}
+	d.Context = contexts
+	return tenant, nil
+}
+
+// adopt takes the devices that a configuration file can name, and their context if they share one.
+func (d *draft) adopt(devices []inventory.Device) {
+	counts, contexts := make(map[string]int), make(map[string]bool)
+	taken := make(map[string]bool)
+	usable := func(name string) bool {
+		if taken[name] || len(config.DN{Number: name}.Warnings()) > 0 {
+			d.printf("Skipped %q, which cannot name a DN or already names another.\n", name)
+			return false
+		}
+		taken[name] = true
+		return true
+	}
+	for _, device := range devices {
+		if !usable(device.Number) {
+			continue
+		}
+		aliases := slices.DeleteFunc(device.Aliases, func(name string) bool { return !usable(name) })
+		d.dns = append(d.dns, config.DN{Number: device.Number, Kind: device.Kind, Aliases: aliases})
+		if counts[device.Kind]++; device.Context != "" {
+			contexts[device.Context] = true
+		}
+	}
+	for name := range contexts {
+		if len(contexts) == 1 && d.Context == "" && name != "ext-local" { // FreePBX has only hints there
+			d.Context = name
+		}
+	}
+	d.printf("Asterisk lists %s and %s.\n", plural(counts["station"], "phone"), plural(counts["acd"], "queue"))
+}
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
+func (d *draft) secretLine() string { return "secret = " + strings.ReplaceAll(d.password, ";", `\;`) }
+
+// managerSection is the text for manager.conf.
+func (d *draft) managerSection(ctx context.Context, secretLine string) string {
+	return fmt.Sprintf(`[general](+)
+timestampevents = yes
+
+[%s]
+%s
+writetimeout = 5000
+deny = 0.0.0.0/0
+deny = ::/0
+%sread = system,call,agent,dialplan
+write = call,agent,originate,reporting
+; Omit the next line before Asterisk 18.26, 20.11, 21.6 and 22.1.
+eventfilter(action(exclude),name(Newexten)) =
+`, d.User, secretLine, d.permits(ctx, d.layout, d.links))
+}
+
+// printManagerSection shows the secret only if the user does not know it yet.
+func (d *draft) printManagerSection(ctx context.Context) {
+	if d.loggedIn {
+		d.printf("\nCompare user %s in Asterisk's manager.conf with these settings", d.User)
+	} else {
+		d.printf("\nAppend this to Asterisk's manager.conf (FreePBX: manager_custom.conf)")
+	}
+	secretLine := "; " + d.layout.managerConf() + " has this section with its secret line"
+	if d.generated {
+		secretLine = d.secretLine()
+	}
+	d.printf(",\nand run asterisk -rx 'manager reload':\n\n%s\n", d.managerSection(ctx, secretLine))
+	d.sectionShown = true
+}
+
+// permits are manager.conf's lines for the voters, and for this host, from which linkd init logs in.
+func (r *run) permits(ctx context.Context, l *layout, links []string) (lines string) {
+	var ips []netip.Addr
+	for _, link := range links {
+		host, _ := splitAddress(link)
+		for _, ip := range r.sys.addresses(ctx, host) {
+			ips = append(ips, r.sys.source(ip))
+		}
+	}
+	if l.inPlace && !slices.ContainsFunc(ips, netip.Addr.IsValid) {
+		return "; add a permit line with this host's address\n"
+	}
+	for _, n := range l.voters() {
+		if found := r.sys.addresses(ctx, n.host); len(found) == 0 {
+			lines += "; add a permit line with the address of " + n.host + "\n"
+		} else if !l.inPlace {
+			ips = append(ips, found...)
+		}
+	}
+	slices.SortFunc(ips, netip.Addr.Compare)
+	for _, ip := range slices.Compact(ips) {
+		if ip.IsValid() {
+			lines += fmt.Sprintf("permit = %s/%d\n", ip, ip.BitLen())
+		}
+	}
+	return lines
+}

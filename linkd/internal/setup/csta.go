@@ -1,0 +1,76 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/probe"
+	"github.com/holdline/holdline/transport/textfile"
+)
+
+// probeListen is how long the probe collects events, whose call IDs can identify the switch.
+const probeListen = 2 * time.Second
+
+// switchSettings are the probe's recommendations, or else what follows from the flags.
+func (d *draft) switchSettings() (all []probe.Setting) {
+	if d.settings != nil {
+		return d.settings
+	}
+	set := func(name, value string) { all = append(all, probe.Setting{Name: name, Value: config.Quote(value)}) }
+	if d.Profile != "" {
+		set("profile", d.Profile)
+	}
+	if d.protocol == csta {
+		all = append(all, probe.Setting{Name: "relay", Value: "true"})
+	}
+	if d.LoginFile != "" && !d.profileIsBER() {
+		text, _ := textfile.Read(d.LoginFile) // the check reports an unreadable file
+		if d.Profile != "" || strings.HasPrefix(strings.TrimSpace(string(text)), "<") {
+			set("association", "explicit")
+		} else {
+			set("encoding", "ber")
+		}
+	}
+	if d.Standby != "" {
+		set("standby", d.Standby)
+	}
+	return all
+}
+
+// probeCSTA adopts the probe's recommendations. A guessed profile brings settings that the probe has
+// not tried, so it is kept only if a second probe works with it.
+func (d *draft) probeCSTA(ctx context.Context) error {
+	report, err := d.runProbe(ctx, probeListen)
+	if err != nil {
+		return err
+	}
+	if d.printf("\n%s\n", report); !report.Usable() {
+		return errors.New("the probe found no usable link")
+	}
+	d.settings = report.Settings()
+	if first := d.settings[0]; first.Name == "profile" && first.Value != config.Quote(d.Profile) {
+		if again, err := d.runProbe(ctx, 0); errors.Is(err, errCancelled) {
+			return err
+		} else if err != nil || !again.Usable() {
+			d.printf("The switch does not work with profile %s, so the files omit it.\n", first.Value)
+			d.settings = slices.Delete(d.settings, 0, 1)
+		}
+	}
+	return nil
+}
+
+func (d *draft) runProbe(ctx context.Context, listen time.Duration) (*probe.Report, error) {
+	_, c, err := d.check()
+	if err != nil {
+		return nil, err
+	}
+	report := probe.Run(ctx, probe.Options{Switch: &c.Switches[0], Nodes: len(d.layout.voters()), Listen: listen, Dial: d.sys.dial})
+	if ctx.Err() != nil {
+		return nil, errCancelled
+	}
+	return report, nil
+}

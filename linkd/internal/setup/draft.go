@@ -1,0 +1,320 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/probe"
+	"github.com/holdline/holdline/linkd/internal/profile"
+)
+
+const (
+	asterisk   = "asterisk"
+	csta       = "csta"
+	broadworks = "broadworks"
+
+	switchName = "pbx"
+)
+
+// draft collects the switch and the clients of a new cluster.
+type draft struct {
+	*run
+	layout *layout
+
+	protocol string
+	links    []string        // addresses, the best first
+	settings []probe.Setting // that the probe recommends
+
+	password  string
+	generated bool // password
+	loggedIn  bool
+	// sectionShown: the text for manager.conf has been printed.
+	sectionShown bool
+
+	ranges    []config.Range
+	dns       []config.DN
+	clients   []clients.Known
+	listeners []listener
+}
+
+// listener is a kind of listener block.
+type listener struct {
+	Kind, Purpose string
+	Port          int
+}
+
+var listenerKinds = []listener{{"csta", "T-Servers and other CSTA clients", 1040}, {"cisco", "Cisco GED-188 clients", 42027}, {"app", "Applications that use the JSON API", 8480}}
+
+func (d *draft) askSwitch(ctx context.Context) error {
+	var given string
+	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, csta: d.CSTA, broadworks: d.BroadWorks} {
+		if addresses != "" && given != "" {
+			return invalid("give only one of --asterisk, --csta and --broadworks; add more switches later with linkctl apply")
+		} else if addresses != "" {
+			d.protocol, given = protocol, addresses
+		}
+	}
+	if err := d.ask(ctx, question{given: d.protocol, prompt: "Switch: asterisk, csta or broadworks", fallback: asterisk, accept: func(answer string) error {
+		if d.protocol = strings.ToLower(answer); !slices.Contains([]string{asterisk, csta, broadworks}, d.protocol) {
+			return invalid("answer asterisk, csta or broadworks")
+		}
+		return nil
+	}}); err != nil {
+		return err
+	}
+	if err := d.checkFlagsApply(); err != nil {
+		return err
+	}
+	q := question{flag: d.protocol, given: given, prompt: "Its address, or several with the best first", accept: d.setLinks}
+	if d.protocol == asterisk {
+		if q.prompt = "Address of its Manager Interface (AMI)"; d.layout.inPlace {
+			q.fallback = "127.0.0.1:5038"
+		}
+	}
+	if err := d.ask(ctx, q); err != nil {
+		return err
+	}
+	return d.askTLS(ctx)
+}
+
+// checkFlagsApply rejects flags that the protocol would ignore, and values that it does not know.
+func (d *draft) checkFlagsApply() error {
+	for _, f := range []struct{ name, value, protocol string }{
+		{"profile", d.Profile, csta}, {"login-file", d.LoginFile, csta}, {"context", d.Context, asterisk}, {"domain", d.Domain, broadworks},
+	} {
+		if f.value != "" && f.protocol != d.protocol {
+			return invalid("--%s applies only with --%s", f.name, f.protocol)
+		}
+	}
+	if d.protocol == broadworks && d.Probe != nil && *d.Probe {
+		return invalid("--probe applies only with --asterisk or --csta")
+	}
+	if d.Standby != "" && !slices.Contains([]string{"hot", "warm", "cold"}, d.Standby) {
+		return invalid("--standby is %q: use hot, warm or cold", d.Standby)
+	}
+	if !isPlainText(d.Context + d.Domain + d.LoginFile + d.CAFile) {
+		return invalid("--context, --domain, --login-file and --tls-ca must be UTF-8 without control characters")
+	}
+	return d.setProfile(d.Profile)
+}
+
+func (d *draft) setProfile(name string) error {
+	if choices := profile.Name("").Choices(); name != "" && !slices.Contains(choices, name) {
+		return invalid("there is no profile %q: use one of %s", name, strings.Join(choices, ", "))
+	}
+	d.Profile = name
+	return nil
+}
+
+func (d *draft) setLinks(text string) error {
+	d.links = nil
+	for _, item := range list(text) {
+		host, port, err := parseAddress(item)
+		if err != nil {
+			return err
+		}
+		if port == 0 {
+			port = map[string]int{asterisk: 5038, broadworks: 443}[d.protocol]
+		}
+		if port == 0 {
+			return invalid("%s has no port: write it as in %s", item, joinAddress(host, 1040))
+		}
+		address := joinAddress(host, port)
+		if err := d.layout.checkReachable(address); err != nil {
+			return invalid("%v: use an address that they can reach", err)
+		}
+		d.links = append(d.links, address)
+	}
+	if len(d.links) == 0 {
+		return invalid("the switch needs an address")
+	}
+	return nil
+}
+
+func (d *draft) askTLS(ctx context.Context) (err error) {
+	_, port := splitAddress(d.links[0])
+	d.TLS = d.TLS || d.CAFile != "" || d.protocol == broadworks && port == 443
+	if usual := d.protocol == asterisk && port == 5038; d.interview && !d.TLS && !usual {
+		if d.TLS, err = d.confirm(ctx, "Does that port use TLS?", "n"); err != nil {
+			return err
+		}
+	}
+	if !d.TLS {
+		return nil
+	}
+	return d.ask(ctx, question{flag: "tls-ca", given: d.CAFile, prompt: "File with the CA of its certificate, unless this host trusts it", accept: func(path string) error {
+		d.CAFile = path
+		return checkReadable(path)
+	}})
+}
+
+func checkReadable(path string) error {
+	if _, err := os.ReadFile(path); path != "" && err != nil {
+		return inputError(err.Error())
+	}
+	return nil
+}
+
+func (d *draft) askDNs(ctx context.Context) error {
+	if err := d.askKind(ctx, question{flag: "dns", given: d.DNs, prompt: "DNs of the phones, such as 1000-1099,2000", essential: true}, "station"); err != nil {
+		return err
+	}
+	return d.askKind(ctx, question{flag: "queues", given: d.Queues, prompt: "DNs of the queues (ACD), if any"}, "acd")
+}
+
+// askKind adds numbers and ranges of one kind.
+func (d *draft) askKind(ctx context.Context, q question, kind string) error {
+	ranges, dns := d.ranges, d.dns
+	q.accept = func(text string) error {
+		d.ranges, d.dns = slices.Clone(ranges), slices.Clone(dns)
+		for _, item := range list(text) {
+			if from, to, ok := strings.Cut(item, "-"); ok && isNumeric(from) && isNumeric(to) {
+				d.ranges = append(d.ranges, config.Range{From: from, To: to, Kind: kind})
+			} else {
+				d.dns = append(d.dns, config.DN{Number: item, Kind: kind})
+			}
+		}
+		_, _, err := d.check()
+		return err
+	}
+	return d.ask(ctx, q)
+}
+
+func (d *draft) askClients(ctx context.Context) error {
+	var edges []string // they hold the cluster secret, so their hosts are trusted already
+	for _, n := range d.layout.nodes[len(d.layout.voters()):] {
+		for _, ip := range d.sys.addresses(ctx, n.host) {
+			edges = append(edges, ip.String())
+		}
+	}
+	slices.Sort(edges)
+	if err := d.ask(ctx, question{
+		flag: "clients", given: d.Clients, prompt: "IP addresses of CTI clients, if any", fallback: strings.Join(slices.Compact(edges), ","), accept: d.setClients,
+	}); err != nil {
+		return err
+	}
+	if len(d.clients) == 0 && d.Listeners == "" {
+		return nil
+	}
+	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Their protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) error {
+		d.listeners = nil
+		for _, kind := range list(text) {
+			i := slices.IndexFunc(listenerKinds, func(l listener) bool { return l.Kind == kind })
+			if i < 0 {
+				return invalid("%q is not one of csta, cisco and app", kind)
+			}
+			if !slices.Contains(d.listeners, listenerKinds[i]) {
+				d.listeners = append(d.listeners, listenerKinds[i])
+			}
+		}
+		return nil
+	}})
+}
+
+// setClients reads items of the form [NAME=]ADDRESS. Items with one name are one client.
+func (d *draft) setClients(text string) error {
+	d.clients = nil
+	for _, item := range list(text) {
+		name, address, named := strings.Cut(item, "=")
+		if !named {
+			name, address = fmt.Sprint("client", len(d.clients)+1), item
+		}
+		if ip, err := netip.ParseAddr(strings.Trim(address, "[]")); err == nil {
+			address = ip.String()
+		}
+		if i := slices.IndexFunc(d.clients, func(c clients.Known) bool { return c.Name == name }); i >= 0 && named {
+			d.clients[i].Addresses = append(d.clients[i].Addresses, address)
+		} else {
+			d.clients = append(d.clients, clients.Known{Name: name, Addresses: []string{address}})
+		}
+	}
+	_, _, err := d.check()
+	return err
+}
+
+// examine obtains the DNs and the switch's settings, from the switch if the user permits it.
+func (d *draft) examine(ctx context.Context) error {
+	if d.protocol == asterisk && d.DNs == "" {
+		if err := d.connect(ctx); err != nil {
+			return err
+		}
+		if len(d.dns) > 0 {
+			return d.addQueues(ctx)
+		}
+		return d.askDNs(ctx)
+	}
+	if err := d.askDNs(ctx); err != nil || d.protocol == broadworks {
+		return err
+	}
+	return d.connect(ctx)
+}
+
+// addQueues adds the queues of the flag to the discovered DNs.
+func (d *draft) addQueues(ctx context.Context) error {
+	if d.Queues == "" {
+		return nil
+	}
+	d.dns = slices.DeleteFunc(d.dns, func(dn config.DN) bool { return slices.Contains(list(d.Queues), dn.Number) })
+	return d.askKind(ctx, question{flag: "queues", given: d.Queues}, "acd")
+}
+
+// connect examines the switch with permission. At a terminal, a failure can be retried or skipped.
+func (d *draft) connect(ctx context.Context) error {
+	if _, _, err := d.check(); err != nil {
+		return err
+	}
+	examine := d.probeCSTA
+	prompt := "The probe logs in and monitors the DNs to choose the profile and standby mode. It controls no calls,\n" +
+		"but uses as many licences as the cluster will. Probe " + d.links[0] + " now?"
+	if d.protocol == asterisk {
+		examine, prompt = d.discover, "Log in to Asterisk at "+d.links[0]+" now, and list its phones and queues?"
+	}
+	switch {
+	case d.Probe != nil && !*d.Probe, d.Probe == nil && d.sys.Terminal == nil:
+		return nil
+	case d.Probe != nil && d.generated:
+		return invalid("--probe needs the user's password: %s", passwordSources)
+	case d.Probe != nil:
+		return examine(ctx)
+	case d.generated:
+		d.printManagerSection(ctx)
+	}
+	for fallback := "y"; ; fallback = "" {
+		if yes, err := d.confirm(ctx, prompt, fallback); !yes {
+			return err
+		}
+		if fallback == "" && d.password != "" && !d.generated {
+			if err := d.askPassword(ctx, "Password (empty: unchanged)"); err != nil {
+				return err
+			}
+		}
+		err := examine(ctx)
+		if err == nil || ctx.Err() != nil || errors.Is(err, ErrInput) {
+			return err
+		}
+		d.printf("  %v\n", err)
+		prompt = "Try again? Otherwise the files are written without this step."
+	}
+}
+
+// check writes the draft as the base configuration, and validates it with the files that it names.
+func (d *draft) check() (path string, c *config.Config, err error) {
+	text, err := d.render()
+	if err != nil {
+		return "", nil, err
+	}
+	path = filepath.Join(d.scratch, fileName)
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		return "", nil, err
+	}
+	c, err = config.Check(path)
+	return path, c, withoutPositions(err)
+}

@@ -1,0 +1,70 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/raftnet/secret"
+)
+
+const secretName = "secret"
+
+//go:embed linkd.hcl.tmpl
+var baseTemplate string
+
+var settingComments = map[string]string{
+	"profile": "defaults for this product (docs/guides/switch-login.md)",
+	"relay":   "CSTA clients receive the switch's own messages",
+	"standby": "only hot standby fails over without a gap (docs/reference/links.md)",
+}
+
+// render returns the base configuration, and writes the secret and the credential that it names.
+func (d *draft) render() ([]byte, error) {
+	secretFile, credentialFile := filepath.Join(d.scratch, secretName), d.LoginFile
+	if err := os.WriteFile(secretFile, []byte(secret.New()+"\n"), 0o600); err != nil {
+		return nil, err
+	}
+	if d.password != "" {
+		credentialFile = filepath.Join(d.scratch, "credential")
+		if err := os.WriteFile(credentialFile, []byte(d.credential()+"\n"), 0o600); err != nil {
+			return nil, err
+		}
+	}
+	var links []config.Link
+	for i, address := range d.links {
+		links = append(links, config.Link{Name: fmt.Sprint(switchName, "-", i+1), Address: address, Priority: len(d.links) - i})
+	}
+	context := ""
+	if d.protocol == asterisk {
+		context = cmp.Or(append(list(d.Context), "from-internal")...)
+	}
+	t, err := template.New(fileName).Option("missingkey=error").Funcs(template.FuncMap{
+		"quote": config.Quote, "quoteAll": quoteAll, "comment": func(name string) string { return settingComments[name] },
+	}).Parse(baseTemplate)
+	if err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	err = t.Execute(&text, map[string]any{
+		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
+		"Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
+		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": d.Domain,
+		"Links": links, "Ranges": d.ranges, "DNs": d.dns,
+	})
+	return text.Bytes(), err
+}
+
+func quoteAll(texts []string) string {
+	quoted := make([]string, len(texts))
+	for i, text := range texts {
+		quoted[i] = config.Quote(text)
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}

@@ -1,0 +1,160 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/config"
+)
+
+// Options are the flags of linkd init. Lists are separated by commas or spaces.
+type Options struct {
+	Dir   string // that receives the files
+	From  string // file of an existing node, whose cluster gets more nodes
+	Nodes int    // on this host
+	Hosts string
+	Edges string
+	Seed
+}
+
+// Seed are the options for a new cluster's switch and clients.
+type Seed struct {
+	Asterisk, CSTA, BroadWorks string // the switch's addresses; at most one is set
+
+	User, PasswordFile, LoginFile string
+	TLS                           bool
+	CAFile                        string
+	Profile, Standby              string
+	Context, Domain               string
+	DNs, Queues                   string
+	Clients, Listeners            string
+
+	// Probe grants or denies permission to connect to the switch; nil: ask at a terminal.
+	Probe *bool
+}
+
+// ErrInput marks a mistake in the flags or answers.
+var ErrInput = errors.New("invalid input")
+
+type inputError string
+
+func (e inputError) Error() string { return string(e) }
+func (inputError) Unwrap() error   { return ErrInput }
+
+func invalid(format string, args ...any) error { return inputError(fmt.Sprintf(format, args...)) }
+
+// run is one execution of linkd init.
+type run struct {
+	Options
+	sys *System
+	// interview: optional settings are asked for too, because the flags name no switch.
+	interview bool
+	scratch   string // private directory for the files that the base configuration names
+}
+
+// Run writes the nodes' files and prints the next commands. After an error, none of the files exists.
+func Run(ctx context.Context, o Options, sys *System) (err error) {
+	r := &run{Options: o, sys: sys}
+	if r.From != "" {
+		return r.extend(ctx)
+	}
+	if r.interview = r.Asterisk+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
+		return invalid("no switch is given, and there is no terminal for questions: use --asterisk, --csta or --broadworks, as in\n" +
+			"  linkd init --asterisk 127.0.0.1 --user USER --password-file FILE --probe")
+	}
+	if r.scratch, err = os.MkdirTemp("", "linkd-init"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(r.scratch)
+	return r.create(ctx)
+}
+
+// create sets up a new cluster.
+func (r *run) create(ctx context.Context) error {
+	l, err := r.askLayout(ctx)
+	if err != nil {
+		return err
+	}
+	if err := l.checkUnused(); err != nil {
+		return err
+	}
+	d := &draft{run: r, layout: l}
+	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	base, _, err := d.check()
+	if err != nil {
+		return err
+	}
+	var extra []file
+	if d.protocol == asterisk {
+		extra = append(extra, file{l.managerConf(), []byte(d.managerSection(ctx, d.secretLine()))})
+	}
+	if err := r.write(ctx, l, base, extra); err != nil {
+		return err
+	}
+	d.printNext(ctx)
+	return nil
+}
+
+// extend adds voters or edges to the cluster of an existing node.
+func (r *run) extend(ctx context.Context) error {
+	if !reflect.ValueOf(r.Seed).IsZero() {
+		return invalid("--from takes the switch and the clients from its file: give only --hosts, --nodes, --edges and --dir")
+	}
+	c, err := config.Check(r.From)
+	if err != nil {
+		return err
+	}
+	switch {
+	case c.TLS != nil:
+		return invalid("%s authenticates nodes with certificates, which linkd init cannot issue: copy and edit the file (docs/guides/operations.md)", r.From)
+	case c.Cluster.SecretFile == "":
+		return invalid("%s has no cluster.secret_file: add a secret first (docs/guides/security.md)", r.From)
+	}
+	l, err := newLayout(r.Options, r.sys, c)
+	if err != nil {
+		return err
+	}
+	for _, sw := range c.Switches {
+		for _, link := range sw.Links {
+			if err := l.checkReachable(link.Address); err != nil && l.existing != nil {
+				return invalid("%v: change link %q in %s, run linkctl apply on that file, and try again", err, link.Name, r.From)
+			}
+		}
+	}
+	if err := l.checkUnused(); err != nil {
+		return err
+	}
+	if err := r.write(ctx, l, r.From, nil); err != nil {
+		return err
+	}
+	r.printExtension(ctx, l, c)
+	return nil
+}
+
+func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.sys.Out, format, args...) }
+
+// list splits a flag or an answer into its items.
+func list(text string) []string {
+	return strings.Fields(strings.ReplaceAll(text, ",", " "))
+}
+
+// withoutPositions turns errors in a generated file into errors in the input, since the user has not seen the file.
+func withoutPositions(err error) error {
+	errs, ok := errors.AsType[config.Errors](err)
+	if !ok {
+		return err
+	}
+	var lines []string
+	for _, e := range errs {
+		lines = append(lines, e.Text)
+	}
+	return inputError(strings.Join(lines, "\n"))
+}

@@ -1,0 +1,113 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/group/instant"
+	"github.com/holdline/holdline/transport/ami/inventory"
+	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/cstaface"
+)
+
+// simulate runs test on virtual time, with a simulated Asterisk or, given its options, a CSTA switch at every address.
+func (h *host) simulate(csta *cstaface.Options, test func()) {
+	synctest.Test(h.t, func(t *testing.T) {
+		port := instant.NewPipes()
+		var o switchsim.Options
+		if o.Agents, o.Manual, o.Queues = 2, 1, 1; csta != nil {
+			o.CSTA = *csta
+			o.CSTA.Links = []net.Listener{port}
+		} else {
+			o.AMI.Ports, o.AMI.User = []net.Listener{port}, "holdline"
+		}
+		sim, err := switchsim.New(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		go func() { _ = sim.Run(t.Context()) }()
+		h.dial = func(context.Context, string) (net.Conn, error) { return port.Dial("192.0.2.100"), nil }
+		test()
+	})
+}
+
+func TestDiscoveryIsRetriedWithAnotherPassword(t *testing.T) {
+	h := newHost(t)
+	h.answer("user", "", "secret", "wrong", "Log in", "", "again", "y", "Password", "secret")
+	var err error
+	h.simulate(nil, func() { err = h.run(Options{Seed: localAsterisk}) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := h.load("holdline/linkd.hcl")
+	if password, _ := c.Password("pbx"); password != "secret" {
+		t.Errorf("the password is %q", password)
+	}
+	contains(t, c.String(), `dn "1000"`, `dn "7000" { kind = "acd" }`)
+	contains(t, h.out.String(), "Authentication failed", "1 queue.")
+}
+
+func TestFailedDiscoveryWritesNothing(t *testing.T) {
+	h := newHost(t)
+	t.Setenv(config.PasswordVariable(switchName), "wrong")
+	var err error
+	h.simulate(nil, func() { err = h.run(Options{Seed: Seed{Asterisk: "pbx", Probe: new(true)}}) })
+	if !strings.Contains(fmt.Sprint(err), "Authentication failed") || len(h.files()) > 1 {
+		t.Errorf("error %v, files %q", err, h.files())
+	}
+}
+
+func TestUnusableNamesAreSkipped(t *testing.T) {
+	var out strings.Builder
+	d := &draft{run: &run{sys: &System{Out: &out}}}
+	d.adopt([]inventory.Device{
+		{Number: "100", Kind: "station", Aliases: []string{"alice", "zoë"}, Context: "office"}, {Number: "alice", Kind: "acd"}, {Number: "first level", Kind: "acd"},
+	})
+	if len(d.dns) != 1 || fmt.Sprint(d.dns[0].Aliases) != "[alice]" || d.Context != "office" || strings.Count(out.String(), "Skipped") != 3 {
+		t.Errorf("DNs %v in context %q:\n%s", d.dns, d.Context, &out)
+	}
+}
+
+func TestProbeChoosesProfileAndStandby(t *testing.T) {
+	for name, test := range map[string]struct {
+		port             int
+		pbx              cstaface.Options
+		profile, standby string
+	}{
+		"no limits":         {1040, cstaface.Options{}, "", "hot"},
+		"one association":   {1040, cstaface.Options{MaxAssociations: 1}, "", "cold"},
+		"profile by port":   {8882, cstaface.Options{}, "mitel-mx-one", "hot"},
+		"unfitting profile": {4721, cstaface.Options{}, "", "hot"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHost(t)
+			var err error
+			h.simulate(&test.pbx, func() {
+				err = h.run(Options{Nodes: 3, Seed: Seed{CSTA: joinAddress("pbx", test.port), DNs: "1000-1001", Probe: new(true)}})
+			})
+			if err != nil {
+				t.Fatalf("%v\n%s", err, &h.out)
+			}
+			if sw := h.load("holdline/n2/linkd.hcl").Switches[0]; string(sw.CSTA().Profile) != test.profile || string(sw.Standby) != test.standby || !sw.CSTA().Relay {
+				t.Errorf("profile %q, standby %q\n%s", sw.CSTA().Profile, sw.Standby, &h.out)
+			}
+		})
+	}
+}
+
+func TestLoginHasTheProfilesFormat(t *testing.T) {
+	for address, want := range map[string]string{"aes:4721": "<a:password>a&lt;&amp;%s</a:password>", "hipath:7001": "cti:a<&%s"} {
+		h := newHost(t)
+		h.write("password", "a<&%s\n")
+		h.must(Options{Seed: Seed{CSTA: address, User: "cti", PasswordFile: "password"}})
+		if _, err := config.Check("holdline/linkd.hcl"); err != nil {
+			t.Error(err)
+		}
+		contains(t, h.files()["holdline/pbx.login"], want)
+	}
+}
