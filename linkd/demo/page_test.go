@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"flag"
 	"net"
 	"os"
 	"os/exec"
@@ -17,8 +16,6 @@ import (
 	"github.com/holdline/holdline/linkd/drill"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
-
-var update = flag.Bool("update", false, "make the README's picture again")
 
 // program builds linkd.
 func program(t *testing.T) string {
@@ -203,7 +200,7 @@ func TestPage_OfACall(t *testing.T) {
 	}
 }
 
-// The README's picture, in the middle of a failover.
+// The web UI renders during a failover.
 func TestPage_Picture(t *testing.T) {
 	_, url := show(t, program(t))
 	b := openBrowser(t)
@@ -213,9 +210,6 @@ func TestPage_Picture(t *testing.T) {
 	b.eval(`document.querySelector("[data-break=kill]").click()`)
 	b.until(`/^Next event after [0-9.]+ s; \d+ calls, 0 lost, 0 stuck/.test(said.textContent) && /down/.test(chain.textContent)`)
 	name := filepath.Join(t.TempDir(), "page.png")
-	if *update {
-		name = "../../docs/page.png"
-	}
 	b.picture(name)
 	if info, err := os.Stat(name); err != nil || info.Size() < 50_000 {
 		t.Errorf("the picture is empty: %v, %v", info, err)
