@@ -91,7 +91,7 @@ func members(ctx context.Context, c *cmd) error {
 				for _, u := range m.Unreached {
 					unreached = append(unreached, u.Id)
 				}
-				return []string{m.Id, m.Site, m.State, yesNo(m.Voter), when(m.SinceMs).age(when(r.Applied.GetTimeMs())), b, strings.Join(unreached, " "), m.Address, m.ApiAddress, m.HttpAddress, m.Version, m.Error}
+				return []string{m.Id, m.Site, m.State, voterColumn(m), when(m.SinceMs).age(when(r.Applied.GetTimeMs())), b, strings.Join(unreached, " "), m.Address, m.ApiAddress, m.HttpAddress, m.Version, m.Error}
 			}))
 		},
 	})
@@ -105,8 +105,15 @@ func membersTable(s *screen, members []*apipb.Member) {
 		if m.Hash != "" { // enough to see a difference: digits of the hash @ its entry
 			hash = m.Hash[:min(8, len(m.Hash))] + "@" + number(m.HashIndex)
 		}
-		return []string{m.Id, m.Site, m.State, yesNo(m.Voter), a, b, hash, m.Version, m.ApiAddress, m.Error}
+		return []string{m.Id, m.Site, m.State, voterColumn(m), a, b, hash, m.Version, m.ApiAddress, m.Error}
 	}))
+}
+
+func voterColumn(m *apipb.Member) string {
+	if m.Edge {
+		return "edge"
+	}
+	return yesNo(m.Voter)
 }
 
 // progressOf is empty for a member that couldn't say.

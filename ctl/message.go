@@ -13,11 +13,11 @@ import (
 // jsonKeys are what the API's messages have in JSON, in this order. They are the
 // fields' names; a time is without its _ms.
 var jsonKeys = map[protoreflect.Name]string{
-	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches",
+	"StatusResponse": "leader leader_address ready not_ready version level calls sessions monitors intents members switches edge_health",
 	"Member": "id site state state_since voter since error applied last_index behind hash hash_index version boot_id address api_address " +
-		"http_address leader term unreached",
+		"http_address leader term unreached edge",
 	"Unreached":    "id address error",
-	"Finding":      "name object health node text todo",
+	"Finding":      "name object health node text todo edge",
 	"AlarmInfo":    "id name object health text todo raised cleared",
 	"SwitchStatus": "name protocol status reason since link epoch node devices monitored unverified calls unheard peripheral_id standby covered",
 	"LinkInfo": "name switch node address priority state system_status since epoch last_error monitors in_flight facts " +

@@ -122,6 +122,9 @@ func (v *statusView) text(s *screen) {
 	}
 	s.word("HEALTH", v.Health)
 	s.linef("  %s  term %d  cluster %s", leader, v.applied.Term, v.applied.ClusterID)
+	if v.EdgeHealth != "" {
+		s.linef("edges %s", v.EdgeHealth)
+	}
 	s.linef("calls %d  sessions %d  monitors %d  intents %d", v.Calls, v.Sessions, v.Monitors, v.Intents)
 	s.linef("answered by %s at entry %d, %s; version %s, level %d", v.applied.Node, v.applied.Index, v.applied.Time.local(), v.Version, v.Level)
 	s.gap()

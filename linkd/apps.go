@@ -13,9 +13,17 @@ import (
 	"github.com/holdline/holdline/transport/crowd"
 )
 
+// ownWebhooks are the webhooks that this node sends when it leads. An edge never does.
+func (d *Daemon) ownWebhooks() []webhook.Options {
+	if d.c.IsEdge() {
+		return nil
+	}
+	return d.c.Webhooks
+}
+
 // openWebhooks makes sending the webhooks a duty of the cluster's leader. An island sends none.
 func (d *Daemon) openWebhooks() (err error) {
-	d.webhooks, err = webhook.New(d.c.Webhooks, webhook.Deps{
+	d.webhooks, err = webhook.New(d.ownWebhooks(), webhook.Deps{
 		Replica: d.node.Replica(), Log: d.node.Log(), Dial: d.host.Connect, Metrics: d.registry, Logger: d.log.Named("webhook"),
 	})
 	if err == nil {
@@ -30,12 +38,12 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 	for _, l := range d.c.Apps {
 		needs = append(needs, &fsmpb.Subscription{Switch: l.Switch})
 	}
-	for _, w := range d.c.Webhooks {
+	for _, w := range d.ownWebhooks() {
 		needs = append(needs, w.Subscription())
 	}
 	logger := d.log.Named("apps")
 	s := subscriber.New(d.c.Node.ID, needs, served{d}, served{d}, logger)
-	for _, w := range d.c.Webhooks {
+	for _, w := range d.ownWebhooks() {
 		if err := w.Hold(s.Hold); err != nil {
 			logger.Warn("unprovisioned DNs not monitored", "error", err)
 		}

@@ -414,7 +414,7 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 			return d.shift.Load().links.Standing()
 		}, Failover: d.failover,
 		Self: &fsmpb.Node{
-			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: Version(), Level: fsm.MaxLevel,
+			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: Version(), Level: fsm.MaxLevel, Edge: c.IsEdge(),
 		},
 	}
 	o.Timing, _ = group.TimingProfile(c.Node.Timing)

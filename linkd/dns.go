@@ -21,7 +21,7 @@ func (d *Daemon) dialled() (addresses []string) {
 		addresses = append(addresses, address)
 	}
 	for l := range d.node.Replica().View().Links() {
-		if !l.Disabled {
+		if !l.Disabled && !d.c.IsEdge() {
 			addresses = append(addresses, l.Address)
 		}
 	}

@@ -119,9 +119,13 @@ func (d *Daemon) listenerFindings() (out []*apipb.Finding) {
 }
 
 // lacking names the listeners that all other nodes have, two at least, and this one doesn't.
+// Edges have listeners of their own, and are not compared.
 func lacking(v *fsm.State, node string) (names []string) {
+	if v.IsEdge(node) {
+		return nil
+	}
 	nodes, have := 0, make(map[string]int)
-	for n := range v.Nodes() {
+	for n := range v.CoreNodes() {
 		nodes++
 		for _, l := range n.Listeners {
 			name, _, _ := strings.Cut(l, " ")

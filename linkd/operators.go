@@ -30,7 +30,7 @@ const operatorsWay = "operators' API"
 func (d *Daemon) operators(others *others) *operator.Service {
 	n := d.node
 	return operator.New(operator.Options{
-		NodeID: d.c.Node.ID, Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.shift.Load().group.Late() }, Leading: func() bool { return d.shift.Load().group.Role().Leading() },
+		NodeID: d.c.Node.ID, Edge: d.c.IsEdge(), Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.shift.Load().group.Late() }, Leading: func() bool { return d.shift.Load().group.Role().Leading() },
 		CutOff:  func() bool { return d.node.Role().Isolated() && d.alone() == nil },
 		Members: d.members, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: d.findings, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
 		Links: d.linkInfos, SwitchLink: func(link string) error { return d.shift.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.shift.Load().links.Restart(link) }, Failover: d.failover.Last,

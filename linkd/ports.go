@@ -98,7 +98,7 @@ func (p *ports) close() {
 func (d *Daemon) linkOptions(s *shift) links.Options {
 	g := s.group
 	return links.Options{
-		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All,
+		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All, Edge: d.c.IsEdge(),
 		Dial: d.dialer(), TokenFile: d.c.TokenFile,
 		Logger: d.log.Named("links"), Metrics: s.metrics, Applied: g.Replica().WatchFacts, Late: g.Replica().Late, LogTime: g.Replica(), Ended: d.node.Ended, Follows: g.Role().LeaderKnown,
 		Vital: d.node.Vital, Relay: d.relay, Reach: d.reach, HandOver: d.handOver, Mark: s.failover.Mark, Gaps: s.failover.Gaps, SkipResync: d.faults.SkipResync,

@@ -26,6 +26,9 @@ func Recover(ctx context.Context, c *config.Config, log hclog.Logger, out io.Wri
 // RecoverOn is Recover on a given host. It exists for this module's tests on virtual time.
 func RecoverOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger, out io.Writer, confirm func() bool) (err error) {
 	defer flush(log, time.Second)
+	if c.IsEdge() {
+		return fmt.Errorf("node %s is an edge and cannot lead: to recover from its data, remove role from its file and list it as a peer", c.Node.ID)
+	}
 	d := &Daemon{c: c, host: h, log: log, failed: make(chan error, 1)}
 	if _, err := os.Stat(c.Node.DataDir); err != nil { // Open would create it
 		return fmt.Errorf("node %s has no data to recover from: %w", c.Node.ID, err)

@@ -64,7 +64,7 @@ func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *
 	pressure := clients.NewPressure(g.Lag, g.Role().LeaderKnown)
 	running.Go(func() { pressure.Run(ctx) })
 	deps := clients.Deps{
-		Node: d.c.Node.ID, Site: d.c.Node.Site, Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Crossings: &d.crossings, Known: d.c.Clients,
+		Node: d.c.Node.ID, Site: d.c.Node.Site, Edge: d.c.IsEdge(), Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Crossings: &d.crossings, Known: d.c.Clients,
 		Progress: progress, Pressure: pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Logger: logger,
 	}
 	events := new(cstaserver.Events)

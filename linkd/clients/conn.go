@@ -364,6 +364,7 @@ func (c *Conn) settle(now time.Time) {
 		c.TellStatus(status)
 	}
 	c.Session.drainQueue()
+	c.Session.failStranded(now)
 	c.Session.wanted()
 	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
@@ -424,6 +425,7 @@ func (c *Conn) nextDeadline() time.Time {
 	}
 	sooner(c.Switch.passes())
 	sooner(c.Session.unserved.due)
+	sooner(c.Session.strandedDue)
 	sooner(c.probeDue)
 	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))

@@ -2,6 +2,7 @@ package clients
 
 import (
 	"bufio"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -44,7 +45,8 @@ type Request struct {
 	Work   bool   // it asks something of the switch
 	Asked  any    // whatever the dialect needs for the answer
 
-	device string // of a MonitorStart
+	device string    // of a MonitorStart
+	asked  time.Time // when it was submitted
 }
 
 // Command is how a request goes into the log.

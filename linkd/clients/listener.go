@@ -27,6 +27,7 @@ import (
 type Deps struct {
 	Node     string // this node's ID
 	Site     string // where it is
+	Edge     bool   // it is an edge: see edge.go
 	Boot     string // this process's; empty: nobody asks which one holds a session
 	Log      proposer.Log
 	Replica  Replica

@@ -59,13 +59,14 @@ type Session struct {
 	owes       bool   // another client of this name waits for a sign of this one's life
 	behind     bool   // much waited for the client then: it is one if it reads on
 
-	queue    []Command          // wait for the session, or for room in the stream
-	pending  map[uint64]Request // sent, by ordinal
-	requests int                // of these, that ask something of the switch
-	queries  int                // snapshots and the like that wait for the switch
-	monitors monitors
-	unserved unserved
-	told     fsm.Position // everything up to here was sent
+	queue       []Command          // wait for the session, or for room in the stream
+	pending     map[uint64]Request // sent, by ordinal
+	requests    int                // of these, that ask something of the switch
+	queries     int                // snapshots and the like that wait for the switch
+	monitors    monitors
+	unserved    unserved
+	strandedDue time.Time    // when failStranded has work; zero: never
+	told        fsm.Position // everything up to here was sent
 }
 
 // Attached tells whether the session is this connection's, or about to be.
@@ -168,6 +169,10 @@ func (s *Session) Control(asked Request, r *fsmpb.Request, apart secret.Secret) 
 func (s *Session) Need(r Request) { s.submit(Command{Request: r}) }
 
 func (s *Session) submit(m Command) {
+	if m.asked = time.Now(); s.stranded() && !m.Mute {
+		s.refuse(m.Request, errNotServing)
+		return
+	}
 	if s.state == unattached {
 		if !s.c.Switch.Serving() && s.c.l.d.Role.LeaderKnown() {
 			s.refuse(m.Request, errNotServing)

@@ -50,6 +50,8 @@ func (d *decoder) checkDataDir(c *Config) store.Contents {
 		d.errorf(at, "data_dir cannot be used: %v", err)
 	} else if data.Node != "" && data.Node != c.Node.ID {
 		d.errorf(at, "data_dir belongs to node %s, and this node is %s: correct node.id or data_dir", data.Node, c.Node.ID)
+	} else if data.Joined && store.Condemned(c.Node.DataDir) == "" {
+		d.wrong(d.at[&c.Node.Role], store.CheckRole(data.Edge, c.IsEdge()))
 	}
 	return data
 }

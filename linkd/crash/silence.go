@@ -38,7 +38,7 @@ func (w *Watch) listen(ctx context.Context) {
 			left = w.o.Patience / 8
 		}
 		clock.Sleep(ctx, max(left, w.o.Patience/64))
-		if u, ok := w.unheard(); ok {
+		if u, ok := w.unheard(); ok && w.votes() {
 			w.inquire(ctx, u)
 		}
 	}

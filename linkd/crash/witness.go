@@ -60,6 +60,9 @@ func (w *Watch) found(p Process) {
 	w.count(func(s *Stats) { s.Deaths++ })
 	w.o.Noticed(FoundDead, p)
 	w.log.Warn("the leader's process has ended", "leader", p.Node, "boot", p.Boot, "term", r.Term)
+	if !w.votes() {
+		return
+	}
 	w.record(w.o.Port.NodeID(), r)
 	for _, s := range voters(w.o.Configuration()) {
 		if id := string(s.ID); id != w.o.Port.NodeID() {
@@ -207,6 +210,11 @@ func order(reports map[string]Report) []string {
 		return cmp.Or(cmp.Compare(y.LastTerm, x.LastTerm), cmp.Compare(y.LastIndex, x.LastIndex), cmp.Compare(y.Links, x.Links), cmp.Compare(a, b))
 	})
 	return ids
+}
+
+// votes reports whether this node is a voter. Only voters exchange evidence.
+func (w *Watch) votes() bool {
+	return slices.ContainsFunc(voters(w.o.Configuration()), func(s raft.Server) bool { return string(s.ID) == w.o.Port.NodeID() })
 }
 
 func voters(c raft.Configuration) []raft.Server {

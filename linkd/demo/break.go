@@ -150,7 +150,7 @@ func (d *Demo) another(than *drill.Process) func(*apipb.StatusResponse) bool {
 }
 
 // measure notes how long it took from the beginning until a node said that something is so, and
-// both T-Servers, with all their monitors, were told something new after that.
+// all T-Servers, with all their monitors, were told something new after that.
 func (d *Demo) measure(ctx context.Context, began time.Time, so func(*apipb.StatusResponse) bool) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -51,7 +51,7 @@ func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) er
 	defer d.work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for _, n := range s.Cluster.Nodes {
+	for _, n := range s.Cluster.Members() {
 		d.work.Go(func() { d.keep(ctx, n) })
 	}
 	d.work.Go(func() { d.look(ctx) })

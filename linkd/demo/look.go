@@ -27,6 +27,7 @@ type scenery struct {
 	Lost   int     `json:"lost"`
 	Stuck  int     `json:"stuck"`
 	Nodes  []node  `json:"nodes"`
+	Edge   *edge   `json:"edge,omitempty"`
 	Link   string  `json:"link"` // through which the switch is heard
 	You    agent   `json:"you"`
 	Agents []agent `json:"agents"`
@@ -37,6 +38,13 @@ type scenery struct {
 type node struct {
 	ID    string `json:"id"`
 	State string `json:"state"` // leads, ready, dead, frozen or starting
+}
+
+// edge is the edge node and its T-Server.
+type edge struct {
+	State      string `json:"state"` // as of a node
+	Reconnects int    `json:"reconnects"`
+	Duplicates uint64 `json:"duplicates"`
 }
 
 // agent is a person with a phone, as T-Servers know them.
@@ -116,6 +124,9 @@ func (d *Demo) show(s scenery) {
 			d.leader = n.ID
 		}
 	}
+	if t := d.scene.EdgeTServer(); t != nil {
+		s.Edge = &edge{cmp.Or(d.away[d.scene.Cluster.Edge.ID], "ready"), t.Connections() - 1, t.Report().Repeats}
+	}
 	d.seen = s
 }
 
@@ -128,6 +139,9 @@ func ask(ctx context.Context, from apipbconnect.OperatorClient) (s scenery, held
 		return s, nil, err
 	}
 	for _, m := range status.Msg.Members {
+		if m.Edge {
+			continue
+		}
 		n := node{ID: m.Id, State: "ready"}
 		if m.Id == status.Msg.Leader {
 			n.State = "leads"

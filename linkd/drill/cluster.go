@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"text/template"
@@ -26,6 +27,7 @@ import (
 // Cluster is three linkd processes on loopback, and spares.
 type Cluster struct {
 	Nodes []*Process
+	Edge  *Process // nil without SceneOptions.Edge
 	// Platform is what the nodes run on, and HTTP a client on its network.
 	Platform platform.Platform
 	HTTP     *http.Client
@@ -57,6 +59,9 @@ type Process struct {
 
 var configuration = template.Must(template.New("linkd.hcl").Parse(`node {
   id          = "{{.Node.ID}}"
+{{- if .IsEdge}}
+  role        = "edge"
+{{- end}}
 {{- with .Node.Site}}
   site        = "{{.}}"
 {{- end}}
@@ -82,7 +87,9 @@ cluster {
 csta_listener "{{$name}}" {
   address = "{{$address}}"
   switch  = "pbx"
+  {{- if not $.IsEdge}}
   serve   = "{{or $.Serve "leader"}}"
+  {{- end}}
   strangers = "{{or $.Strangers "serve"}}"
   {{- if and $.BER (eq $name "ber")}}
   encoding = "ber"
@@ -155,6 +162,8 @@ switch "pbx" {
 }
 {{.Extra}}`))
 
+const edgeID = "e1"
+
 // linkNames are the names of the links, the switch's first link first.
 var linkNames = []string{"a", "b"}
 
@@ -172,8 +181,15 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	}
 	dialer := c.Platform.Dialer("")
 	c.HTTP = &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, IdleConnTimeout: time.Minute}}
+	var ids []string
 	for i := range 3 + o.Spares {
-		n := &Process{ID: fmt.Sprintf("n%d", i+1), CSTA: map[string]string{}, cluster: c, ended: make(chan struct{})}
+		ids = append(ids, fmt.Sprintf("n%d", i+1))
+	}
+	if o.Edge {
+		ids = append(ids, edgeID)
+	}
+	for i, id := range ids {
+		n := &Process{ID: id, CSTA: map[string]string{}, cluster: c, ended: make(chan struct{})}
 		close(n.ended)
 		addresses := make([]string, 5+len(o.Listeners))
 		for j := range addresses {
@@ -186,7 +202,7 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		for j, name := range o.Listeners {
 			n.CSTA[name] = addresses[5+j]
 		}
-		if o.Ports != 0 {
+		if o.Ports != 0 && id != edgeID {
 			n.CSTA[o.Listeners[0]], n.Cisco = fmt.Sprintf("127.0.0.1:%d", o.Ports+i), fmt.Sprintf("127.0.0.1:%d", o.Ports+3+i)
 			n.App = fmt.Sprintf("127.0.0.1:%d", o.Ports+6+i)
 			for _, address := range []string{n.CSTA[o.Listeners[0]], n.Cisco, n.App} {
@@ -212,7 +228,11 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 			return dialer.DialContext(ctx, "unix", n.Socket)
 		})
 		n.operator = apipbconnect.NewOperatorClient(n.api, api.URL(n.Socket), connect.WithGRPC(), connect.WithAcceptCompression("gzip", nil, nil)) // it is on this machine
-		c.Nodes = append(c.Nodes, n)
+		if id == edgeID {
+			c.Edge = n
+		} else {
+			c.Nodes = append(c.Nodes, n)
+		}
 	}
 	shared := filepath.Join(o.Dir, "secret")
 	if err := os.WriteFile(shared, []byte(secret.New()), 0o600); err != nil {
@@ -221,22 +241,23 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	facts := struct {
 		SceneOptions
 		Node      *Process
+		IsEdge    bool
 		Peers     []*Process
 		Secret    string
 		Links     []clusterLink
 		LastAgent int
 	}{SceneOptions: o, Peers: c.Nodes[:3], Secret: shared, LastAgent: 1000 + o.Agents - 1}
 	if o.Named {
-		for i := range o.TServers {
+		for i := range o.tServers() {
 			facts.Extra += fmt.Sprintf("client \"tserver%d\" {\n  addresses = [%q]\n}\n", i+1, clientAddress(i))
 		}
 	}
 	for i, address := range links {
 		facts.Links = append(facts.Links, clusterLink{linkNames[i], address, 20 - 10*i})
 	}
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		var file bytes.Buffer
-		facts.Node = n
+		facts.Node, facts.IsEdge = n, n == c.Edge
 		if err := configuration.Execute(&file, facts); err != nil {
 			return nil, fmt.Errorf("write the configuration of %s: %w", n.ID, err)
 		}
@@ -247,14 +268,22 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	return c, nil
 }
 
+// Members are the nodes and the edge.
+func (c *Cluster) Members() []*Process {
+	if c.Edge == nil {
+		return c.Nodes
+	}
+	return append(slices.Clone(c.Nodes), c.Edge)
+}
+
 // Start starts every node and waits until all are ready.
 func (c *Cluster) Start(ctx context.Context) error {
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		if err := n.Start(); err != nil {
 			return err
 		}
 	}
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		if err := n.WaitReady(ctx); err != nil {
 			return err
 		}
@@ -264,14 +293,14 @@ func (c *Cluster) Start(ctx context.Context) error {
 
 // Stop ends every node as an operator would, and kills what doesn't end.
 func (c *Cluster) Stop() {
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		_ = n.Thaw()
 		if n.Signal(syscall.SIGTERM) != nil { // it has exited, or the platform has no such signal
 			n.Kill()
 		}
 	}
 	deadline := time.After(15 * time.Second)
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		select {
 		case <-n.Ended():
 		case <-deadline:
@@ -313,7 +342,7 @@ func (n *Process) status(ctx context.Context) (*apipb.StatusResponse, error) {
 // Operators are the operators' API of each running node.
 func (c *Cluster) Operators() map[string]apipbconnect.OperatorClient {
 	out := map[string]apipbconnect.OperatorClient{}
-	for _, n := range c.Nodes {
+	for _, n := range c.Members() {
 		if n.Running() {
 			out[n.ID] = n.operator
 		}

@@ -71,6 +71,7 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
+		o.Edge = !o.Sites
 	}
 	scene, err := NewScene(o.SceneOptions)
 	if err != nil {
@@ -78,6 +79,9 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	}
 	defer scene.Close()
 	say("starting three nodes, a simulated switch with two links, two T-Servers and an application for Cisco CTI Server ...")
+	if o.Edge {
+		say("starting an edge node with a third T-Server ...")
+	}
 	starting, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	if err := scene.Start(starting); err != nil {

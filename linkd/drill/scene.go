@@ -38,6 +38,7 @@ type SceneOptions struct {
 	Strangers     string        // whether clients without a name are served: serve, which is the default, or refuse
 	Timing        string        // a profile; empty: metro
 	Spares        int           // nodes beside the three that form the cluster
+	Edge          bool          // adds an edge node, and after the other T-Servers one that knows only the edge
 	Release       string        // a linkd of the last release, that the nodes run at first
 	TServers      int           // on one host, as a pair is
 	Applications  []uint32      // for Cisco CTI Server, by the protocol version of each
@@ -60,6 +61,13 @@ type SceneOptions struct {
 	BER           bool // a CSTA switch speaks BER, and so does every second T-Server, on BERListener
 	TServerLogger hclog.Logger
 	Platform      platform.Platform // for this module's tests on virtual time; nil: this machine
+}
+
+func (o SceneOptions) tServers() int {
+	if o.Edge {
+		return o.TServers + 1
+	}
+	return o.TServers
 }
 
 // Scene is a cluster, the switch that it watches and the clients that it serves.
@@ -180,7 +188,7 @@ func NewScene(o SceneOptions) (*Scene, error) {
 		addresses, berAddresses = append(addresses, n.CSTA[o.Listeners[0]]), append(berAddresses, n.CSTA[BERListener])
 	}
 	pair := new(tserver.Pair)
-	for i := range o.TServers {
+	for i := range o.tServers() {
 		name := fmt.Sprintf("tserver%d", i+1)
 		address := ""
 		if o.Named {
@@ -196,7 +204,9 @@ func NewScene(o SceneOptions) (*Scene, error) {
 			}
 		}
 		options := tserver.Options{Tap: tap, Gaps: o.Gaps, Name: name, Address: address, Dial: dialTCP(o.Platform.Dialer(address)), Pair: pair, Links: addresses, Devices: s.Devices, PerDevice: o.Protocol == BroadWorks, Journal: o.Journal, Patience: o.Patience, Logger: o.TServerLogger}
-		if o.BER && i%2 == 1 {
+		if i == o.TServers {
+			options.Links = []string{s.Cluster.Edge.CSTA[o.Listeners[0]]}
+		} else if o.BER && i%2 == 1 {
 			options.Links, options.Dial = berAddresses, fixture.DialBER(options.Dial)
 		}
 		s.TServers = append(s.TServers, tserver.New(options))
@@ -271,4 +281,12 @@ func (s *Scene) Close() {
 // Sides are the three truths of the scene.
 func (s *Scene) Sides() Sides {
 	return Sides{Switch: s.Control, Protocol: s.o.Protocol, Nodes: s.Cluster.Operators(), TServers: s.TServers, Applications: s.Applications, Devices: s.Devices, client: s.Cluster.HTTP}
+}
+
+// EdgeTServer is the T-Server on the edge, or nil.
+func (s *Scene) EdgeTServer() *tserver.TServer {
+	if !s.o.Edge {
+		return nil
+	}
+	return s.TServers[s.o.TServers]
 }

@@ -120,6 +120,7 @@ func (g *Group) Start(ctx context.Context, t raft.Transport) error {
 		return fmt.Errorf("start Raft on node %s: %w", g.o.ID, err)
 	}
 	ctx, g.ended = context.WithCancel(context.WithoutCancel(ctx))
+	node.NotifyOfCommits(func(id raft.ServerID) bool { return g.replica.View().IsEdge(string(id)) })
 	g.raft = node.Raft()
 	g.late.node.Store(node)
 	g.late.raft.Store(g.raft)

@@ -90,7 +90,7 @@ func (g *Group) gained(ctx context.Context) error {
 	return work.Wait()
 }
 
-// announceCommits tells distant followers of each commit, until ctx ends.
+// announceCommits tells distant followers and edges of each commit, until ctx ends.
 func (g *Group) announceCommits(ctx context.Context) {
 	for {
 		changed := g.replica.Changed()

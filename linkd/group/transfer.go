@@ -44,8 +44,9 @@ func (g *Group) Transfer(ctx context.Context, ids ...string) error {
 // when it stops. It tries three times.
 func (g *Group) Leave(ctx context.Context) error {
 	var err error
+	otherVoter := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) != g.o.ID }
 	for range 3 {
-		if g.raft.State() != raft.Leader || len(g.Configuration().Servers) < 2 {
+		if g.raft.State() != raft.Leader || !slices.ContainsFunc(g.Configuration().Servers, otherVoter) {
 			return nil
 		}
 		if err = g.Transfer(ctx); err == nil {

@@ -316,7 +316,7 @@ func (l *link) patience() (wait time.Duration) {
 	v := l.m.o.Replica.View()
 	sw, _ := v.Switch(l.config.Load().Switch)
 	driven, _ := v.Link(sw.GetLink())
-	for n := range v.Nodes() {
+	for n := range v.CoreNodes() {
 		switch n.Id {
 		case l.m.o.NodeID:
 			return wait

@@ -84,6 +84,8 @@ type Options struct {
 	// Gaps notes how many devices a claim of a switch has left with a gap. May be nil.
 	Gaps func(sw string, devices int)
 
+	// Edge keeps the node from opening and tunnelling links.
+	Edge bool
 	// Metrics may be nil.
 	Metrics prometheus.Registerer
 	// Trace keeps what is said on the links; may be nil.
@@ -164,6 +166,10 @@ func (m *Manager) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer m.relays.end()
+	if m.o.Edge {
+		<-ctx.Done()
+		return nil
+	}
 	m.mu.Lock()
 	m.run = ctx
 	m.mu.Unlock()

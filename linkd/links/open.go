@@ -138,6 +138,9 @@ func (m *Manager) dial(ctx context.Context, address string) (net.Conn, error) {
 // DialFor connects to the switch of a provisioned link for another node, which
 // leads and can't reach it. way is the link's name and, behind a space, its address.
 func (m *Manager) DialFor(ctx context.Context, from, way string) (net.Conn, error) {
+	if m.o.Edge {
+		return nil, fmt.Errorf("node %s is an edge, and tunnels no links", m.o.NodeID)
+	}
 	link, address, _ := strings.Cut(way, " ")
 	v := m.o.Replica.View()
 	if i := v.Island(); i != nil {

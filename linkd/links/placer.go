@@ -229,7 +229,7 @@ func (p *placer) cluster() *placement.Cluster {
 	v := p.m.o.Replica.View()
 	c := &placement.Cluster{Tunnels: p.m.o.Relay != nil}
 	p.mu.Lock()
-	for n := range v.Nodes() {
+	for n := range v.CoreNodes() {
 		m := placement.Member{ID: n.Id, Site: n.Site, Drained: n.Drained, Voter: p.m.o.Votes == nil || p.m.o.Votes(n.Id)}
 		if n.Id == p.m.o.NodeID {
 			c.Leader = m
@@ -237,7 +237,7 @@ func (p *placer) cluster() *placement.Cluster {
 		}
 		from := p.sources[route{to: n.Id}]
 		if m.RTT = from.rtt(); !from.fresh() {
-			for o := range v.Nodes() {
+			for o := range v.CoreNodes() {
 				if s := p.sources[route{n.Id, o.Id}]; s.fresh() {
 					from, m.Through = s, append(m.Through, o.Id)
 				}
@@ -368,7 +368,7 @@ func (p *placer) reachesAll(ctx context.Context, node string, c *placement.Clust
 
 // tunnelNodes lists the other nodes, first those that respond and have a link to the switch.
 func (m *Manager) tunnelNodes(sw string) (nodes []string) {
-	for n := range m.o.Replica.View().Nodes() {
+	for n := range m.o.Replica.View().CoreNodes() {
 		if n.Id != m.o.NodeID && !m.o.Ended(n.Id) {
 			nodes = append(nodes, n.Id)
 		}

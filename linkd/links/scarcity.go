@@ -80,7 +80,7 @@ func (m *monitors) requestRelease(ctx context.Context) {
 		a.log.Warn("monitor limit reached: hot standbys release their monitors")
 	}
 	a.m.released.add(&r)
-	for n := range a.m.o.Replica.View().Nodes() {
+	for n := range a.m.o.Replica.View().CoreNodes() {
 		if n.Id != a.m.o.NodeID && a.m.o.Survey != nil {
 			a.m.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, surveyLimit)

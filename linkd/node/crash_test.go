@@ -38,7 +38,8 @@ type virtual struct {
 	unfit   map[string]string      // why nodes must not go on with their data
 	ceded   map[string]chan string // nodes that may set them aside, and why
 	keeps   atomic.Bool            // nodes don't do that
-	known   []string               // addresses
+	edges   map[string]bool
+	known   []string // addresses
 }
 
 func newVirtual(t *testing.T, size int) *virtual { return newVirtualTLS(t, size, nil) }
@@ -94,7 +95,7 @@ func (v *virtual) openAt(id, address string) *Node {
 			return dial(ctx, to)
 		},
 		Logger: hclog.New(&hclog.LoggerOptions{Name: id, Output: v.t.Output(), Level: hclog.Off}),
-		Self:   &fsmpb.Node{Id: id, Level: 1, RaftAddress: address}, Settings: &fsmpb.Settings{}, Seed: v.seed,
+		Self:   &fsmpb.Node{Id: id, Level: 1, RaftAddress: address, Edge: v.edges[id]}, Settings: &fsmpb.Settings{}, Seed: v.seed,
 		Failover: recorder(v.t),
 		Fatal:    func(err error) { v.t.Errorf("node %s: %v", id, err) },
 	})
@@ -469,7 +470,7 @@ func certificates(t *testing.T, short string, life time.Duration) map[string]*ra
 		t.Fatal(err)
 	}
 	all := map[string]*raftnet.TLSFiles{}
-	for _, id := range []string{"n1", "n2", "n3"} {
+	for _, id := range []string{"n1", "n2", "n3", "e1"} {
 		good := 24 * time.Hour
 		if id == short {
 			good = life

@@ -34,6 +34,9 @@ type applicant struct {
 	Age            uint64 // of its disk
 	Leaves         bool   // it means to set its data aside
 	Passed         bool   // on to the leader by another node
+	Edge           bool
+	Site           string
+	Level          uint32 // the highest that it supports
 }
 
 // apply has the leader let this node in, with its disk and its address of now; or say whether
@@ -41,6 +44,7 @@ type applicant struct {
 func (n *place) apply(ctx context.Context, leaves bool) error {
 	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
 	own := applicant{ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Blank: n.o.Store.Blank(), Age: n.age.Load(), Leaves: leaves}
+	own.Edge, own.Site, own.Level = n.o.Self.GetEdge(), n.o.Self.GetSite(), n.o.Self.GetLevel()
 	if n.Late().State() == raft.Leader {
 		return n.members.admit(ctx, own)
 	}
@@ -54,9 +58,11 @@ func (n *place) apply(ctx context.Context, leaves bool) error {
 	answers := make(chan error, len(others))
 	for _, at := range others {
 		n.running.Go(func() {
-			_, err := n.port.Call(ctx, at, methodJoin, data)
+			_, err := n.port.Call(ctx, at, own.method(), data)
 			if answered := new(raftnet.Error); errors.As(err, &answered) && answered.Code == raftnet.CodeUnknownMethod {
-				err = errOlder
+				if err = errOlder; own.Edge {
+					err = errNoEdges
+				}
 			}
 			if err != nil {
 				err = fmt.Errorf("ask the node at %s: %w", at, err)
@@ -83,12 +89,12 @@ func refusal(err error) *raftnet.Error {
 	return nil
 }
 
-// Others are the addresses of other nodes: those in the file, those that the cluster had when
+// Others are the addresses of other nodes, except edges: those in the file, those that the cluster had when
 // this node last heard of it, and where they said that they are now.
 func (n *Node) Others() (all []string) {
 	all = slices.Clone(n.o.Known)
 	add := func(id raft.ServerID, address raft.ServerAddress) {
-		if at, _ := raftnet.SplitDisk(string(address)); string(id) != n.o.ID && !slices.Contains(all, at) {
+		if at, _ := raftnet.SplitDisk(string(address)); string(id) != n.o.ID && !n.isEdge(id) && !slices.Contains(all, at) {
 			all = append(all, at)
 		}
 	}
@@ -156,7 +162,7 @@ func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	return n.port.Call(ctx, string(leader), methodJoin, data)
+	return n.port.Call(ctx, string(leader), a.method(), data)
 }
 
 // hear notes where an applicant says that it is, unless the node that has its name is still where

@@ -42,8 +42,8 @@ func (n *Members) begin(ctx context.Context) (now []raft.Server, index uint64, e
 // admit makes an applicant a member, without a vote at first; or gives a member its new
 // address. A disk that was emptied takes the place of the one before it.
 func (n *Members) admit(ctx context.Context, a applicant) error {
-	if n.unchanged(a) {
-		return nil
+	if err := n.checkRole(a); err != nil || n.unchanged(a) {
+		return err
 	}
 	members, index, end, err := n.begin(ctx)
 	if err != nil {
@@ -83,7 +83,11 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 	if old := n.olderNodes(members, a.ID); len(old) > 0 {
 		return fmt.Errorf("node %s runs an older release, which new members can't be explained to: upgrade it first", old[0])
 	}
-	if i < 0 && n.o.TLS != nil && !slices.ContainsFunc(n.o.Peers, func(p Peer) bool { return p.ID == a.ID }) {
+	if a.Edge {
+		if err := n.checkEdge(a, members); err != nil {
+			return err
+		}
+	} else if (i < 0 || n.isEdge(id)) && n.o.TLS != nil && !slices.ContainsFunc(n.o.Peers, func(p Peer) bool { return p.ID == a.ID }) {
 		return fmt.Errorf("node %s is named by no peer block in the file of %s, which leads: an authority may sign certificates for others than nodes, so name it there, and restart linkd", a.ID, n.o.ID)
 	}
 	if i >= 0 {
@@ -97,8 +101,17 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 		}
 		index = removed.Index()
 	}
+	if a.Edge {
+		if err := n.commitEdge(ctx, a); err != nil {
+			return err
+		}
+	}
 	if err := n.Raft().AddNonvoter(id, address, index, settle).Error(); err != nil {
 		return fmt.Errorf("add node %s: %w", a.ID, err)
+	}
+	if a.Edge {
+		n.log.Info("edge added", "member", a.ID, "address", address)
+		return nil
 	}
 	n.log.Info("member added; it votes once it has caught up and is needed", "member", a.ID, "address", address)
 	return nil

@@ -171,8 +171,12 @@ func (n *Node) Port() *raftnet.Port { return n.port }
 // Start starts Raft. On an empty disk it first waits until the cluster has let it in, or, if
 // there is none, until every peer is there to form one.
 func (n *Node) Start(ctx context.Context) error {
+	if err := n.place.fixRole(); err != nil {
+		return fmt.Errorf("start node %s: %w", n.o.ID, err)
+	}
 	n.port.HandleNew(methodStanding, func(context.Context, string, []byte) ([]byte, error) { return json.Marshal(n.place.standing()) })
 	n.port.HandleNew(methodJoin, n.place.answerJoin)
+	n.port.HandleNew(methodJoinEdge, n.place.answerJoin)
 	n.Duty(n.members.voters)
 	n.Duty(n.tellReached)
 	n.transport = crash.NewTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{

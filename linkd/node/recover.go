@@ -81,6 +81,9 @@ func (n *Node) Recover(r *Remains) error {
 	if err == nil {
 		err = s.Judge(isMember) // whoever said that its data are out
 	}
+	if err == nil {
+		err = s.SetEdge(false)
+	}
 	if err != nil {
 		return err
 	}
@@ -190,7 +193,7 @@ func (n *Node) Votes() (are, wanted int) {
 	if !n.Role().Leading() {
 		return are, are
 	}
-	return are, len(n.o.Peers)
+	return are, n.wantedVoters()
 }
 
 // Rival is who leads another cluster than this node does; empty: nobody.

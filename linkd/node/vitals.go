@@ -52,13 +52,13 @@ func (n *Node) Vital(ctx context.Context, id string) crash.Vital {
 	return crash.Alive
 }
 
-// WaitAlone returns when every other member's process has ended, so that nobody is
+// WaitAlone returns when the process of every other voter and spare has ended, so that nobody is
 // left to hand anything to, or when ctx ends.
 func (n *Node) WaitAlone(ctx context.Context) {
 	for ctx.Err() == nil {
 		alone := true
 		for _, s := range n.Configuration().Servers {
-			if id := string(s.ID); id != n.o.ID && n.Vital(ctx, id) != crash.Ended {
+			if id := string(s.ID); id != n.o.ID && !n.isEdge(s.ID) && n.Vital(ctx, id) != crash.Ended {
 				alone = false
 				break
 			}

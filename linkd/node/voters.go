@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -56,25 +57,32 @@ type watched struct {
 	warned bool // that this node leads though it is drained
 }
 
-// look asks every member how far it is. It gives the voters, those of them that have the
+// look asks every member except the edges how far it is. It gives the voters, those of them that have the
 // whole log, and who is ready to vote, if anybody is.
 func (n *Members) look(ctx context.Context, w *watched, members []raft.Server) (votes, abreast int, ready *raft.Server) {
 	last := w.last
 	w.last = n.Raft().LastIndex()
-	for _, m := range members {
-		at, err := n.progress(ctx, m)
-		if err == nil {
+	members = slices.DeleteFunc(slices.Clone(members), func(m raft.Server) bool { return m.Suffrage != raft.Voter && n.isEdge(m.ID) })
+	responses := make([]*progress, len(members)) // nil: no response
+	var polls sync.WaitGroup
+	for i, m := range members {
+		polls.Go(func() { responses[i], _ = n.ask(ctx, m) })
+	}
+	polls.Wait()
+	for i, m := range members {
+		p := responses[i]
+		if p != nil {
 			delete(w.gone, m.ID)
 		} else if _, ok := w.gone[m.ID]; !ok {
 			w.gone[m.ID] = time.Now()
 		}
-		whole := err == nil && at >= last
+		whole := p != nil && p.Last >= last
 		switch {
 		case m.Suffrage == raft.Voter:
 			if votes++; whole {
 				abreast++
 			}
-		case !whole:
+		case !whole || p.Edge:
 			w.kept[m.ID] = 0
 		default:
 			if w.kept[m.ID]++; w.kept[m.ID] >= steady && (ready == nil || n.crowd(members, m) < n.crowd(members, *ready)) {
@@ -105,7 +113,7 @@ func (n *Members) attend(ctx context.Context, w *watched) error {
 	switch {
 	case ready == nil:
 		return nil
-	case votes >= len(n.o.Peers):
+	case votes >= n.wantedVoters():
 		return n.relieve(ctx, w, members, index)
 	case votes > 1 && 2*abreast <= votes+1:
 		// A voter that hasn't heard yet that another one votes, too, refuses its own vote to
@@ -209,10 +217,11 @@ type progress struct {
 	Disk string
 	Last uint64
 	Now  time.Time
+	Edge bool `json:",omitempty"` // it must not be promoted, whatever the state says
 }
 
 func (n *Node) ownProgress() *progress {
-	return &progress{n.disk, n.Late().LastIndex(), n.o.Clock.Now()}
+	return &progress{n.disk, n.Late().LastIndex(), n.o.Clock.Now(), n.o.Self.GetEdge()}
 }
 
 func (n *Node) answerProgress(context.Context, string, []byte) ([]byte, error) {

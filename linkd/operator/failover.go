@@ -18,7 +18,7 @@ func (s *Service) Failover(ctx context.Context, req *connect.Request[apipb.Failo
 	if req.Msg.Local {
 		return connect.NewResponse(r), nil
 	}
-	s.others(ctx, v, func(ctx context.Context, id string, node apipbconnect.OperatorClient) func() {
+	s.coreOthers(ctx, v, func(ctx context.Context, id string, node apipbconnect.OperatorClient) func() {
 		answer, err := node.Failover(ctx, connect.NewRequest(&apipb.FailoverRequest{Local: true}))
 		return func() {
 			switch {

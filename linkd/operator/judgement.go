@@ -30,6 +30,14 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 		r.Health = leaderless
 		return
 	}
+	all := r.Members
+	r.Members = slices.DeleteFunc(slices.Clone(all), (*apipb.Member).GetEdge) // the cluster's health is theirs alone
+	defer func() { r.Members = all }()
+	for _, m := range all {
+		if m.Edge {
+			j.edge(m, s.o.Replica.View())
+		}
+	}
 	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica, s.o.Secrets) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
@@ -93,8 +101,12 @@ func (j *judgement) limits(v *fsm.State) {
 func (j *judgement) say(node string, f *apipb.Finding) {
 	f.Node, f.Text = cmp.Or(node, f.Node), strings.TrimSpace(node+" "+f.Text)
 	j.Findings = append(j.Findings, f)
-	if f.Health == Unhealthy || j.Health == OK {
-		j.Health = f.Health
+	health := &j.Health
+	if f.Edge {
+		health = &j.EdgeHealth
+	}
+	if f.Health == Unhealthy || *health == OK {
+		*health = f.Health
 	}
 }
 

@@ -54,6 +54,8 @@ const (
 	SecretUnusable
 	ServersDiffer
 	WebhookFailing
+	EdgeUnreachable
+	EdgeOutdated
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -100,6 +102,8 @@ var kinds = [...]struct{ name, cause string }{
 	MonitorsRefused:    {"monitors_refused", "informationMissing"},
 	ServersDiffer:      {"servers_differ", "configurationOrCustomizationError"},
 	WebhookFailing:     {"webhook_failing", "communicationsSubsystemFailure"},
+	EdgeUnreachable:    {"edge_unreachable", "unavailable"},
+	EdgeOutdated:       {"edge_outdated", "versionMismatch"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 

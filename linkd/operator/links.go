@@ -31,7 +31,7 @@ func (s *Service) Links(ctx context.Context, req *connect.Request[apipb.LinksReq
 // links are those of every node.
 func (s *Service) links(ctx context.Context, v *fsm.State) []*apipb.LinkInfo {
 	all := s.o.Links()
-	s.others(ctx, v, func(ctx context.Context, id string, node apipbconnect.OperatorClient) func() {
+	s.coreOthers(ctx, v, func(ctx context.Context, id string, node apipbconnect.OperatorClient) func() {
 		answer, err := node.Links(ctx, connect.NewRequest(&apipb.LinksRequest{Local: true}))
 		return func() {
 			if err == nil {

@@ -43,9 +43,18 @@ func atOnce[T any](all iter.Seq[T], ask func(T) (take func())) {
 
 // others asks every other node whose API address is known.
 func (s *Service) others(ctx context.Context, v *fsm.State, ask func(context.Context, string, apipbconnect.OperatorClient) (take func())) {
+	s.askAll(ctx, s.known(v), ask)
+}
+
+// coreOthers is others without the edges.
+func (s *Service) coreOthers(ctx context.Context, v *fsm.State, ask func(context.Context, string, apipbconnect.OperatorClient) (take func())) {
+	s.askAll(ctx, slices.DeleteFunc(s.known(v), (*fsm.Node).GetEdge), ask)
+}
+
+func (s *Service) askAll(ctx context.Context, nodes []*fsm.Node, ask func(context.Context, string, apipbconnect.OperatorClient) (take func())) {
 	ctx, cancel := asking(ctx)
 	defer cancel()
-	atOnce(slices.Values(s.known(v)), func(n *fsm.Node) func() { return ask(ctx, n.Id, s.o.Dial(n)) })
+	atOnce(slices.Values(nodes), func(n *fsm.Node) func() { return ask(ctx, n.Id, s.o.Dial(n)) })
 }
 
 // known are the other nodes whose API address is known.

@@ -45,6 +45,7 @@ type Raft interface {
 // Options of the service.
 type Options struct {
 	NodeID  string
+	Edge    bool // this node is one
 	Version string
 	BootID  string
 	Replica Replica

@@ -42,7 +42,7 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 	for i, m := range r.Members {
 		if its, ok := said[m.Id]; ok {
 			own := member(its, m.Id)
-			own.Address, own.Voter = m.Address, m.Voter
+			own.Address, own.Voter, own.Edge = m.Address, m.Voter, own.Edge || m.Edge
 			if its.Applied.Island {
 				own.State = "island"
 				if !r.Applied.Island { // its entries are others than these
@@ -128,6 +128,8 @@ func (s *Service) everybody(ctx context.Context) (said map[string]*apipb.StatusR
 		switch {
 		case id == s.o.NodeID:
 			answer.Msg = s.own(ctx, true)
+		case isLostEdge(n):
+			err = errLostEdge
 		case n.GetApiAddress() == "":
 			err = errors.New("it has not registered yet")
 		default:
@@ -174,6 +176,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	for _, server := range s.o.Members() {
 		m := &apipb.Member{Id: string(server.ID), Address: address(server), Voter: server.Suffrage == raft.Voter}
 		if n, ok := v.Node(m.Id); ok {
+			m.Edge = n.Edge
 			m.Site, m.ApiAddress, m.HttpAddress, m.Version, m.BootId, m.SinceMs = n.Site, n.ApiAddress, n.HttpAddress, n.Version, n.BootId, n.SinceMs
 		}
 		if m.Id == s.o.NodeID {
@@ -192,7 +195,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 			m.Hash, m.HashIndex, m.Version, m.BootId = fmt.Sprintf("%016x", hash), index, s.o.Version, s.o.BootID
 			m.SinceMs = cmp.Or(m.SinceMs, s.started.UnixMilli()) // the state has none for the node that formed the cluster
 			m.Timing, m.Placement, m.PreferredSite = s.o.Timing, s.o.Placement, s.o.PreferredSite
-			m.Findings = s.o.Findings()
+			m.Edge, m.Findings = s.o.Edge, s.o.Findings()
 			if probe {
 				m.Unreached = s.unreached(ctx)
 			}
@@ -214,7 +217,11 @@ func address(m raft.Server) string {
 func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 	ctx, cancel := asking(ctx)
 	defer cancel()
-	others := slices.DeleteFunc(slices.Clone(s.o.Members()), func(m raft.Server) bool { return string(m.ID) == s.o.NodeID })
+	v := s.o.Replica.View()
+	others := slices.DeleteFunc(slices.Clone(s.o.Members()), func(m raft.Server) bool {
+		n, _ := v.Node(string(m.ID))
+		return string(m.ID) == s.o.NodeID || isLostEdge(n) || s.o.Edge && n.GetEdge() // edges need no path to each other
+	})
 	atOnce(slices.Values(others), func(m raft.Server) func() {
 		err := s.o.Probe(ctx, m)
 		return func() {

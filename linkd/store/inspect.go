@@ -18,6 +18,8 @@ type Contents struct {
 	Running bool   // a process has it open
 	Used    bool   // its node has been in a cluster
 	Node    string // that it belongs to; empty: none, or unknown
+	Joined  bool   // a leader has admitted its node
+	Edge    bool   // its node is an edge
 }
 
 // Inspect looks at a data directory without changing it. It fails if this process could not open
@@ -57,8 +59,10 @@ func inspectVotes(path string) (c Contents) {
 	}
 	defer bolt.Close()
 	node, _ := bolt.Get([]byte(keyNode))
+	role, _ := bolt.Get([]byte(keyRole))
+	verdict, _ := bolt.Get([]byte(keyVerdict))
 	_, err = bolt.Get([]byte("CurrentTerm"))
-	return Contents{Used: !errors.Is(err, raftboltdb.ErrKeyNotFound), Node: string(node)}
+	return Contents{Used: !errors.Is(err, raftboltdb.ErrKeyNotFound), Node: string(node), Joined: len(verdict) > 0, Edge: string(role) == roleEdge}
 }
 
 func withOwnerRemedy(dir string, err error) error {

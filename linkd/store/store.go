@@ -340,6 +340,7 @@ const (
 	keyLogged  = "Logged"
 	keyApplied = "Applied"
 	keyVerdict = "Verdict"
+	keyRole    = "Role"
 )
 
 // Close ends the watchdog, closes the files and gives up the lock. Shut Raft

@@ -168,7 +168,9 @@ func (l *link) read(t *TServer) error {
 			case "messagesLost":
 				t.messagesLost(l)
 			case "disabled", "initializing", "partiallyDisabled":
-				return fmt.Errorf("status %s", s)
+				if !t.o.Stays {
+					return fmt.Errorf("status %s", s)
+				}
 			}
 		default:
 			l.mu.Lock()

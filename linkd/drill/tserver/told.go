@@ -189,3 +189,10 @@ var eventNames = map[string]string{
 	"connectionCleared": "ConnectionClearedEvent", "diverted": "DivertedEvent", "queued": "QueuedEvent", "failed": "FailedEvent",
 	"networkReached": "NetworkReachedEvent", "digitsGenerated": "DigitsGeneratedEvent", "callInformation": "CallInformationEvent",
 }
+
+// Connections is how many links it has used.
+func (t *TServer) Connections() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.links
+}

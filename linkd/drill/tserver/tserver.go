@@ -33,6 +33,8 @@ type Options struct {
 	Gaps bool
 	// NoSnapshots takes one snapshot per device, at the start, and relies on events from then on.
 	NoSnapshots bool
+	// Stays keeps an open link whatever status it reports.
+	Stays bool
 	// Tap, if set, gets every event as it was received, and the number of the connection.
 	Tap func(device string, connection int, event []byte)
 	// TapLost, if set, is called for each messagesLost, with the number of the connection.

@@ -23,7 +23,8 @@ type Node struct {
 	installs  chan raft.RPC // snapshots that have arrived whole
 	heard     atomic.Pointer[time.Time]
 	followers followers
-	pipelines sync.Map // *pipeline keys
+	pipelines sync.Map                                 // *pipeline keys
+	notified  atomic.Pointer[func(raft.ServerID) bool] // see NotifyOfCommits
 	gate      gate
 	members   memberships
 

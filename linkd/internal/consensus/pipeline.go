@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,8 +30,12 @@ const (
 
 var errPipelineEnded = errors.New("the pipeline has ended")
 
+// NotifyOfCommits selects members that get a pipeline and commit notices however near they are,
+// because clients wait for them to apply each entry.
+func (n *Node) NotifyOfCommits(selected func(raft.ServerID) bool) { n.notified.Store(&selected) }
+
 func (t transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
-	if !t.n.followers.distant(id) {
+	if notified := t.n.notified.Load(); !t.n.followers.distant(id) && (notified == nil || !(*notified)(id)) {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
 	wire, err := t.Transport.AppendEntriesPipeline(id, to)
@@ -169,13 +174,21 @@ func (n *Node) Committed() {
 // Distant reports whether a commit needs a distant follower, so that entries should not wait for
 // each other.
 func (n *Node) Distant() bool {
-	count := 0
-	for range n.pipelines.Range {
-		count++
+	var pipelined []raft.ServerID
+	for p := range n.pipelines.Range {
+		pipelined = append(pipelined, p.(*pipeline).id)
 	}
-	if count == 0 {
+	if len(pipelined) == 0 {
 		return false
 	}
-	members := len(n.Raft().GetConfiguration().Configuration().Servers)
-	return members-count <= members/2
+	voters, near := 0, 0
+	for _, s := range n.Membership().Servers {
+		if s.Suffrage != raft.Voter {
+			continue
+		}
+		if voters++; !slices.Contains(pipelined, s.ID) {
+			near++
+		}
+	}
+	return near <= voters/2
 }

@@ -76,6 +76,9 @@ func (w *world) makeClients() {
 	if w.o.renamesDevices() { // their checks know only digits
 		return
 	}
+	if w.o.has(Edge) {
+		w.attached = append(w.attached, newEdgeClient(w))
+	}
 	all := slices.Clone(w.o.Clients)
 	for _, kind := range w.o.With {
 		if kind == BERClient {

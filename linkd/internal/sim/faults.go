@@ -170,7 +170,13 @@ func (m *machine) peers() (ips []string) {
 	return ips
 }
 
-func (m *machine) allRoutes() []route { return both(m.ip, append(m.peers(), switchIP, clientIP)...) }
+func (m *machine) allRoutes() []route {
+	others := append(m.peers(), switchIP, clientIP)
+	if m.ip != edgeIP {
+		others = append(others, edgeIP)
+	}
+	return both(m.ip, others...)
+}
 
 // both returns the routes between a host and others, each outbound one before its reverse.
 func both(ip string, others ...string) (routes []route) {

@@ -34,7 +34,7 @@ func (w *world) watch(ctx context.Context) {
 	w.oracle.committed = map[uint64]entry{}
 	compared := map[*machine]uint64{}
 	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
-		for _, m := range w.machines {
+		for _, m := range w.members() {
 			if n := m.running(); n != nil {
 				if island, _ := n.Replica().View().Node("n1"); w.o.Island && (island.GetCutOff() || m.id == "n1" && n.Role().Isolated()) {
 					w.oracle.islands.Store(true)
@@ -75,7 +75,7 @@ func (w *world) compareLog(m *machine, from, commit uint64) uint64 {
 // sameStates reports whether all nodes have applied the same entries, and checks their states then.
 func (w *world) sameStates() bool {
 	var views []*fsm.State
-	for _, m := range w.machines {
+	for _, m := range w.members() {
 		n := m.running()
 		if n == nil {
 			return false
@@ -88,7 +88,7 @@ func (w *world) sameStates() bool {
 	for i, v := range views {
 		var state bytes.Buffer
 		if err := v.WriteSnapshot(&state); err != nil || i > 0 && !bytes.Equal(first, state.Bytes()) {
-			w.fail("the states of n1 and n%d differ at index %d: %v", i+1, v.Index(), err)
+			w.fail("the states of n1 and %s differ at index %d: %v", w.members()[i].id, v.Index(), err)
 		}
 		first = state.Bytes()
 	}

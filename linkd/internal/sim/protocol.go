@@ -64,7 +64,7 @@ func (p Protocol) Supported(traits []Trait) []Trait {
 	if protocols[p] == nil || protocols[p].csta {
 		return traits
 	}
-	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return !slices.Contains(protocols[p].traits, t) })
+	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t != Edge && !slices.Contains(protocols[p].traits, t) })
 }
 
 // hotLinks is the number of standbys of a whole cluster with hot standby.

@@ -26,6 +26,7 @@ const (
 	LateMonitors   Trait = "late-monitors"
 	BusyQueue      Trait = "busy-queue" // a monitored queue has an event before each probe and each of its snapshots
 	Races          Trait = "races"      // calls change just before snapshot requests
+	Edge           Trait = "edge"       // an edge node with a client on its host
 )
 
 // choices are drawn independently. An empty trait is the default.
@@ -41,6 +42,7 @@ var choices = [][]Trait{
 	{"", "", "", "", "", LateMonitors},
 	{"", BusyQueue},
 	{"", Races},
+	{"", "", Edge},
 }
 
 // DrawTraits returns the traits of a seed.

@@ -85,6 +85,7 @@ type Result struct {
 	Routed       int                    // callers who reached the Router's destination
 	Votes        int                    // found on their voter's disk
 	CiscoEvents  int                    // checked by the Cisco client
+	EdgeEvents   int                    // that the edge's client received exactly once
 	AppEvents    int                    // of calls, equal in the stream and the webhook
 	Requests     int                    // that reached the switch
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
@@ -97,7 +98,8 @@ type world struct {
 	o        Options
 	began    time.Time
 	net      *network
-	machines []*machine
+	machines []*machine // the voters
+	edge     *machine   // nil without the trait Edge
 	oracle   oracle
 	settled  atomic.Pointer[time.Time] // when the last episode was checked; nil during one
 	repaired atomic.Pointer[time.Time] // when the last fault ended; nil while one lasts

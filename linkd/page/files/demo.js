@@ -52,12 +52,15 @@ function showYou(you) {
 }
 
 function showChain(look) {
+  const {edge} = look;
   const words = {leads: "leader", ready: "follower", dead: "down", frozen: "frozen", starting: "restarting"};
   const link = look.last.what == "link" && !look.whole && look.link == look.last.object ? "link down" : "link " + look.link;
   $("chain").replaceChildren(
     el("li", {class: link == "link down" ? "off" : "on"}, "PBX", el("small", {}, link)),
     ...look.nodes.map(n => el("li", {class: {leads: "on", dead: "off", frozen: "off"}[n.state]}, nodeOf(n.id), el("small", {}, words[n.state]))),
-    el("li", {class: "on"}, "T-Servers", el("small", {}, "two")));
+    el("li", {class: "on"}, "T-Servers", el("small", {}, "two")),
+    ...(edge ? [el("li", {class: edge.state == "ready" ? "on" : "off"}, "T-Server on an edge",
+      el("small", {}, edge.state == "ready" ? `${edge.reconnects} reconnects, ${edge.duplicates} duplicates` : words[edge.state]))] : []));
 }
 
 /** story says what was broken, and what has come of it. */

@@ -13,7 +13,7 @@ export async function node(id) {
     el("section", {}, el("h1", {}, `Node ${m.id}`), el("p", {}, nodeState(m, now))),
     (status.findings ?? []).filter(f => f.node == id).map(finding),
     el("section", {}, properties({
-      "Site": m.site, "Raft role": m.voter ? "voter" : "non-voter", "Uptime": uptime(m, now), "Version": m.version,
+      "Site": m.site, "Raft role": m.voter ? "voter" : m.edge ? "edge" : "non-voter", "Uptime": uptime(m, now), "Version": m.version,
       "Raft address": m.address, "API address": m.apiAddress, "Health and metrics address": m.httpAddress,
       "Leader": own && (m.leader ?? "none"), "Term": m.term, "Applied index": m.applied, "Last log index": m.lastIndex,
       "Entries behind": own && number(m.behind), "State hash": m.hash && `${m.hash} at index ${number(m.hashIndex)}`,

@@ -58,10 +58,10 @@ export const uptime = (m, now) => !m.error && m.sinceMs && ago(now - number(m.si
 function nodes({members, applied}, may) {
   const now = number(applied.nowMs);
   return table(["Node", "Site", "State", "Uptime", ""], members.map(m => [
-    nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now),
+    m.edge ? el("span", {}, nodeLink(m.id), " (edge)") : nodeLink(m.id), m.site, nodeState(m, now), uptime(m, now),
     may && !m.error && (m.state == "drained" ?
       act("Undrain", `Undrain ${m.id}?`, "The node can become leader and accept clients again.", "DrainMember", {id: m.id, back: true}) :
-      act("Drain", `Drain ${m.id}?`, "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.", "DrainMember", {id: m.id})),
+      act("Drain", `Drain ${m.id}?`, m.edge ? "The edge reports disabled to its clients until it is undrained." : "The node transfers leadership and disconnects its clients, which resume their sessions on other nodes. It stays drained until it is undrained.", "DrainMember", {id: m.id})),
   ]));
 }
 

@@ -1,0 +1,39 @@
+package clients
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// An edge's client has no other node to turn to, so an edge that has lost the cluster responds to
+// its requests itself. It rejects new ones, and fails pending ones after their deadline, when no
+// leader would send them to the switch any more.
+
+// stranded reports whether this node is an edge that has lost the cluster.
+func (s *Session) stranded() bool { return s.c.l.d.Edge && !s.c.l.d.Role.Live() }
+
+// failStranded fails the overdue requests of a stranded session. A pending request may have been
+// committed, so it gets the error for an unknown outcome. Monitor and routing commands have no
+// deadline, and keep waiting for the cluster.
+func (s *Session) failStranded(now time.Time) {
+	if s.strandedDue = (time.Time{}); !s.stranded() {
+		return
+	}
+	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond
+	for _, ordinal := range slices.Sorted(maps.Keys(s.pending)) {
+		r := s.pending[ordinal]
+		if !r.Work {
+			continue
+		}
+		if due := r.asked.Add(life); now.Before(due) {
+			s.strandedDue = due
+			return
+		}
+		delete(s.pending, ordinal)
+		s.settled(r)
+		s.c.dialect.Answer(r, &fsmpb.Reply{Category: "operation", Value: "generic"})
+	}
+}

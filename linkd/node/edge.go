@@ -1,0 +1,97 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/store"
+)
+
+// An edge is a Raft non-voter that is never promoted. Its role is committed before it is added, so
+// every leader that knows the member knows the role.
+
+// methodJoinEdge replaces methodJoin for edges. A release without edges rejects it, whereas it would
+// ignore a field and promote the node.
+const methodJoinEdge = "join-edge"
+
+var errNoEdges = fmt.Errorf("it runs a release without edges: upgrade all nodes to feature level %d first", fsm.LevelEdges)
+
+func (a applicant) method() string {
+	if a.Edge {
+		return methodJoinEdge
+	}
+	return methodJoin
+}
+
+// isEdge reports whether a member is an edge.
+func (n *Node) isEdge(id raft.ServerID) bool { return n.Replica().View().IsEdge(string(id)) }
+
+// fixRole stores the role on an empty disk, and fails if a used one has another role. Data that are
+// to be set aside never reach Raft, so their role does not matter.
+func (n *place) fixRole() error {
+	if n.o.Store.Blank() {
+		return n.o.Store.SetEdge(n.o.Self.GetEdge())
+	}
+	joinedAsEdge, err := n.o.Store.Edge()
+	if err != nil || n.unfit() != "" {
+		return err
+	}
+	return store.CheckRole(joinedAsEdge, n.o.Self.GetEdge())
+}
+
+// checkRole fails if the cluster knows the applicant's disk in another role.
+func (n *Members) checkRole(a applicant) error {
+	if known, ok := n.Replica().View().Node(a.ID); ok && !a.Leaves && known.Disk == a.Disk {
+		return store.CheckRole(known.Edge, a.Edge)
+	}
+	return nil
+}
+
+// checkEdge fails if a new edge cannot be admitted now.
+func (n *Members) checkEdge(a applicant, members []raft.Server) error {
+	v := n.Replica().View()
+	if !n.Role().Leading() || v.Seeding() {
+		return errors.New("the leader is still starting")
+	}
+	if v.Level() < fsm.LevelEdges {
+		var older []string
+		for node := range v.Nodes() {
+			if node.Level < fsm.LevelEdges {
+				older = append(older, node.Id)
+			}
+		}
+		return fmt.Errorf("edges need feature level %d, and the cluster is at %d: upgrade all nodes first (older: %s)", fsm.LevelEdges, v.Level(), strings.Join(older, ", "))
+	}
+	if slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == a.ID && m.Suffrage == raft.Voter }) {
+		return fmt.Errorf("node %s is a voter: give the edge another ID, or run linkctl members remove %[1]s first", a.ID)
+	}
+	for sw := range v.AloneOn(a.ID) {
+		return fmt.Errorf("switch %s names node %s as its island, and an edge holds no links: change island with linkctl apply first", sw.Name, a.ID)
+	}
+	return nil
+}
+
+// commitEdge registers an edge that is about to be added.
+func (n *Members) commitEdge(ctx context.Context, a applicant) error {
+	edge := &fsmpb.Node{Id: a.ID, Edge: true, Disk: a.Disk, Site: a.Site, Level: a.Level, RaftAddress: a.Address}
+	if _, err := n.Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: edge}}}); err != nil {
+		return fmt.Errorf("register edge %s: %w", a.ID, err)
+	}
+	return nil
+}
+
+// wantedVoters is the number of peers in the file that are not edges.
+func (n *Node) wantedVoters() (count int) {
+	for _, p := range n.o.Peers {
+		if !n.isEdge(raft.ServerID(p.ID)) {
+			count++
+		}
+	}
+	return count
+}

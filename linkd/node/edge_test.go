@@ -1,0 +1,65 @@
+package node
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/store"
+)
+
+// openEdge opens a node that supports edges, in either role.
+func (v *virtual) openEdge(edge bool) *Node {
+	if v.edges = map[string]bool{"e1": edge}; v.stores["e1"] == nil {
+		v.stores["e1"] = store.Memory(store.Options{})
+	}
+	n := v.open("e1")
+	n.o.Self.Level = fsm.MaxLevel
+	return n
+}
+
+func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVirtualTLS(t, 3, certificates(t, "", 0))
+		defer v.close()
+		lead := v.settle()
+		v.register("n1", "n2", "n3")
+		edge, started := v.openEdge(true), make(chan struct{})
+		go func() { defer close(started); v.start(edge) }()
+		v.await(5*time.Second, "a refusal that names the older nodes", func() bool {
+			return strings.Contains(edge.Forming(), "edges need feature level 12, and the cluster is at 1: upgrade all nodes first (older: n1, n2, n3)")
+		})
+		for _, p := range v.peers {
+			self := v.nodes[p.ID].Self()
+			self.Level = fsm.MaxLevel
+			if err := v.nodes[p.ID].Group.Register(t.Context(), self); err != nil {
+				t.Fatal(err)
+			}
+		}
+		<-started
+		if !lead.isEdge("e1") {
+			t.Error("the edge was added before its role was committed")
+		}
+
+		gone := "n1"
+		if lead.o.ID == gone {
+			gone = "n2"
+		}
+		v.kill(gone)
+		if err := lead.Members().Remove(t.Context(), gone, false); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * steady * attend)
+		if votes := v.votes(); len(votes) != 2 || votes["e1"] != "" {
+			t.Errorf("voters: %v", votes)
+		}
+
+		v.kill("e1")
+		err := v.openEdge(false).Start(t.Context())
+		if err == nil || !strings.Contains(err.Error(), "joined as an edge") {
+			t.Errorf("start without the role: %v", err)
+		}
+	})
+}
