@@ -33,11 +33,11 @@ func (w *Watch) listen(ctx context.Context) {
 	}
 	for ctx.Err() == nil {
 		// Wake when the time is over. Then ask often, because the others' is over a moment later.
-		left := w.o.Patience - time.Since(w.o.Raft.LastContact())
+		left := w.o.Patience + w.extension() - time.Since(w.o.Raft.LastContact())
 		if left <= -w.o.Patience/8 {
 			left = w.o.Patience / 8
 		}
-		clock.Sleep(ctx, max(left, w.o.Patience/64))
+		clock.Sleep(ctx, min(max(left, w.o.Patience/64), w.o.Patience))
 		if u, ok := w.unheard(); ok && w.votes() {
 			w.inquire(ctx, u)
 		}
@@ -49,7 +49,7 @@ func (w *Watch) listen(ctx context.Context) {
 func (w *Watch) unheard() (Unheard, bool) {
 	_, id := w.o.Raft.LeaderWithID()
 	u := Unheard{Leader: string(id), Term: w.o.Raft.CurrentTerm()}
-	silent := w.o.Raft.State() == raft.Follower && time.Since(w.o.Raft.LastContact()) >= w.o.Patience
+	silent := w.o.Raft.State() == raft.Follower && w.silent()
 	return u, silent && u.Leader != "" && u.Leader != w.o.Port.NodeID()
 }
 
@@ -135,7 +135,7 @@ func (w *Watch) answer(_ context.Context, _ string, data []byte) ([]byte, error)
 	if w.o.Raft.State() == raft.Candidate {
 		// If it gave the leader up by itself, it asks for pre-votes, which the others
 		// refuse. Its turn comes late; it is no hindrance to theirs.
-		own.Silent, own.Report.Successor = true, w.stood.Load() < asked.Term
+		own.Silent, own.Report.Successor = w.extension() == 0 || w.silent(), w.stood.Load() < asked.Term
 	}
 	own.Silent = own.Silent && own.Term == asked.Term
 	return json.Marshal(own)

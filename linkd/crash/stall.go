@@ -2,6 +2,7 @@ package crash
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -24,9 +25,12 @@ type stalls struct {
 	deposed []time.Time // within the spell
 }
 
-// run takes this process's pulse until ctx ends.
-func (s *stalls) run(ctx context.Context) {
-	for ctx.Err() == nil {
+// takePulse measures this process's delays until ctx ends.
+func (w *Watch) takePulse(ctx context.Context) {
+	for s := &w.stalls; ctx.Err() == nil; {
+		// A timer's goroutine may skip the run queue. One that yields waits there as a network read does.
+		runtime.Gosched()
+		w.health.ran(time.Now(), time.Now().Add(-delayMemory*w.o.Patience))
 		s.mu.Lock()
 		s.measure(time.Now())
 		s.mu.Unlock()

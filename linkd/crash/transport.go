@@ -19,6 +19,8 @@ type Transport struct {
 	rpcs  chan raft.RPC
 	asked func()
 	given atomic.Bool
+
+	beforePreVote atomic.Pointer[func()]
 }
 
 // NewTransport wraps a transport that keeps MaxPool connections. Run must run as long as Raft does. asked is
@@ -97,8 +99,14 @@ func (t *Transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft
 	return retried(func() error { return t.NetworkTransport.RequestVote(id, to, q, a) })
 }
 
+// BeforePreVote has wait called before each pre-vote request is sent.
+func (t *Transport) BeforePreVote(wait func()) { t.beforePreVote.Store(&wait) }
+
 // RequestPreVote implements raft.WithPreVote.
 func (t *Transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
+	if wait := t.beforePreVote.Load(); wait != nil {
+		(*wait)()
+	}
 	return retried(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
 }
 

@@ -105,6 +105,7 @@ type Watch struct {
 	log    hclog.Logger
 	stood  atomic.Uint64 // the last term that this node ended because its leader was silent
 	stalls stalls
+	health health
 
 	mu      sync.Mutex
 	stats   Stats
@@ -140,7 +141,7 @@ func (w *Watch) Run(ctx context.Context) {
 	w.o.Port.Handle(stands, w.standing)
 	w.o.Port.OnRaftStreamEnd(func(p raftnet.Peer) { w.streamEnded(Process{p.NodeID, p.BootID}) })
 	w.spawn(w.listen)
-	w.spawn(w.stalls.run)
+	w.spawn(w.takePulse)
 	for {
 		select {
 		case <-w.wake:

@@ -207,6 +207,7 @@ func (n *Node) Start(ctx context.Context) error {
 		Logger: n.log.Named("crash"), Noticed: n.noticed,
 	})
 	n.crash.Store(watch)
+	n.transport.BeforePreVote(func() { watch.Hesitate(ctx) })
 	n.running.Go(func() { watch.Run(ctx) })
 	n.running.Go(func() { n.follow(ctx, watch) })
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
