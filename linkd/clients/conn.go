@@ -92,6 +92,7 @@ type Conn struct {
 	lostOwed string    // why messagesLost is due; empty: it is not
 	repairs  int       // monitors whose corrections after a crossing are still to be sent
 	linkGap  linkGap
+	turn     turn
 }
 
 // Reasons why a connection ends, which are the labels of the counter too.
@@ -119,7 +120,7 @@ func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
 		out: newOutbox(nc, l.o.WriteTimeout, l.d.Backlog), Peer: l.peerOf(nc), host: crowd.Host(nc.RemoteAddr().String()),
 	}
 	c.Log, c.Count, c.Trace = l.log.With("peer", c.addr), l.count, l.d.Trace.Client(l.said, l.place.Switch, c.addr)
-	c.Switch.l = l
+	c.Switch.l, c.turn.of = l, l.d.Turns
 	c.Session.c, c.Session.pending, c.Session.monitors = c, make(map[uint64]Request), newMonitors()
 	c.dialect = l.speak(c)
 	c.relayer, _ = c.dialect.(Relayer)

@@ -18,6 +18,7 @@ const (
 // the end of the feed it gives the answers that wait for that.
 func (c *Conn) pump() {
 	c.unpark()
+	defer c.turn.end()
 	for c.ended == nil && !c.fetching {
 		if c.paused() {
 			c.checkLag()
@@ -36,6 +37,7 @@ func (c *Conn) pump() {
 		err := v.Feed().Scan(c.at, func(i fsm.FeedItem) bool {
 			var r *fsm.Record
 			if c.mayConcern(i) {
+				c.turn.next()
 				r = i.Record()
 			}
 			if r != nil && c.awaitsSecret(r) {

@@ -37,6 +37,7 @@ type Deps struct {
 	Progress *Progress
 	Gaps     *Gaps          // of all listeners of the node
 	Backlog  *Backlog       // the same
+	Turns    Turns          // the same; may be nil
 	Notices  *crowd.Notices // of peers that were refused
 	Metrics  prometheus.Registerer
 	Pressure *Pressure

@@ -23,6 +23,7 @@ func (g *gap) run(c *Conn) bool {
 		if c.paused() {
 			return false
 		}
+		c.turn.next()
 		if r, ok := g.feed.At(g.at[0]); ok && c.awaitsSecret(r) {
 			return false
 		} else if ok {
