@@ -213,6 +213,7 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 	}
 	defer ports.close()
 	status := health.Start(d.https(ports.http), d.notReady, d.registry, d.log.Named("health"))
+	status.Serving(d.notServing)
 	defer func() { err = errors.Join(err, status.Close()) }()
 	return d.serve(ctx, ports)
 }
@@ -383,6 +384,25 @@ func (d *Daemon) notReady() []string {
 	}
 	if !d.node.Role().LeaderKnown() {
 		return append([]string{"hears no leader"}, d.elsewhere()...)
+	}
+	return nil
+}
+
+// notServing is why listeners with serve = "any" report disabled. Unlike notReady, it stays empty
+// during an election, so that a proxy keeps the connections of the surviving nodes.
+func (d *Daemon) notServing() []string {
+	if d.alone() != nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case len(d.waiting) > 0:
+		return append([]string(nil), d.waiting...)
+	case !d.node.Role().Live():
+		return []string{"is isolated"}
+	case d.node.Drained(d.c.Node.ID) && !d.node.Role().Leading():
+		return []string{"is drained"}
 	}
 	return nil
 }

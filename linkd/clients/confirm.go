@@ -183,7 +183,8 @@ func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
 	// reset instead. The end of a TLS stream precedes either.
 	_, secured := c.nc.(*tls.Conn)
 	drained := c.Unasking && !secured && errors.Is(c.readErr, ErrGone)
-	if stops || drained || c.View().Level() < fsm.LevelConfirmed {
+	_, viaProxy := socketOf(c.nc) // neither proves anything then
+	if (stops || drained) && !viaProxy || c.View().Level() < fsm.LevelConfirmed {
 		return positions{delivered: acknowledged, confirmed: acknowledged}
 	}
 	p, _ := positionsOf(c.Session.reports.delivery)

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -176,9 +175,7 @@ func (c *Conn) run() {
 
 // probe has TCP ask a silent client's machine for a sign of life, and end the connection without one.
 func probe(nc net.Conn, every time.Duration, misses int) {
-	if secured, ok := nc.(*tls.Conn); ok {
-		nc = secured.NetConn()
-	}
+	nc, _ = socketOf(nc)
 	if tcp, ok := nc.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every, Count: misses})
 	}

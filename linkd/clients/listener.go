@@ -102,6 +102,8 @@ func New(protocol string, at Place, serve Serve, o Options, d Deps, said *trace.
 // Serve accepts clients until ctx ends, then tells them, closes their
 // connections and waits for all that it started. It closes ln.
 func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
+	ln = l.place.Proxies.Wrap(ln, func(peer string, err error) { l.bad(peer, "PROXY header", err) })
+	defer ln.Close()
 	stop := context.AfterFunc(ctx, func() { _ = ln.Close() })
 	defer stop()
 	defer l.tasks.Wait()

@@ -4,9 +4,10 @@ import "time"
 
 // Place is where clients connect, and which switch they find there.
 type Place struct {
-	Name    string `hcl:"name,label" form:"name"` // of the listener; the same on all nodes
-	Address string `hcl:"address,required" form:"listen"`
-	Switch  string `hcl:"switch,required" form:"name"`
+	Name    string   `hcl:"name,label" form:"name"` // of the listener; the same on all nodes
+	Address string   `hcl:"address,required" form:"listen"`
+	Switch  string   `hcl:"switch,required" form:"name"`
+	Proxies *Proxies `hcl:"proxy_protocol,block"`
 }
 
 // Resume says what a client that comes back is told of the time between.

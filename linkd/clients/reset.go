@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"crypto/tls"
 	"net"
 	"time"
 
@@ -16,9 +15,7 @@ import (
 
 // resetOnDeath chooses whether closing the connection's socket resets it.
 func resetOnDeath(nc net.Conn, reset bool) {
-	if secured, ok := nc.(*tls.Conn); ok {
-		nc = secured.NetConn()
-	}
+	nc, _ = socketOf(nc)
 	seconds := -1 // the default: send what is queued, then FIN
 	if reset {
 		seconds = 0
@@ -29,11 +26,14 @@ func resetOnDeath(nc net.Conn, reset bool) {
 }
 
 // acknowledged is the position that the client's TCP has acknowledged, less the margin.
-func (c *Conn) acknowledged() Delivery {
-	if c.ReplayMargin == 0 {
-		return c.out
+func (c *Conn) acknowledged() (d Delivery) {
+	if d = c.out; c.ReplayMargin != 0 {
+		d = &trailing{of: d, by: c.ReplayMargin}
 	}
-	return &trailing{of: c.out, by: c.ReplayMargin}
+	if _, viaProxy := socketOf(c.nc); viaProxy {
+		return beyondProxy{d, c}
+	}
+	return d
 }
 
 // trailing is a Delivery that reports each position of another one only after a delay. Progress

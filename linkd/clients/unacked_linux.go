@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"crypto/tls"
 	"net"
 
 	"golang.org/x/sys/unix"
@@ -11,9 +10,7 @@ import (
 // connection the peer hasn't acknowledged. They die with this process's socket,
 // so their events count as not delivered.
 func unackedOfTCP(nc net.Conn) func() (int, bool) {
-	if secured, ok := nc.(*tls.Conn); ok {
-		nc = secured.NetConn() // which has a little more to write: that counts as not arrived
-	}
+	nc, _ = socketOf(nc) // TLS has a little more to write, which counts as not arrived
 	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return func() (int, bool) { return 0, true }

@@ -25,6 +25,7 @@ const collectWithin = 10 * time.Second
 // Server answers health requests on one address.
 type Server struct {
 	http *http.Server
+	mux  *http.ServeMux
 	addr net.Addr
 	wg   sync.WaitGroup
 }
@@ -49,6 +50,7 @@ func Start(l net.Listener, ready func() []string, metrics prometheus.Gatherer, l
 	}), collectWithin, "the metrics took too long"))
 	s := &Server{
 		addr: l.Addr(),
+		mux:  mux,
 		http: &http.Server{
 			Handler:           mux,
 			ReadHeaderTimeout: 5 * time.Second,
@@ -66,6 +68,9 @@ func Start(l net.Listener, ready func() []string, metrics prometheus.Gatherer, l
 	})
 	return s
 }
+
+// Serving adds /servez, the health check for proxies. reasons is like Start's ready.
+func (s *Server) Serving(reasons func() []string) { s.mux.Handle("GET /servez", judge(reasons)) }
 
 // Close finishes requests in progress, for up to 2 s, and stops listening.
 func (s *Server) Close() error {

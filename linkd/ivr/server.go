@@ -125,7 +125,12 @@ func (p patient) Accept() (net.Conn, error) {
 
 // Serve answers until ctx ends. It closes l.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
-	l = crowd.Bounded(patient{l}, s.o.MaxConnections)
+	l = s.o.Proxies.Wrap(patient{l}, func(peer string, err error) {
+		if s.d.Notices.Due(peer, "PROXY header") {
+			s.log.Warn("proxy connection rejected", "peer", peer, "error", err)
+		}
+	})
+	l = crowd.Bounded(l, s.o.MaxConnections)
 	if s.tls != nil {
 		l = tls.NewListener(l, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.Now(), nil }})
 	}

@@ -128,6 +128,11 @@ type connKey struct{}
 
 // Serve serves until ctx ends, and closes l.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
+	l = s.o.Proxies.Wrap(l, func(peer string, err error) {
+		if s.d.Notices.Due(peer, "PROXY header") {
+			s.log.Warn("proxy connection rejected", "peer", peer, "error", err)
+		}
+	})
 	l = crowd.Bounded(l, s.o.MaxStreams+otherConnections)
 	if s.tls != nil {
 		l = tls.NewListener(l, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
