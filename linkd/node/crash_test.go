@@ -448,7 +448,8 @@ func TestCrash_LongestLogLeads(t *testing.T) {
 				defer v.mu.Unlock()
 				v.refuses[old.o.ID+" "+behind.o.ID] = yes
 			}
-			refuse(true) // or the append is repeated once the path is back
+			synctest.Wait() // the append to the other follower is lost only once it has been sent
+			refuse(true)    // or the append is repeated once the path is back
 			v.net.Heal(old.o.ID, behind.o.ID)
 			synctest.Wait()
 			v.kill(old.o.ID)
