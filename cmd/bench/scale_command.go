@@ -31,6 +31,7 @@ func scaleCommand() *cli.Command {
 			&cli.DurationFlag{Name: "duration", Value: 30 * time.Minute, Usage: "steady load of the full run"},
 			&cli.DurationFlag{Name: "other-duration", Value: time.Minute, Usage: "steady load of tenth and one-switch"},
 			&cli.IntFlag{Name: "kills", Value: 20, Usage: "leader crashes in full and small; one-switch and medium have a quarter"},
+			&cli.BoolFlag{Name: "edge", Usage: "connect all clients to an edge node, whose CPU time and memory count too"},
 			&cli.BoolFlag{Name: "profile", Usage: "serve Go profiles; --linkd must be built from cmd/bench/linkdprofile"},
 		),
 		OnUsageError: usageError,
@@ -58,6 +59,7 @@ func scaleSizes(c *cli.Context) (sizes []scale.Size, err error) {
 			scale.Medium:    {Switches: switches, Agents: agents / 10, Rate: rate, Steady: brief, Kills: (kills + 3) / 4},
 		}[name]
 		s.Name, s.Agents, s.Desks = name, s.Agents-s.Agents%s.Switches, min(s.Agents/48, 1000)
+		s.Edge = c.Bool("edge")
 		sizes = append(sizes, s)
 	}
 	return sizes, nil

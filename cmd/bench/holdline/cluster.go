@@ -16,7 +16,9 @@ import (
 
 // Cluster is a running cluster.
 type Cluster struct {
-	Nodes []*Node
+	Nodes []*Node // the voters
+	Edge  *Node   // nil without Options.Edge
+	all   []*Node
 	hot   bool // standbys monitor what the leader does
 	http  *http.Client
 }
@@ -49,7 +51,8 @@ func Start(ctx context.Context, o Options) (_ *Cluster, err error) {
 	}
 	var protocols http.Protocols
 	protocols.SetUnencryptedHTTP2(true)
-	c := &Cluster{Nodes: nodes, hot: o.Standby == "" || o.Standby == "hot", http: &http.Client{Transport: &http.Transport{Protocols: &protocols}}}
+	c := &Cluster{all: nodes, hot: o.Standby == "" || o.Standby == "hot", http: &http.Client{Transport: &http.Transport{Protocols: &protocols}}}
+	c.Nodes, c.Edge = o.split(nodes)
 	for _, n := range nodes {
 		args := []string{"run", "--config", n.config}
 		if o.Profile {
@@ -80,7 +83,7 @@ func Start(ctx context.Context, o Options) (_ *Cluster, err error) {
 // PIDs are those of the processes that run.
 func (c *Cluster) PIDs() []int {
 	var out []int
-	for _, n := range c.Nodes {
+	for _, n := range c.all {
 		out = append(out, n.PID())
 	}
 	return out
@@ -90,7 +93,7 @@ func (c *Cluster) PIDs() []int {
 // use to anybody: they get little time.
 func (c *Cluster) Close() {
 	var all []*process.Process
-	for _, n := range c.Nodes {
+	for _, n := range c.all {
 		if n.Process != nil {
 			all = append(all, n.Process)
 		}

@@ -17,6 +17,7 @@ type Options struct {
 	Linkd    string // the program
 	Dir      string // data, configuration and logs of the nodes
 	Hosts    []*hosts.Host
+	Edge     bool   // the last host runs an edge instead of a voter
 	Link     string // address of the switch
 	Stations int    // of the switch
 	// What is zero is left to linkd's defaults.
@@ -43,6 +44,10 @@ var configuration = template.Must(template.New("linkd.hcl").Parse(`node {
   id          = "{{.Node.ID}}"
   data_dir    = "{{.Node.Data}}"
   raft_listen = "{{.Node.Raft}}"
+  {{- if .IsEdge}}
+  role        = "edge"
+  raft_advertise = "{{.Node.Raft}}"
+  {{- end}}
   api_listen  = "{{.Node.API}}"
   http_listen = "{{.Node.HTTP}}"
   {{- with .Timing}}
@@ -101,6 +106,14 @@ switch "pbx" {
 }
 {{end}}`))
 
+// split separates the voters from the edge, which is nil without Edge.
+func (o Options) split(nodes []*Node) (voters []*Node, edge *Node) {
+	if !o.Edge {
+		return nodes, nil
+	}
+	return nodes[:len(nodes)-1], nodes[len(nodes)-1]
+}
+
 // layOut finds ports for the nodes and writes their configurations.
 func layOut(o Options) ([]*Node, error) {
 	ports := 4 + listeners + o.ExtraPorts
@@ -120,10 +133,11 @@ func layOut(o Options) ([]*Node, error) {
 			nodes[i].Extra = append(nodes[i].Extra, at(4+listeners+extra))
 		}
 	}
+	voters, edge := o.split(nodes)
 	for _, n := range nodes {
 		var file bytes.Buffer
 		err := configuration.Execute(&file, map[string]any{
-			"Node": n, "Nodes": nodes, "Timing": o.Timing, "Standby": o.Standby, "Relay": o.Relay, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
+			"Node": n, "Nodes": voters, "IsEdge": n == edge, "Timing": o.Timing, "Standby": o.Standby, "Relay": o.Relay, "Link": o.Link, "RequestsPerSecond": o.RequestsPerSecond, "ResyncRate": o.ResyncRate,
 			"Settings": o.Settings, "First": loadswitch.Number(0), "Last": loadswitch.Number(o.Stations - 1),
 		})
 		if err != nil {

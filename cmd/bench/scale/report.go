@@ -44,7 +44,7 @@ type Result struct {
 	Start       measure.MS            `json:"start_ms"`
 	LiveCalls   int                   `json:"live_calls"`
 	Events      float64               `json:"events_per_second"`
-	Cores       []float64             `json:"cores"` // of the leader, then the followers
+	Cores       []float64             `json:"cores"` // of the leader, the followers and any edge
 	CPUPerEvent float64               `json:"cpu_us_per_event"`
 	Machine     measure.Used          `json:"machine"`
 	Memory      []int                 `json:"resident_mib"` // of the largest node, every 5 s

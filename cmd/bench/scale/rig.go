@@ -78,8 +78,12 @@ func (r *rig) start(ctx context.Context) (err error) {
 			r.desks = append(r.desks, &desk{sw: sw, slot: slot, port: i*listeners + 2})
 		}
 	}
+	nodes := 3
+	if size.Edge {
+		nodes++
+	}
 	r.cluster, err = holdline.Start(ctx, holdline.Options{
-		Linkd: r.Linkd, Dir: r.Dir, Hosts: hosts.Loopback(3), Profile: r.Profile, ExtraPorts: listeners * size.Switches, Settings: r.settings,
+		Linkd: r.Linkd, Dir: r.Dir, Hosts: hosts.Loopback(nodes), Edge: size.Edge, Profile: r.Profile, ExtraPorts: listeners * size.Switches, Settings: r.settings,
 	})
 	if err != nil {
 		return err
@@ -92,17 +96,22 @@ func (r *rig) start(ctx context.Context) (err error) {
 	if follower == leader {
 		follower = r.cluster.Nodes[1]
 	}
+	serving, first := r.cluster.Nodes, []*holdline.Node{leader, follower}
+	if size.Edge {
+		serving = []*holdline.Node{r.cluster.Edge}
+		first = serving
+	}
 	clients, stop := context.WithCancel(ctx)
 	r.stop = stop
 	for i, t := range r.tServers {
-		t.node.Store([]*holdline.Node{leader, follower}[i%2])
-		r.clients.Go(func() { t.run(clients, r.cluster.Nodes) })
+		t.node.Store(first[i%len(first)])
+		r.clients.Go(func() { t.run(clients, serving) })
 	}
 	if _, err := r.reattached(ctx); err != nil {
 		return err
 	}
 	for _, d := range r.desks {
-		r.clients.Go(func() { d.run(clients, r.cluster.Nodes) })
+		r.clients.Go(func() { d.run(clients, serving) })
 	}
 	if err := r.desksOpen(ctx); err != nil {
 		return err

@@ -32,6 +32,7 @@ type Size struct {
 	Steady   time.Duration `json:"steady_ns"`
 	Kills    int           `json:"kills"`
 	Wipe     bool          `json:"wipe"`
+	Edge     bool          `json:"edge"` // all clients use one edge node
 }
 
 // standbyAge is how long all standbys have had their monitors before a crash: they need 5 s.
@@ -91,9 +92,9 @@ func (r *rig) steady(ctx context.Context, leader *holdline.Node, res *Result) er
 		return err
 	}
 	pids := []int{leader.PID()}
-	for _, n := range r.cluster.Nodes {
-		if n != leader {
-			pids = append(pids, n.PID())
+	for _, pid := range r.cluster.PIDs() {
+		if pid != leader.PID() {
+			pids = append(pids, pid)
 		}
 	}
 	for _, t := range r.tServers {
@@ -209,14 +210,15 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 	if err != nil {
 		return 0, 0, err
 	}
+	reattach = max(0, last.Sub(crash)) // 0 if no T-Server was disconnected
 	steps, _ := next.Steps(ctx)
 	var trace []string
 	for _, s := range steps {
 		trace = append(trace, fmt.Sprintf("%s %d", s.Name, s.At.Sub(crash).Milliseconds()))
 	}
 	r.Say("%s: process gone %d ms, backlog %d ms, reattachment %d ms, restart %d ms %q", r.size.Name,
-		gone.Milliseconds(), backlog.Milliseconds(), last.Sub(crash).Milliseconds(), time.Since(restart).Milliseconds(), trace)
-	return backlog, last.Sub(crash), sleep(ctx, standbyAge)
+		gone.Milliseconds(), backlog.Milliseconds(), reattach.Milliseconds(), time.Since(restart).Milliseconds(), trace)
+	return backlog, reattach, sleep(ctx, standbyAge)
 }
 
 // wipe replaces the disk of the follower that has no T-Servers.
@@ -259,7 +261,10 @@ func (r *rig) check(ctx context.Context, term uint64, res *Result) error {
 			return err
 		}
 		events, live := r.totals()
-		f := Faults{StuckCalls: int(s.Calls) - live, Elections: int(s.Applied.Term-term) - r.size.Kills, Reconnects: -r.size.Kills * len(r.switches)}
+		f := Faults{StuckCalls: int(s.Calls) - live, Elections: int(s.Applied.Term-term) - r.size.Kills}
+		if !r.size.Edge { // each kill disconnects one T-Server of each pair
+			f.Reconnects = -r.size.Kills * len(r.switches)
+		}
 		f.Lost = 2 * int(events)
 		for _, t := range r.tServers {
 			t.locked(func() { f.add(t.faults); f.Lost -= int(t.received) })
