@@ -154,7 +154,7 @@ func (d *Daemon) probe(ctx context.Context, m raft.Server) error {
 		p.mu.Unlock()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // others wait for it, too
 		defer cancel()
-		id, _, err := d.node.Port().Probe(ctx, string(m.Address))
+		id, _, err := d.node.Port().ProbeDirect(ctx, string(m.Address))
 		if err == nil && id != string(m.ID) {
 			err = fmt.Errorf("node %s answers there", id)
 		}

@@ -20,6 +20,17 @@ func (v *virtual) openEdge(edge bool) *Node {
 	return n
 }
 
+// upgrade registers the voters with the highest feature level.
+func (v *virtual) upgrade() {
+	for _, p := range v.peers {
+		self := v.nodes[p.ID].Self()
+		self.Level = fsm.MaxLevel
+		if err := v.nodes[p.ID].Group.Register(v.t.Context(), self); err != nil {
+			v.t.Fatal(err)
+		}
+	}
+}
+
 func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVirtualTLS(t, 3, certificates(t, "", 0))
@@ -31,13 +42,7 @@ func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
 		v.await(5*time.Second, "a refusal that names the older nodes", func() bool {
 			return strings.Contains(edge.Forming(), "edges need feature level 12, and the cluster is at 1: upgrade all nodes first (older: n1, n2, n3)")
 		})
-		for _, p := range v.peers {
-			self := v.nodes[p.ID].Self()
-			self.Level = fsm.MaxLevel
-			if err := v.nodes[p.ID].Group.Register(t.Context(), self); err != nil {
-				t.Fatal(err)
-			}
-		}
+		v.upgrade()
 		<-started
 		if !lead.isEdge("e1") {
 			t.Error("the edge was added before its role was committed")
@@ -60,6 +65,41 @@ func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
 		err := v.openEdge(false).Start(t.Context())
 		if err == nil || !strings.Contains(err.Error(), "joined as an edge") {
 			t.Errorf("start without the role: %v", err)
+		}
+	})
+}
+
+func TestEdgeReachesTheLeaderThroughAnotherVoter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVirtualTLS(t, 3, certificates(t, "", 0))
+		defer v.close()
+		lead := v.settle()
+		v.register("n1", "n2", "n3")
+		v.upgrade()
+		edge := v.openEdge(true)
+		v.start(edge)
+		v.register("e1")
+		term := lead.Raft().CurrentTerm()
+
+		v.net.Cut(lead.o.ID, "e1")
+		for range 100 {
+			if time.Sleep(100 * time.Millisecond); !edge.Role().Live() {
+				t.Fatal("the edge is isolated, although it reaches a quorum")
+			}
+		}
+		v.register("e1") // forwarded to the leader, and applied on the edge
+		if now := lead.Raft().CurrentTerm(); now != term {
+			t.Errorf("the term went from %d to %d", term, now)
+		}
+
+		via, other := v.nodes["n1"], v.nodes["n2"]
+		for _, c := range []struct {
+			node     *Node
+			from, to string
+		}{{via, other.o.ID, "n3"}, {via, "e1", "no member"}, {edge, via.o.ID, "e1"}} {
+			if (detours{c.node}).Forwards(c.from, c.to) {
+				t.Errorf("%s forwards from %s to %s", c.node.o.ID, c.from, c.to)
+			}
 		}
 	})
 }

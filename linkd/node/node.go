@@ -154,6 +154,7 @@ func New(o Options) (*Node, error) {
 		NodeID: o.ID, Disk: n.disk, Listener: o.Listener, Advertise: o.Advertise, Dial: o.Dial, TLS: o.TLS, Secret: o.Secret, Open: o.Open,
 		IsPeer:     func(id string) bool { return known[id] || n.isMember(id) },
 		NodeAt:     n.whoIsAt,
+		Detours:    detours{n},
 		MaxPending: o.Handshakes, Logger: o.Logger.Named("raftnet"),
 	})
 	if err != nil {
@@ -179,6 +180,7 @@ func (n *Node) Start(ctx context.Context) error {
 	n.port.HandleNew(methodJoinEdge, n.place.answerJoin)
 	n.Duty(n.members.voters)
 	n.Duty(n.tellReached)
+	n.Duty(n.probeEdges)
 	n.transport = crash.NewTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:  n.port.Raft(),
 		MaxPool: crash.MaxPool,

@@ -179,14 +179,20 @@ func JoinDisk(port, disk string) string {
 // dial opens a connection of a kind and takes it through TLS and hello, within
 // ctx and the handshake's time limit. The caller closes the connection.
 func (p *Port) dial(ctx context.Context, kind byte, address string) (*conn, error) {
+	return p.dialBy(ctx, p.dialAround, kind, address)
+}
+
+type dialer func(ctx context.Context, address string) (net.Conn, error)
+
+func (p *Port) dialBy(ctx context.Context, open dialer, kind byte, address string) (*conn, error) {
 	if p.ctx.Err() != nil {
 		return nil, ErrClosed
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.HandshakeTimeout)
 	defer cancel()
-	c, err := p.connect(ctx, kind, address, p.ids != nil)
+	c, err := p.connect(ctx, open, kind, address, p.ids != nil)
 	if errors.Is(err, errTLS) && p.cfg.Open {
-		c, err = p.connect(ctx, kind, address, false)
+		c, err = p.connect(ctx, open, kind, address, false)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect to node at %s: %w", address, err)
@@ -194,9 +200,9 @@ func (p *Port) dial(ctx context.Context, kind byte, address string) (*conn, erro
 	return c, nil
 }
 
-func (p *Port) connect(ctx context.Context, kind byte, address string, secured bool) (_ *conn, err error) {
+func (p *Port) connect(ctx context.Context, open dialer, kind byte, address string, secured bool) (_ *conn, err error) {
 	host, disk := SplitDisk(address)
-	raw, err := p.cfg.Dial(ctx, host)
+	raw, err := open(ctx, host)
 	if err != nil {
 		return nil, err
 	}
@@ -265,7 +271,16 @@ func (p *Port) connect(ctx context.Context, kind byte, address string, secured b
 // that is syscall.ECONNREFUSED says that nobody listens there. A time limit or
 // any other error says nothing about the node.
 func (p *Port) Probe(ctx context.Context, address string) (nodeID, bootID string, err error) {
-	c, err := p.dial(ctx, kindPeer, address)
+	return p.probe(ctx, p.dialAround, address)
+}
+
+// ProbeDirect is Probe without detours.
+func (p *Port) ProbeDirect(ctx context.Context, address string) (nodeID, bootID string, err error) {
+	return p.probe(ctx, p.cfg.Dial, address)
+}
+
+func (p *Port) probe(ctx context.Context, open dialer, address string) (nodeID, bootID string, err error) {
+	c, err := p.dialBy(ctx, open, kindPeer, address)
 	if err != nil {
 		return "", "", err
 	}

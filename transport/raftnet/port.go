@@ -46,6 +46,8 @@ type Config struct {
 	// NodeAt names the node that must answer at an address; empty if any peer
 	// may. Nil: any peer may.
 	NodeAt func(address string) string
+	// Detours may be nil: all connections are direct then.
+	Detours Detours
 
 	HandshakeTimeout time.Duration // TLS and hello together; default 5 s
 	IdleTimeout      time.Duration // a peer connection without a frame for so long is closed; pinged at a third of it; default 10 s

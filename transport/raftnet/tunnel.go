@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"time"
 )
@@ -26,10 +27,18 @@ func (p *Port) HandleTunnels(r Reacher) { p.reacher.Store(&r) }
 // Tunnel connects to what a name stands for at the node at an address, through that
 // node. Close of the connection ends the tunnel.
 func (p *Port) Tunnel(ctx context.Context, address, name string) (net.Conn, error) {
+	c, err := p.tunnel(ctx, address, name)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (p *Port) tunnel(ctx context.Context, address, name string) (*conn, error) {
 	if len(name) > maxName {
 		return nil, fmt.Errorf("tunnel to %q: the name has more than %d bytes", name, maxName)
 	}
-	c, err := p.dial(ctx, kindTunnel, address)
+	c, err := p.dialBy(ctx, p.cfg.Dial, kindTunnel, address)
 	if err != nil {
 		return nil, err
 	}
@@ -97,11 +106,14 @@ func (p *Port) reach(c *conn) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(p.ctx, p.cfg.HandshakeTimeout)
+	defer cancel()
+	if address, ok := strings.CutPrefix(name, detourPrefix); ok {
+		return p.forward(ctx, c.peer.NodeID, address)
+	}
 	r := p.reacher.Load()
 	if r == nil {
 		return nil, fmt.Errorf("node %s takes no tunnels", p.cfg.NodeID)
 	}
-	ctx, cancel := context.WithTimeout(p.ctx, p.cfg.HandshakeTimeout)
-	defer cancel()
 	return (*r)(ctx, c.peer.NodeID, name)
 }

@@ -23,7 +23,7 @@ const (
 )
 
 // edgeFaults strike the edge, one at most in an episode. They allow the voters' clients no longer gap.
-var edgeFaults = []Kind{"", "", "", "", Partition, Partition, Silence, Latency, SlowDisk, Crash, Wipe}
+var edgeFaults = []Kind{"", "", "", "", Partition, Partition, Partial, Silence, Latency, SlowDisk, Crash, Wipe}
 
 // edgeClient is an edge node, and a T-Server on its host that stays connected whatever the status.
 // Unless the edge's process ends, the client must keep its connection, receive each event of the feed
