@@ -39,7 +39,7 @@ func alarms(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(&listing[*apipb.AlarmInfo]{
 		applied: appliedOf(r.Applied), name: "alarms", rows: r.Alarms,
-		titles: "RAISED CLEARED HEALTH ALARM OBJECT TEXT TODO",
+		titles: "RAISED CLEARED HEALTH ALARM OBJECT TEXT REMEDY",
 		row: func(a *apipb.AlarmInfo, _ when) []string {
 			todo := a.Todo
 			if a.ClearedMs != 0 {
@@ -66,7 +66,7 @@ func followAlarms(ctx context.Context, c *cmd) error {
 	for first, lost := true, false; ; {
 		r, err := c.api.Alarms(ctx, &apipb.AlarmsRequest{})
 		if err != nil && !lost && ctx.Err() == nil {
-			fmt.Fprintf(c.std.Err, "linkctl: %s; trying again\n", told(err))
+			fmt.Fprintf(c.std.Err, "linkctl: %s; retrying\n", told(err))
 		}
 		lost = err != nil
 		for _, a := range r.GetAlarms() {

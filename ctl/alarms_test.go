@@ -49,9 +49,9 @@ func TestFollowAlarms(t *testing.T) {
 	}}
 	t.Setenv("LINKCTL_ENDPOINTS", serve(t, f))
 	code := Run(ctx, Std{strings.NewReader(""), out, io.Discard}, []string{"linkctl", "alarms", "--follow"})
-	const want = `2026-05-04 10:10:30.123  degraded   n2 has 901 MiB left on its disk of 20470
-  make room under /var/lib/holdline there: a node that can't write its log ends
-2026-05-04 10:20:30.123  cleared    n2 has 901 MiB left on its disk of 20470
+	const want = `2026-05-04 10:10:30.123  degraded   n2 has 901 MiB of 20470 MiB free on its data disk
+  free disk space under /var/lib/holdline on that node: it exits if it cannot write its Raft log
+2026-05-04 10:20:30.123  cleared    n2 has 901 MiB of 20470 MiB free on its data disk
 2026-05-04 10:20:30.123  degraded   link a is down
 `
 	if code != exitInterrupted || out.String() != want {

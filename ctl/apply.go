@@ -81,11 +81,11 @@ func apply(ctx context.Context, c *cmd) error {
 	}
 	if !c.Bool("yes") {
 		if c.out.json || name == "-" || !isTerminal(c.std.In) {
-			return usagef("apply asks before it changes anything: look with --dry-run, then say --yes")
+			return usagef("apply needs confirmation: review the changes with --dry-run, then pass --yes")
 		}
 		asked := new(screen)
 		showChanges(asked, r.Changes, false, false)
-		fmt.Fprintf(c.std.Err, "%sChange this? [y/N] ", asked.buf.String())
+		fmt.Fprintf(c.std.Err, "%sApply these changes? [y/N] ", asked.buf.String())
 		if said, _ := bufio.NewReader(c.std.In).ReadString('\n'); !strings.HasPrefix(strings.ToLower(said), "y") {
 			return statusError{exitFailed, "nothing was changed"}
 		}
@@ -106,8 +106,8 @@ func showChanges(s *screen, all []*apipb.SetupChange, done, goesOn bool) {
 	case len(all) == 0:
 		s.linef("nothing to change")
 	case goesOn:
-		s.linef("%s accepted; it goes on: linkctl apply --dry-run shows what is left", plural(len(all), "change"))
+		s.linef("%s accepted and in progress: linkctl apply --dry-run shows the remainder", plural(len(all), "change"))
 	case done:
-		s.linef("%s made", plural(len(all), "change"))
+		s.linef("%s applied", plural(len(all), "change"))
 	}
 }

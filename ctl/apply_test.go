@@ -22,7 +22,7 @@ func TestApplyIsSure(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, []string{addr}, "apply", "--yes", bad).want(t, exitFailed, bad+`:1:1: the file has no block "swtch"`)
-	run(t, []string{addr}, "apply", "testdata/pbx.hcl").want(t, exitUsage, "say --yes")
+	run(t, []string{addr}, "apply", "testdata/pbx.hcl").want(t, exitUsage, "pass --yes")
 	run(t, []string{addr}, "apply", "none.hcl").want(t, exitFailed, "none.hcl: no such file")
 	if f.times("Apply") != 2 {
 		t.Errorf("asked %d times", f.times("Apply"))

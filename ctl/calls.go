@@ -42,7 +42,7 @@ func calls(ctx context.Context, c *cmd) (err error) {
 		if q.Id, err = positive("call", arg); err != nil {
 			return err
 		}
-		v.full, v.none = wholeCall, statusError{exitFailed, "no live call has the ID " + arg}
+		v.full, v.none = wholeCall, statusError{exitFailed, "no active call has the ID " + arg}
 	}
 	return showPages(c, v, func(size uint32) ([]*apipb.CallInfo, bool, error) {
 		q.PageSize = size
@@ -57,7 +57,7 @@ func calls(ctx context.Context, c *cmd) (err error) {
 func positive(what, s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 10, 64)
 	if err != nil || n == 0 {
-		return 0, usagef("%q is no %s ID: give a number from 1", s, what)
+		return 0, usagef("%q is not a valid %s ID: use a positive integer", s, what)
 	}
 	return n, nil
 }
@@ -66,7 +66,7 @@ func wholeCall(s *screen, k *apipb.CallInfo, now when) {
 	names := each(k.Names, func(n *apipb.CallName) string { return n.Call + " on " + n.Link })
 	late := ""
 	if k.Late {
-		late = "its beginning wasn't seen"
+		late = "the start of the call was not observed"
 	}
 	s.pairs(
 		"call", number(k.Id),
@@ -77,7 +77,7 @@ func wholeCall(s *screen, k *apipb.CallInfo, now when) {
 		"changed", when(k.ChangedMs).localAndAge(now),
 		"verified", yesNo(k.Verified),
 		"late", late,
-		"known as", strings.Join(names, ", "),
+		"switch call IDs", strings.Join(names, ", "),
 		"linkage", k.Linkage,
 		"linked to", unless0(k.LinkedTo),
 		"correlator", string(k.Correlator),

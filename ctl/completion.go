@@ -27,7 +27,7 @@ func completionCommand() *cli.Command {
 			case "fish":
 				_, err = fmt.Fprint(c.App.Writer, fishScript(c.App))
 			default:
-				err = usagef("no completion for %q: there are bash, zsh and fish", shell)
+				err = usagef("unsupported shell %q: use bash, zsh or fish", shell)
 			}
 			return err
 		},

@@ -45,7 +45,7 @@ func debug(ctx context.Context, c *cmd) (err error) {
 	file := or(c.Args().First(), b.name+".tar.gz")
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return usagef("write the file: %v: name another one", err)
+		return usagef("create the support bundle: %v: choose another file name", err)
 	}
 	defer func() {
 		if err != nil {
@@ -82,9 +82,9 @@ func debug(ctx context.Context, c *cmd) (err error) {
 		}
 	}
 	return c.out.show(reply{object{{"file", file}, {"nodes", list(b.nodes)}, {"missing", list(b.missing)}}, func(s *screen) {
-		s.linef("%s: of %s", file, strings.Join(b.nodes, ", "))
+		s.linef("%s: support bundle from %s", file, strings.Join(b.nodes, ", "))
 		for _, m := range b.missing {
-			s.linef("not in it: %s", m)
+			s.linef("missing: %s", m)
 		}
 	}})
 }
@@ -135,22 +135,23 @@ func (b *bundle) write(name string, content []byte) {
 // readme says what the file has and what it lacks.
 func (b *bundle) readme(numbers bool) {
 	var text strings.Builder
-	fmt.Fprintf(&text, "Holdline, %s: what the nodes %s know.\n\n", b.at.UTC().Format(time.RFC3339), strings.Join(b.nodes, ", "))
+	fmt.Fprintf(&text, "Holdline support bundle of %s, from nodes %s.\n\n", b.at.UTC().Format(time.RFC3339), strings.Join(b.nodes, ", "))
 	if len(b.missing) == 0 {
-		text.WriteString("Every node answered.\n")
+		text.WriteString("Every node responded.\n")
 	} else {
 		text.WriteString("Missing:\n")
 		for _, m := range b.missing {
 			fmt.Fprintf(&text, "  %s\n", m)
 		}
-		text.WriteString("A node that others can't reach may answer you: linkctl debug --endpoints ITS-ADDRESS\n")
+		text.WriteString("If other nodes cannot reach a node, query it directly: linkctl debug --endpoints ADDRESS\n")
 	}
-	text.WriteString("\nsaid.txt   what was said on links and to clients, newest last (linkctl trace)\ncalls.txt  calls that are over (linkctl calls history)\n" +
-		"Each node's folder has its own view. heap.pprof is for go tool pprof.\n\n")
+	text.WriteString("\nsaid.txt   messages on links and client connections, newest last (linkctl trace)\n" +
+		"calls.txt  ended calls (linkctl calls history)\n" +
+		"Each node's directory holds that node's local state. Read heap.pprof with go tool pprof.\n\n")
 	if numbers {
-		text.WriteString("Numbers of callers and what rides on calls ARE in it, as --numbers was given.\n")
+		text.WriteString("Callers' numbers and call data ARE included, because --numbers was given.\n")
 	} else {
-		text.WriteString("Numbers outside, digits and what rides on calls are hidden. No password or secret is in it.\n")
+		text.WriteString("External numbers, digits and call data are masked. The bundle contains no password or secret.\n")
 	}
 	b.write("README", []byte(text.String()))
 }

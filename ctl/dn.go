@@ -84,7 +84,7 @@ func dnList(ctx context.Context, c *cmd) error {
 
 func dnShow(ctx context.Context, c *cmd) error {
 	id := c.Args().First()
-	v := &listing[*apipb.DeviceInfo]{name: "devices", full: wholeDevice, none: statusError{exitFailed, "no device is called " + id}}
+	v := &listing[*apipb.DeviceInfo]{name: "devices", full: wholeDevice, none: statusError{exitFailed, "unknown device " + id}}
 	return showPages(c, v, c.devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch"), Id: id}, &v.applied))
 }
 
@@ -131,7 +131,7 @@ func (c *cmd) theSwitch(ctx context.Context) (string, error) {
 		return r.Switches[0].Name, nil
 	}
 	names := strings.Join(each(r.Switches, func(s *apipb.SwitchStatus) string { return s.Name }), ", ")
-	return "", usagef("--switch is needed: there are %s", or(names, "no switches yet"))
+	return "", usagef("--switch is required: the cluster has %s", or(names, "no switches yet"))
 }
 
 func wholeDevice(s *screen, d *apipb.DeviceInfo, now when) {
@@ -206,7 +206,7 @@ func upstreamOf(d *apipb.DeviceInfo) string {
 	case d.Refused != "":
 		return "refused: " + d.Refused
 	case d.Silent:
-		return "no answer"
+		return "no response"
 	}
 	return "no"
 }

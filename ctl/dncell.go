@@ -93,7 +93,7 @@ func readCell(column, cell string) ([]string, error) {
 		for _, part := range parts {
 			part = trimCell(part)
 			if strings.ContainsFunc(part, unicode.IsControl) {
-				return nil, errors.New("there is a line break or another control character in it")
+				return nil, errors.New("the value contains a line break or another control character")
 			}
 			if isNumber {
 				var err error
@@ -176,7 +176,7 @@ func repairNumber(s string, isID bool) (string, error) {
 	case whole.MatchString(s):
 		return whole.FindStringSubmatch(s)[1], nil
 	case date.MatchString(s):
-		return "", fmt.Errorf("%q is a date that a spreadsheet made of a number: %s", s, again)
+		return "", fmt.Errorf("%q is a number that a spreadsheet converted to a date: %s", s, again)
 	case isID && total.MatchString(s):
 		return "", fmt.Errorf("%q looks like a spreadsheet's total, not a DN: delete the row, or write '%[1]q to import it literally", s)
 	case fraction.MatchString(s):
@@ -224,7 +224,7 @@ func splitList(cell string) (values []string, err error) {
 			i++
 			value = append(value, cell[i])
 		default:
-			return nil, errors.New(`a \ may only stand before | or another \`)
+			return nil, errors.New(`a \ is allowed only before | or another \`)
 		}
 	}
 	return values, nil

@@ -222,7 +222,7 @@ func (d *dnReader) row(rec record) (row, bool) {
 	case len(cells) == 0:
 		return row{}, false
 	case len(cells) > len(d.order):
-		d.fail(line, at, fmt.Errorf("%s, where the header has %d: quote a cell that contains the delimiter", plural(len(cells), "column"), len(d.order)))
+		d.fail(line, at, fmt.Errorf("%s, but the header has %d: quote a cell that contains the delimiter", plural(len(cells), "column"), len(d.order)))
 		return row{}, false
 	}
 	before := len(d.errs)

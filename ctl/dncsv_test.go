@@ -74,18 +74,18 @@ func TestReadDNs(t *testing.T) {
 func TestWrongFiles(t *testing.T) {
 	for name, tc := range map[string]struct{ file, want string }{
 		"empty":             {"", "f.csv:1:1: the file is empty: its first line must name the columns: switch, id, kind,"},
-		"column twice":      {"id,ID\n", "f.csv:1:4: the column id is there twice"},
+		"column twice":      {"id,ID\n", "f.csv:1:4: the column id appears twice"},
 		"no id":             {"switch,kind\n", `f.csv:1:1: the column id is missing; the first line is "switch,kind": add a header row, or name the column that has the DNs with --column id=`},
 		"two ids":           {"id,extension\n7,2001\n", `f.csv:2:1: the columns "id" and "extension" differ`},
 		"empty id":          {"kind,id\nstation,\n", "f.csv:2:9: the id is empty"},
-		"too many columns":  {"id,kind\n1,station,x\n", "f.csv:2:1: 3 columns, where the header has 2"},
+		"too many columns":  {"id,kind\n1,station,x\n", "f.csv:2:1: 3 columns, but the header has 2"},
 		"service from":      {"id,service_from\n1,phone\n", `f.csv:2:3: service_from is "phone": write switch, register or client`},
 		"DN twice":          {"id\n1\n2\n1\n", "f.csv:4:1: 1 is already in line 2"},
 		"alias twice":       {"id,aliases\n1,x\n2,x\n", "f.csv:3:1: x is already in line 2"},
 		"stray quote":       {"Title\nid,kind\n\n1,\n2,x\"\n", `f.csv:5:3: kind is "x\""`},
 		"unclosed quote":    {"id,name\n1,\"Ada\n2,Bob\n", `f.csv:2:1: a quoted cell in this row is not closed`},
-		"line break inside": {"id,site\n1,\"a\nb\"\n", "f.csv:2:3: site: there is a line break or another control character in it"},
-		"bad escape":        {"id,aliases\n1,a\\b\n", `f.csv:2:3: aliases: a \ may only stand before | or another \`},
+		"line break inside": {"id,site\n1,\"a\nb\"\n", "f.csv:2:3: site: the value contains a line break or another control character"},
+		"bad escape":        {"id,aliases\n1,a\\b\n", `f.csv:2:3: aliases: a \ is allowed only before | or another \`},
 		"below a title":     {"sep=;\nTitle\n\nid;kind\n1.00E+03;\n", `f.csv:5:1: id: "1.00E+03" is a spreadsheet's scientific notation`},
 	} {
 		rows, err := parseCSV(tc.file)

@@ -33,7 +33,7 @@ func dnDiscoverCommand() *cli.Command {
 			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret"},
 			&cli.StringSliceFlag{Name: "context", Usage: "only the tenant whose hints are in these dialplan `CONTEXTS`, separated by commas"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "ami-tls", Usage: "connect with TLS"},
-			&cli.StringFlag{Name: "ami-ca-file", Usage: "`FILE` with the authorities for --ami-tls, instead of the system's"},
+			&cli.StringFlag{Name: "ami-ca-file", Usage: "`FILE` with the CA certificates for --ami-tls, instead of the system's"},
 		},
 		Action: do(dnDiscover),
 	}

@@ -168,7 +168,7 @@ func (d *dnReader) header() {
 				d.otherIDs = append(d.otherIDs, i)
 			case first == rank:
 				line, at := rec.position(i)
-				d.fail(line, at, fmt.Errorf("the column %s is there twice", column))
+				d.fail(line, at, fmt.Errorf("the column %s appears twice", column))
 			}
 		}
 	}

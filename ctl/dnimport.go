@@ -59,7 +59,7 @@ func delimiterOf(flag string) (rune, error) {
 	}
 	r, size := utf8.DecodeRuneInString(flag)
 	if size != len(flag) || strings.ContainsRune("\r\n\"\\\uFFFD", r) {
-		return 0, usagef("--delimiter %q: give one character, not a quote or \\", flag)
+		return 0, usagef("--delimiter %q: use one character other than a quote or \\", flag)
 	}
 	return r, nil
 }
@@ -156,7 +156,7 @@ func (c *cmd) sendRows(ctx context.Context, v *importView, rows []row, had map[s
 			return err
 		}
 		if len(r.Results) != len(batch) {
-			return fmt.Errorf("the node answered for %d of %d rows from %s:%d on", len(r.Results), len(batch), v.File, batch[0].line)
+			return fmt.Errorf("the node returned results for %d of %d rows, starting at %s:%d", len(r.Results), len(batch), v.File, batch[0].line)
 		}
 		if v.DryRun && r.Changed > 0 {
 			if had[sw], err = c.configured(ctx, sw, batch); err != nil {

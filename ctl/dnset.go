@@ -30,23 +30,23 @@ func dnSetCommand() *cli.Command {
 func dnSet(ctx context.Context, c *cmd) error {
 	id, settings := c.Args().First(), c.Args().Tail()
 	if len(settings) == 0 {
-		return usagef("say what to change, like service_from=register")
+		return usagef("specify a setting to change, such as service_from=register")
 	}
 	r, err := c.api.Devices(ctx, &apipb.DevicesRequest{Read: c.read(), Switch: c.String("switch"), Id: id})
 	switch {
 	case err != nil:
 		return err
 	case len(r.Devices) == 0:
-		return statusError{exitFailed, "no device is called " + id}
+		return statusError{exitFailed, "unknown device " + id}
 	case len(r.Devices) > 1:
-		return usagef("--switch is needed: %d switches have a device %s", len(r.Devices), id)
+		return usagef("--switch is required: %d switches have a device %s", len(r.Devices), id)
 	}
 	d := r.Devices[0] // the node ignores the fields that are not configuration
 	d.Provisioned = true
 	for _, s := range settings {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok || !slices.Contains(columns[2:], name) {
-			return usagef("%s: write SETTING=VALUE; there are %s", s, strings.Join(columns[2:], ", "))
+			return usagef("%s: write SETTING=VALUE, where SETTING is one of %s", s, strings.Join(columns[2:], ", "))
 		}
 		if err := setCell(d, name, value); err != nil {
 			return usageError{err.Error()}
@@ -61,7 +61,7 @@ func dnSet(ctx context.Context, c *cmd) error {
 		return err
 	}
 	if v.Refused > 0 {
-		return statusError{exitFailed, "the device is as it was"}
+		return statusError{exitFailed, "the device was not changed"}
 	}
 	return nil
 }

@@ -29,6 +29,16 @@ func failoverCommand() *cli.Command {
 	}
 }
 
+// stepTitles explains in the table those steps whose names in JSON and metrics are unclear.
+var stepTitles = map[string]string{
+	"old leader last heard": "last leader heartbeat",
+	"stream ended":          "Raft stream closed",
+	"process found ended":   "leader exit detected",
+	"asked to lead":         "switchover requested",
+	"event told":            "first event delivered",
+	"all verified":          "resync complete",
+}
+
 func failoverShow(ctx context.Context, c *cmd) error {
 	r, err := c.api.Failover(ctx, &apipb.FailoverRequest{Local: c.stale})
 	if err != nil {
@@ -38,23 +48,23 @@ func failoverShow(ctx context.Context, c *cmd) error {
 	o := append(object{{"applied", at}}, objectOf(r.Failover)...)
 	return c.out.show(reply{append(o, pair{"unreachable", list(r.Unreachable)}), func(s *screen) {
 		if f := r.Failover; f.GetNode() == "" {
-			s.linef("no node remembers a failover")
+			s.linef("no node has a record of a failover")
 		} else {
-			s.linef("%s took over in term %d (%s), %s", f.Node, f.Term, f.Kind, when(f.BeganMs).local())
+			s.linef("%s became leader in term %d (%s), %s", f.Node, f.Term, f.Kind, when(f.BeganMs).local())
 			s.gap()
 			before := int64(0)
 			s.table("AFTER TOOK STEP SWITCH", each(f.Steps, func(p *apipb.FailoverStep) []string {
 				took := p.AfterUs - before
 				before = p.AfterUs
-				return []string{millis(p.AfterUs), millis(took), p.Step, p.Switch}
+				return []string{millis(p.AfterUs), millis(took), or(stepTitles[p.Step], p.Step), p.Switch}
 			}))
 			for _, g := range f.Gaps {
-				s.linef("devices of %s with a gap: %d", g.Switch, g.Devices)
+				s.linef("devices of %s that may have lost events: %d", g.Switch, g.Devices)
 			}
 		}
 		if len(r.Unreachable) > 0 {
 			s.gap()
-			s.linef("not asked, as they can't be reached: %s", strings.Join(r.Unreachable, ", "))
+			s.linef("unreachable, not queried: %s", strings.Join(r.Unreachable, ", "))
 		}
 		at.footnote(s)
 	}})

@@ -135,7 +135,7 @@ func (f *fake) RemoveMember(_ context.Context, q *connect.Request[apipb.RemoveMe
 		return nil, err
 	}
 	if q.Msg.Id == "n2" && !q.Msg.Force {
-		return nil, api.Refused("without n2 1 of 2 voters answers, which is no majority: start the others first")
+		return nil, api.Refused("without n2, only 1 of 2 voters respond, which is not a quorum: start the others first")
 	}
 	return answer(&apipb.RemoveMemberResponse{Id: q.Msg.Id, Voters: 3, Already: q.Msg.Id == "n9", Members: []string{"n1", "n2", "n3"}}, nil)
 }
@@ -340,7 +340,7 @@ func (f *fake) Apply(_ context.Context, q *connect.Request[apipb.ApplyRequest]) 
 		}
 	}
 	if !q.Msg.DryRun && q.Msg.MadeFor != 17 {
-		return nil, api.Refused("the configuration has changed since you looked: look again")
+		return nil, api.Refused("the configuration changed after the differences were computed: review them and try again")
 	}
 	return answer(r, f.enter("Apply"))
 }
@@ -399,7 +399,7 @@ func newFake() *fake {
 	f.status.Health, f.status.Links = "ok", f.links.Links
 	f.alarms = []*apipb.AlarmInfo{
 		{Id: 6, Name: "link_lost", Object: "pbx1-b", Health: "degraded", Text: "link pbx1-b of switch pbx1 on n1 and n3 is down: no route to host", Todo: "linkctl links", RaisedMs: now - 3600_000, ClearedMs: now - 95_000},
-		{Id: 7, Name: "disk_nearly_full", Object: "n2", Health: "degraded", Text: "n2 has 901 MiB left on its disk of 20470", Todo: "make room under /var/lib/holdline there: a node that can't write its log ends", RaisedMs: now - 600_000},
+		{Id: 7, Name: "disk_nearly_full", Object: "n2", Health: "degraded", Text: "n2 has 901 MiB of 20470 MiB free on its data disk", Todo: "free disk space under /var/lib/holdline on that node: it exits if it cannot write its Raft log", RaisedMs: now - 600_000},
 	}
 	f.calls = []*apipb.CallInfo{
 		{Id: 4711, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x1F"}, {Link: "pbx1-b", Call: "91"}}, Linkage: "gcl-9",
@@ -416,7 +416,7 @@ func newFake() *fake {
 			Agents: []*apipb.AgentInfo{{Agent: "a17", Group: "sales", State: "busy", Pending: "notReady", Reason: "lunch"}}, Dnd: true,
 			Forwarding: []*apipb.ForwardInfo{{Type: "forwardNoAns", On: true, Destination: "2002"}, {Type: "forwardBusy"}},
 			Calls:      []uint64{4711, 4712}, Monitors: 2, Monitored: true, Verified: true, OwnerClients: []string{"ts|a", `ts\b`}},
-		{Switch: "pbx1", Id: "2002", Kind: "station", Provisioned: true, Service: "OOS", OutBecause: "its switch says so", Refused: "operation/invalidDeviceID"},
+		{Switch: "pbx1", Id: "2002", Kind: "station", Provisioned: true, Service: "OOS", OutBecause: "the switch reports it out of service", Refused: "operation/invalidDeviceID"},
 		{Switch: "pbx1", Id: "2004", Kind: "station", Provisioned: true, ServiceFrom: "register", Service: "InSrv", Owner: "oslo", DialledAs: []string{"berlin:82004"},
 			SignedOn: []*apipb.SignOnInfo{{By: "sip:2004@10.3.0.7:5060", Site: "oslo", EndsMs: now + 1_200_000}}, Monitored: true, Verified: true},
 		{Switch: "pbx1", Id: "T900", Kind: "trunk", Service: "InSrv", Verified: true},

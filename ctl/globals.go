@@ -14,7 +14,7 @@ import (
 	"github.com/holdline/holdline/transport/textfile"
 )
 
-const globalCategory = "For every command:"
+const globalCategory = "Global options:"
 
 // globalFlags are taken before the command and after it. Only those before it
 // read the environment, so that a flag anywhere wins over a variable.
@@ -74,7 +74,7 @@ func do(run func(context.Context, *cmd) error) cli.ActionFunc {
 
 		timeout := holder(c, "timeout").Duration("timeout")
 		if timeout <= 0 {
-			return usagef("--timeout %s: give a time above zero, for example 10s", timeout)
+			return usagef("--timeout %s: use a positive duration, such as 10s", timeout)
 		}
 		conf, err := api.ClientTLS(text("cacert"), text("cert"), text("key"))
 		if err != nil {

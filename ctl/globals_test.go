@@ -56,7 +56,7 @@ func TestStaleReadsNeedNoLeader(t *testing.T) {
 	f.status.Applied.IsLeader, f.status.Applied.Node = false, "n2"
 	r := run(t, []string{serve(t, f)}, "calls", "--stale")
 	r.want(t, exitOK, "")
-	if !strings.Contains(r.out, "(as n2 had it at entry 184201, 2026-05-04 10:20:30.123)") {
+	if !strings.Contains(r.out, "(local state of n2 at Raft index 184201, 2026-05-04 10:20:30.123)") {
 		t.Errorf("it should say whose answer that is:\n%s", r.out)
 	}
 }
@@ -74,5 +74,5 @@ func TestTLS(t *testing.T) {
 	addr := srv.Listener.Addr().String()
 	run(t, []string{addr}, "leader", "show", "--cacert", ca).want(t, exitOK, "")
 	run(t, []string{"https://" + addr}, "--cacert", ca, "leader", "show").want(t, exitOK, "")
-	run(t, []string{addr}, "leader", "show").want(t, exitDenied, "a token is needed from here")
+	run(t, []string{addr}, "leader", "show").want(t, exitDenied, "remote access needs a token")
 }

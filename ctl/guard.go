@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -30,7 +31,7 @@ func guardCommand(c *cli.Command, path string) {
 	}
 	own, want := c.Action, arityOf(c.ArgsUsage) // of a group that answers by itself too
 	c.Action = func(ctx *cli.Context) error {
-		if own == nil || ctx.Args().Present() && (want.max == 0 || nearest(c.Subcommands, ctx.Args().First()) != "") {
+		if own == nil || ctx.Args().Present() && (want.max == 0 || nearest(commandNames(c.Subcommands), ctx.Args().First()) != "") {
 			return noCommand(ctx, c.Subcommands, path)
 		}
 		if err := want.check(ctx, path); err != nil {
@@ -47,10 +48,11 @@ func guardCommand(c *cli.Command, path string) {
 func badFlag(c *cli.Context, err error, _ bool) error {
 	text := err.Error()
 	if name, ok := strings.CutPrefix(text, "flag provided but not defined: -"); ok {
-		text = "unknown flag --" + strings.TrimLeft(name, "-")
+		name = strings.TrimLeft(name, "-")
+		text = "unknown flag --" + name
 		if c.Command != nil {
-			if near := cli.SuggestFlag(c.Command.Flags, strings.TrimLeft(name, "-"), false); near != "" {
-				text += "; " + near + "?"
+			if near := nearest(flagNames(c.Command.Flags), name); near != "" {
+				text += "; did you mean --" + near + "?"
 			}
 		}
 	}
@@ -59,16 +61,17 @@ func badFlag(c *cli.Context, err error, _ bool) error {
 
 // noCommand is what a group does when none of its commands was meant.
 func noCommand(c *cli.Context, commands []*cli.Command, path string) error {
+	names := commandNames(commands)
 	if name := c.Args().First(); name != "" {
 		text := "unknown command " + strings.TrimSpace(path+" "+name)
-		if near := nearest(commands, name); near != "" {
-			text += "; " + near + "?"
+		if slices.Contains(flagNames(c.Command.Flags), name) {
+			text += "; did you mean --" + name + "?"
+		} else if near := nearest(names, name); near != "" {
+			text += "; did you mean " + near + "?"
+		} else {
+			text += "; the commands are " + strings.Join(names, ", ")
 		}
 		return usageError{text + see(c)}
-	}
-	var names []string
-	for _, sub := range commands {
-		names = append(names, sub.Name)
 	}
 	text := "a command is missing: "
 	if path != "" {
@@ -77,25 +80,12 @@ func noCommand(c *cli.Context, commands []*cli.Command, path string) error {
 	return usageError{text + strings.Join(names, ", ") + see(c)}
 }
 
-func nearest(commands []*cli.Command, name string) string {
-	text := cli.SuggestCommand(commands, name) // "Did you mean "x"?"
-	if _, rest, ok := strings.Cut(text, `"`); ok {
-		near, _, _ := strings.Cut(rest, `"`)
-		for _, c := range commands {
-			if c.Name == near {
-				return near
-			}
-		}
-	}
-	return ""
-}
-
 func see(c *cli.Context) string {
 	name := "linkctl"
 	if c.Command != nil && c.Command.HelpName != "" {
 		name = c.Command.HelpName
 	}
-	return " (" + name + " --help tells more)"
+	return " (see " + name + " --help)"
 }
 
 // arity is how many arguments a command takes.
@@ -134,7 +124,7 @@ func (a arity) check(c *cli.Context, path string) error {
 	case len(args) > a.max && a.max == 0:
 		return usageError{path + " takes no argument, got " + strings.Join(args, " ") + see(c)}
 	case len(args) > a.max:
-		return usageError{path + " takes " + c.Command.ArgsUsage + " only, got also " + strings.Join(args[a.max:], " ") + see(c)}
+		return usageError{path + " takes only " + c.Command.ArgsUsage + ", but also got " + strings.Join(args[a.max:], " ") + see(c)}
 	}
 	return nil
 }

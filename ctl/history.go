@@ -109,7 +109,7 @@ func endedCall(s *screen, e *apipb.EndedCall) {
 		"hung up by", e.HungUpBy,
 		"ended", e.How,
 		"devices", strings.Join(e.Devices, ", "),
-		"known as", strings.Join(each(e.Names, func(n *apipb.CallName) string { return n.Call + " on " + n.Link }), ", "),
+		"switch call IDs", strings.Join(each(e.Names, func(n *apipb.CallName) string { return n.Call + " on " + n.Link }), ", "),
 	)
 }
 

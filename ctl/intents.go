@@ -26,7 +26,7 @@ func intents(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(&listing[*apipb.IntentInfo]{
 		applied: appliedOf(r.Applied), name: "intents", rows: r.Intents,
-		titles: "INTENT SESSION SWITCH SERVICE DEVICE TERM ANSWER-LOST DUE-IN OVERDUE",
+		titles: "INTENT SESSION SWITCH SERVICE DEVICE TERM RESPONSE-LOST DUE-IN OVERDUE",
 		row: func(i *apipb.IntentInfo, now when) []string {
 			due := ""
 			if !i.Overdue {

@@ -45,7 +45,7 @@ func leaderShow(ctx context.Context, c *cmd) error {
 		object{{"leader", r.Leader}, {"leader_address", r.LeaderAddress}, {"term", term}, {"node", node}},
 		func(s *screen) {
 			if r.Leader == "" {
-				s.linef("none, says %s in term %d", node, term)
+				s.linef("no leader (reported by %s in term %d)", node, term)
 				return
 			}
 			s.linef("%s  %s  term %d", r.Leader, r.LeaderAddress, term)
@@ -62,9 +62,9 @@ func leaderTransfer(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	result, text := "transferred", fmt.Sprintf("%s leads now; it was %s", r.To, r.From)
+	result, text := "transferred", fmt.Sprintf("%s is now the leader; the previous leader was %s", r.To, r.From)
 	if r.Already {
-		result, text = "already_leader", r.To+" leads already"
+		result, text = "already_leader", r.To+" is already the leader"
 	}
 	return c.out.show(reply{
 		object{{"result", result}, {"from", r.From}, {"to", r.To}},

@@ -16,7 +16,7 @@ func linksCommand() *cli.Command {
 		Usage: "list and manage CTI links",
 		Description: "Lists each link on each node: active or spare on the leader, standby on followers. Hot standby links\n" +
 			"and spares hold the same monitors as the active link; MISMATCHES counts the events in which they\n" +
-			"differed from it. VIA names the node that relays a link that the leader cannot reach\n" +
+			"differed from it. VIA names the node that tunnels a link that the leader cannot reach\n" +
 			"directly.\n\n" +
 			examples("linkctl links", "linkctl links --json"),
 		Action: do(links),
@@ -24,10 +24,10 @@ func linksCommand() *cli.Command {
 			changeLink(apipb.ChangeLinkRequest_ENABLE, "enable", "enabled", "enable a link", ""),
 			changeLink(apipb.ChangeLinkRequest_DISABLE, "disable", "disabled", "disable a link",
 				"An active link is read until another link has taken over, if there is one, so no event is lost."),
-			changeLink(apipb.ChangeLinkRequest_SWITCH, "switch", "driven", "make this link the active link",
+			changeLink(apipb.ChangeLinkRequest_SWITCH, "switch", "active", "make this link the active link",
 				"The previous link is read until this one has taken over, so no event is lost. This link stays active\n"+
 					"until it fails or the leader changes; automatic failback does not replace it."),
-			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "started again", "close and reopen a link",
+			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "restarted", "close and reopen a link",
 				"Acts on the leader unless --node is given. If the link is active, a spare takes over."),
 		},
 	}
@@ -70,14 +70,14 @@ func changeLink(action apipb.ChangeLinkRequest_Action, name, done, usage, more s
 			object{{"link", r.Link}, {"switch", r.Switch}, {"action", name}, {"already", r.Already}, {"node", r.Node}, {"active", r.Active}},
 			func(s *screen) {
 				if r.Already {
-					s.linef("%s is %s already", r.Link, done)
+					s.linef("%s is already %s", r.Link, done)
 				} else {
-					s.linef("%s is %s, on node %s", r.Link, done, r.Node)
+					s.linef("%s is %s on node %s", r.Link, done, r.Node)
 				}
 				if r.Active == "" {
-					s.linef("switch %s has no link now", r.Switch)
+					s.linef("switch %s has no active link", r.Switch)
 				} else if r.Active != r.Link {
-					s.linef("switch %s is driven through %s", r.Switch, r.Active)
+					s.linef("the active link of switch %s is %s", r.Switch, r.Active)
 				}
 			},
 		})

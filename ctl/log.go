@@ -33,7 +33,7 @@ func logCommand() *cli.Command {
 func logLevel(ctx context.Context, c *cmd) error {
 	q := &apipb.LogLevelRequest{Node: c.String("node"), Level: c.Args().First(), ForMs: c.Duration("for").Milliseconds()}
 	if q.ForMs < 0 || q.ForMs > 0 && q.Level == "" {
-		return usagef("--for says how long a level holds: name one, as in linkctl log level --for 10m debug")
+		return usagef("--for needs a level, as in linkctl log level --for 10m debug")
 	}
 	r, err := c.api.LogLevel(ctx, q)
 	if err != nil {

@@ -15,7 +15,8 @@ func membersCommand() *cli.Command {
 		Name:  "members",
 		Usage: "list and manage cluster members",
 		Description: "Lists every member, including unreachable ones. A non-voter is a spare: it replaces a voter that has\n" +
-			"been down for 10 minutes.\n\n" +
+			"been down for 10 minutes. To add a node, start linkd on it: it joins by itself\n" +
+			"(docs/guides/operations.md).\n\n" +
 			examples("linkctl members", "linkctl members --json"),
 		Action: do(members),
 		Subcommands: []*cli.Command{{
@@ -49,12 +50,12 @@ func memberDrain(ctx context.Context, c *cmd, back bool) error {
 	if err != nil {
 		return err
 	}
-	result, text := "drained", fmt.Sprintf("%s is drained: linkctl members undrain %s puts it back; %s leads", r.Id, r.Id, r.Leader)
+	result, text := "drained", fmt.Sprintf("%s is drained until you run linkctl members undrain %s; the leader is %s", r.Id, r.Id, r.Leader)
 	switch {
 	case back:
-		result, text = "put_back", r.Id+" may lead and serve clients again"
+		result, text = "put_back", r.Id+" is back in service"
 	case r.Already:
-		text = r.Id + " was drained already"
+		text = r.Id + " was already drained"
 	}
 	return c.out.show(reply{
 		object{{"result", result}, {"id", r.Id}, {"already", r.Already}, {"leader", r.Leader}},
@@ -67,9 +68,9 @@ func memberRemove(ctx context.Context, c *cmd) error {
 	if err != nil {
 		return err
 	}
-	result, text := "removed", fmt.Sprintf("%s is out of the cluster, which has %s now", r.Id, plural(int(r.Voters), "voter"))
+	result, text := "removed", fmt.Sprintf("%s was removed from the cluster, which now has %s", r.Id, plural(int(r.Voters), "voter"))
 	if r.Already {
-		result, text = "no_member", r.Id+" is no member; "+strings.Join(r.Members, ", ")+" are"
+		result, text = "no_member", r.Id+" is not a member; the members are "+strings.Join(r.Members, ", ")
 	}
 	return c.out.show(reply{
 		object{{"result", result}, {"id", r.Id}, {"voters", r.Voters}},

@@ -34,7 +34,7 @@ func pages[T any](limit int, fetch func(size uint32) (rows []T, last bool, err e
 		case last:
 			return all, false, nil
 		case len(rows) == 0:
-			return nil, false, fmt.Errorf("the node sent an empty page and says that more follows: ask again, or another node")
+			return nil, false, fmt.Errorf("the node returned an empty page but reports more results: try again, or use another node")
 		}
 	}
 }
@@ -43,7 +43,7 @@ func pages[T any](limit int, fetch func(size uint32) (rows []T, last bool, err e
 func showPages[M proto.Message](c *cmd, v *listing[M], fetch func(size uint32) (rows []M, last bool, err error)) error {
 	limit := c.Int("limit")
 	if limit < 0 {
-		return usagef("--limit %d: give a number from 0", limit)
+		return usagef("--limit %d: use 0 or a positive integer", limit)
 	}
 	var err error
 	if v.rows, v.more, err = pages(limit, fetch); err != nil {
@@ -60,7 +60,7 @@ func showPages[M proto.Message](c *cmd, v *listing[M], fetch func(size uint32) (
 		c.explainEmpty(*v.emptyBecause)
 	}
 	if v.more {
-		fmt.Fprintf(c.std.Err, "linkctl: the first %d %s; --limit 0 shows all\n", len(v.rows), v.name)
+		fmt.Fprintf(c.std.Err, "linkctl: showing the first %d %s; --limit 0 shows all\n", len(v.rows), v.name)
 	}
 	return nil
 }

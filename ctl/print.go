@@ -33,13 +33,13 @@ func (p *printer) write(v view, indent string) error {
 		e.SetEscapeHTML(false)
 		e.SetIndent("", indent)
 		if err := e.Encode(v); err != nil {
-			return fmt.Errorf("write the answer as JSON: %w", err)
+			return fmt.Errorf("write the output as JSON: %w", err)
 		}
 	} else {
 		v.text(s)
 	}
 	if _, err := p.w.Write(s.buf.Bytes()); err != nil {
-		return fmt.Errorf("write the answer: %w", err)
+		return fmt.Errorf("write the output: %w", err)
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func TestOutputThatCantBeWritten(t *testing.T) {
 	t.Setenv("LINKCTL_ENDPOINTS", serve(t, newFake()))
 	var stderr bytes.Buffer
 	code := Run(t.Context(), Std{strings.NewReader(""), broken{}, &stderr}, []string{"linkctl", "status"})
-	if code != exitFailed || !strings.Contains(stderr.String(), "write the answer: no space left on device") {
+	if code != exitFailed || !strings.Contains(stderr.String(), "write the output: no space left on device") {
 		t.Errorf("exit status %d; %s", code, stderr.String())
 	}
 }

@@ -52,12 +52,12 @@ func resync(ctx context.Context, c *cmd) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		fmt.Fprintln(c.std.Err, "linkctl: the resync goes on; linkctl resync --follow shows it")
+		fmt.Fprintln(c.std.Err, "linkctl: the resync continues; follow it with linkctl resync --follow")
 		return ctx.Err()
 	case err != nil:
 		return err
 	case len(run.last) == 0:
-		fmt.Fprintln(c.std.Err, "linkctl: no resync runs")
+		fmt.Fprintln(c.std.Err, "linkctl: no resync is running")
 		return nil
 	}
 	return run.verdict()
@@ -86,10 +86,10 @@ func (r *resyncRun) follow(ctx context.Context, q *apipb.ResyncRequest) error {
 		case err == nil && !r.unfinished():
 			return nil
 		case !seen:
-			return errors.New("the resync ended while nobody was watching: linkctl status tells what is left unverified")
+			return errors.New("the resync finished while linkctl was disconnected: linkctl status shows the number of unverified devices")
 		}
 		if broken != nil {
-			fmt.Fprintf(r.std.Err, "linkctl: %s; taking it up again\n", told(broken))
+			fmt.Fprintf(r.std.Err, "linkctl: %s; reconnecting\n", told(broken))
 		}
 		q = &apipb.ResyncRequest{Switch: q.Switch, Device: q.Device, FollowOnly: true}
 		select {
@@ -128,10 +128,10 @@ func (r *resyncRun) verdict() error {
 		unheard = append(unheard, v.Unheard...)
 	}
 	if unsynced > 0 {
-		return statusError{exitUnhealthy, plural(int(unsynced), "part") + " couldn't be synchronised"}
+		return statusError{exitUnhealthy, plural(int(unsynced), "device") + " could not be reconciled"}
 	}
 	if len(unheard) > 0 {
-		return statusError{exitUnhealthy, "not compared, as the switch doesn't report on them: " + strings.Join(unheard, ", ")}
+		return statusError{exitUnhealthy, "not reconciled, because the switch does not report on them: " + strings.Join(unheard, ", ")}
 	}
 	return nil
 }

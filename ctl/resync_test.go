@@ -52,7 +52,7 @@ func TestResyncIsTakenUpAgain(t *testing.T) {
 		script(nil, &apipb.ResyncProgress{Switch: "pbx1", Total: 200, Done: 200, Found: 2, Finished: true}),
 	)
 	r := run(t, []string{serve(t, f)}, "resync", "--switch", "pbx1")
-	r.want(t, exitOK, "the stream from 127.0.0.1:7500 broke: the node is shutting down; taking it up again")
+	r.want(t, exitOK, "the stream from 127.0.0.1:7500 was interrupted: the node is shutting down; reconnecting")
 	if want := "pbx1    200      200   0        2      0         finished\n"; !strings.HasSuffix(r.out, want) {
 		t.Errorf("%s, want at its end %s", r.out, want)
 	}
@@ -78,9 +78,9 @@ func TestHowAResyncEnds(t *testing.T) {
 		text   string
 	}{
 		"failed":       {script(nil, &apipb.ResyncProgress{Switch: "pbx1", Finished: true, Error: "the link went down"}), exitFailed, "resync of pbx1: the link went down"},
-		"unsynced":     {script(nil, &apipb.ResyncProgress{Switch: "pbx1", Unsynced: 2, Finished: true}), exitUnhealthy, "2 parts couldn't be synchronised"},
-		"not heard":    {script(nil, &apipb.ResyncProgress{Switch: "pbx1", Unheard: []string{"1005"}, Finished: true}), exitUnhealthy, "doesn't report on them: 1005"},
-		"none runs":    {script(nil), exitOK, "no resync runs"},
+		"unsynced":     {script(nil, &apipb.ResyncProgress{Switch: "pbx1", Unsynced: 2, Finished: true}), exitUnhealthy, "2 devices could not be reconciled"},
+		"not heard":    {script(nil, &apipb.ResyncProgress{Switch: "pbx1", Unheard: []string{"1005"}, Finished: true}), exitUnhealthy, "does not report on them: 1005"},
+		"none runs":    {script(nil), exitOK, "no resync is running"},
 		"not found":    {script(connect.NewError(connect.CodeNotFound, errors.New("no switch pbx9"))), exitFailed, "no switch pbx9"},
 		"not possible": {script(connect.NewError(connect.CodeFailedPrecondition, errors.New("the link is down"))), exitRefused, "the link is down"},
 	} {
@@ -96,7 +96,7 @@ func TestHowAResyncEnds(t *testing.T) {
 func TestResyncEndsUnseen(t *testing.T) {
 	f := newFake()
 	resyncs(f, script(gone, &apipb.ResyncProgress{Switch: "pbx1", Total: 2}), script(nil))
-	run(t, []string{serve(t, f)}, "resync").want(t, exitFailed, "the resync ended while nobody was watching: linkctl status tells")
+	run(t, []string{serve(t, f)}, "resync").want(t, exitFailed, "the resync finished while linkctl was disconnected: linkctl status shows")
 }
 
 func TestResyncInterrupted(t *testing.T) {
@@ -114,7 +114,7 @@ func TestResyncInterrupted(t *testing.T) {
 	out := &atLeast{what: `"done":7`, n: 1, done: cancel}
 	var stderr bytes.Buffer
 	code := Run(ctx, Std{strings.NewReader(""), out, &stderr}, []string{"linkctl", "resync", "--json"})
-	if code != exitInterrupted || !strings.Contains(stderr.String(), "the resync goes on; linkctl resync --follow shows it") {
+	if code != exitInterrupted || !strings.Contains(stderr.String(), "the resync continues; follow it with linkctl resync --follow") {
 		t.Errorf("exit status %d, %s", code, stderr.String())
 	}
 }

@@ -70,7 +70,7 @@ func (f *fake) Trace(_ context.Context, q *connect.Request[apipb.TraceRequest], 
 func (f *fake) CallHistory(_ context.Context, q *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error) {
 	r := &apipb.CallHistoryResponse{Applied: f.applied(), SinceMs: now - 1800_000, Cursor: "184201.2", Calls: []*apipb.EndedCall{
 		{Id: 4709, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x1D"}}, BeganMs: now - 190_000, AnsweredMs: now - 178_000, Queue: "1800", Agent: "a17", Direction: "inbound", Outcome: "answered", AnsweredBy: "2001", HungUpBy: "•••17", WaitMs: 12_000, TalkMs: 107_000, EndedMs: now - 71_000, Calling: "•••17", Called: "1800", Devices: []string{"1800", "2001"}, How: "•••17 left (normalClearing)"},
-		{Id: 4702, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x16"}}, EndedMs: now - 1790_000, Calling: "2002", Called: "2001", Devices: []string{"2001", "2002"}, Direction: "internal", Outcome: "transferred", Gap: true, How: "Transferred: it went on as call 4703", Into: 4703},
+		{Id: 4702, Switch: "pbx1", Names: []*apipb.CallName{{Link: "pbx1-a", Call: "0x16"}}, EndedMs: now - 1790_000, Calling: "2002", Called: "2001", Devices: []string{"2001", "2002"}, Direction: "internal", Outcome: "transferred", Gap: true, How: "Transferred: continued as call 4703", Into: 4703},
 	}}
 	if q.Msg.Id != 0 {
 		r.Calls, r.Events = r.Calls[:1], []*apipb.WatchEvent{
@@ -123,13 +123,13 @@ func TestTraceFollowsOn(t *testing.T) {
 	if n := strings.Count(out.String(), "\n"); n != len(said(false, false))+1 {
 		t.Errorf("%d lines, want each message once:\n%s", n, out)
 	}
-	if !strings.Contains(stderr.String(), "n3 isn't heard: connection refused") {
+	if !strings.Contains(stderr.String(), "no trace from n3: connection refused") {
 		t.Errorf("stderr %q doesn't say who isn't heard", stderr)
 	}
 }
 
 func TestTraceOfNothing(t *testing.T) {
-	run(t, []string{serve(t, newFake())}, "trace", "dn", "999").want(t, exitOK, "nothing was said of that kind. The nodes remember since: n1 09:50:30.123, n2 10:00:30.123")
+	run(t, []string{serve(t, newFake())}, "trace", "dn", "999").want(t, exitOK, "no matching messages. The nodes' traces begin at: n1 09:50:30.123, n2 10:00:30.123")
 }
 
 // The bundle says of itself what it lacks, and puts no file where a node wants it.
@@ -139,7 +139,7 @@ func TestDebugBundle(t *testing.T) {
 	addr := serve(t, f)
 	r := run(t, []string{addr}, "debug", file)
 	r.want(t, exitOK, "")
-	if want := file + ": of n1, n2\nnot in it: n3: connection refused\n"; r.out != want {
+	if want := file + ": support bundle from n1, n2\nmissing: n3: connection refused\n"; r.out != want {
 		t.Errorf("answer %q, want %q", r.out, want)
 	}
 	files := unpack(t, file)
@@ -150,7 +150,7 @@ func TestDebugBundle(t *testing.T) {
 			t.Errorf("%s: %q, want %q in it", name, text, want)
 		}
 	}
-	run(t, []string{addr}, "debug", file).want(t, exitUsage, "file exists: name another one")
+	run(t, []string{addr}, "debug", file).want(t, exitUsage, "file exists: choose another file name")
 	f.fail["Debug"] = connect.NewError(connect.CodePermissionDenied, errors.New("not for you"))
 	other := filepath.Join(t.TempDir(), "c.tar.gz")
 	run(t, []string{addr}, "debug", other).want(t, exitDenied, "not for you")

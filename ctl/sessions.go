@@ -28,7 +28,7 @@ func sessions(ctx context.Context, c *cmd) error {
 	}
 	return c.out.show(&listing[*apipb.SessionInfo]{
 		applied: appliedOf(r.Applied), name: "sessions", rows: r.Sessions,
-		titles: "SESSION CLIENT SWITCH STATE NODE PEER MONITORS DELIVERED BEHIND RESUMED OPENED ENDS-IN",
+		titles: "SESSION CLIENT SWITCH STATE NODE PEER MONITORS DELIVERED BEHIND RESUMED OPENED EXPIRES-IN",
 		row: func(e *apipb.SessionInfo, now when) []string {
 			state, ends := "attached", ""
 			if !e.Attached {

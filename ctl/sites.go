@@ -13,8 +13,8 @@ func sitesCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "sites",
 		Usage: "list sites and their DN counts",
-		Description: "Lists each site with its nodes, its DNs and the number of DNs out of service. A site is shown as cut\n" +
-			"off if none of its nodes is reachable.\n\n" + examples("linkctl sites"),
+		Description: "Lists each site with its nodes, its DNs and the number of DNs out of service. A site is shown as\n" +
+			"partitioned if none of its nodes is reachable.\n\n" + examples("linkctl sites"),
 		Action: do(sites),
 	}
 }
@@ -30,7 +30,7 @@ func sites(ctx context.Context, c *cmd) error {
 		row: func(i *apipb.SiteInfo, _ when) []string {
 			state := "reached"
 			if i.CutOff {
-				state = "cut off"
+				state = "partitioned"
 			} else if len(i.Nodes) == 0 {
 				state = "no nodes"
 			}

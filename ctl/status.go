@@ -30,7 +30,7 @@ func statusCommand() *cli.Command {
 func status(ctx context.Context, c *cmd) error {
 	every := c.Duration("watch")
 	if c.IsSet("watch") && every <= 0 {
-		return usagef("--watch %s: give a time above zero, for example 2s", every)
+		return usagef("--watch %s: use a positive duration, such as 2s", every)
 	}
 	if every > 0 {
 		return watchStatus(ctx, c, every)
@@ -126,7 +126,7 @@ func (v *statusView) text(s *screen) {
 		s.linef("edges %s", v.EdgeHealth)
 	}
 	s.linef("calls %d  sessions %d  monitors %d  intents %d", v.Calls, v.Sessions, v.Monitors, v.Intents)
-	s.linef("answered by %s at entry %d, %s; version %s, level %d", v.applied.Node, v.applied.Index, v.applied.Time.local(), v.Version, v.Level)
+	s.linef("reported by %s at Raft index %d, %s; version %s, feature level %d", v.applied.Node, v.applied.Index, v.applied.Time.local(), v.Version, v.Level)
 	s.gap()
 	membersTable(s, v.Members)
 	if len(v.Switches) > 0 {

@@ -20,8 +20,8 @@ func down(f *fake) {
 	}
 	f.status.Health = "degraded"
 	f.status.Findings = []*apipb.Finding{{
-		Name: "node_unreachable", Object: "n3", Node: "n3", Health: "degraded", Text: "n3 can't be asked: connection refused; n1 and n2 can't reach it at 10.0.0.3:7400: no route to host",
-		Todo: "see that linkd runs there, and that the nodes reach each other's Raft and API ports",
+		Name: "node_unreachable", Object: "n3", Node: "n3", Health: "degraded", Text: "n3 is unreachable: connection refused; n1 and n2 cannot reach it at 10.0.0.3:7400: no route to host",
+		Todo: "check that linkd is running there, and that the nodes can reach each other's Raft and API ports",
 	}}
 }
 

@@ -49,7 +49,7 @@ func (c *cmd) judgeOld(ctx context.Context, r *apipb.StatusResponse) {
 		}
 	}
 	if r.Leader == "" {
-		find("unhealthy", "%s knows no leader", r.Applied.GetNode())
+		find("unhealthy", "%s has no leader", r.Applied.GetNode())
 		r.Health = "no_leader"
 	}
 }

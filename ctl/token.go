@@ -35,7 +35,7 @@ func tokenCommand() *cli.Command {
 					if err != nil {
 						return err
 					}
-					return c.out.show(reply{object{{"name", r.Name}}, func(s *screen) { s.linef("token %s counts no more", r.Name) }})
+					return c.out.show(reply{object{{"name", r.Name}}, func(s *screen) { s.linef("token %s is revoked", r.Name) }})
 				}),
 			},
 		},
@@ -56,7 +56,7 @@ func listTokens(ctx context.Context, c *cmd) error {
 		return err
 	}
 	return c.out.show(&listing[*apipb.TokenInfo]{
-		applied: appliedOf(r.Applied), name: "tokens", rows: r.Tokens, titles: "TOKEN ROLE STATE MADE ENDS",
+		applied: appliedOf(r.Applied), name: "tokens", rows: r.Tokens, titles: "TOKEN ROLE STATE CREATED EXPIRES",
 		row: func(t *apipb.TokenInfo, _ when) []string {
 			return []string{t.Name, t.Role, t.State, when(t.MadeMs).local(), when(t.EndsMs).local()}
 		},

@@ -100,9 +100,9 @@ func (t *tracer) take(r *apipb.TraceResponse) error {
 	for _, n := range r.Nodes {
 		switch {
 		case n.Error != "":
-			fmt.Fprintf(t.std.Err, "linkctl: %s isn't heard: %s\n", clean(n.Node), clean(n.Error))
+			fmt.Fprintf(t.std.Err, "linkctl: no trace from %s: %s\n", clean(n.Node), clean(n.Error))
 		case !t.live:
-			t.since = append(t.since, clean(n.Node)+" "+or(timeOfDay(n.SinceMs), "of nothing yet"))
+			t.since = append(t.since, clean(n.Node)+" "+or(timeOfDay(n.SinceMs), "(empty)"))
 		}
 	}
 	for _, m := range r.Messages {
@@ -115,7 +115,7 @@ func (t *tracer) take(r *apipb.TraceResponse) error {
 	if r.Live && !t.live {
 		t.live = true
 		if t.lines == 0 {
-			fmt.Fprintln(t.std.Err, "linkctl: nothing was said of that kind. The nodes remember since:", strings.Join(t.since, ", "))
+			fmt.Fprintln(t.std.Err, "linkctl: no matching messages. The nodes' traces begin at:", strings.Join(t.since, ", "))
 		}
 	}
 	return nil

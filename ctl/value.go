@@ -117,6 +117,6 @@ func appliedOf(a *apipb.Applied) applied {
 // footnote says whose answer it is, where that isn't the leader's.
 func (a applied) footnote(s *screen) {
 	if a.Node != "" && !a.IsLeader {
-		s.linef("(as %s had it at entry %d, %s)", a.Node, a.Index, a.Time.local())
+		s.linef("(local state of %s at Raft index %d, %s)", a.Node, a.Index, a.Time.local())
 	}
 }

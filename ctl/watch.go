@@ -25,7 +25,7 @@ func watchCommand() *cli.Command {
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			&cli.StringFlag{Name: "device", Usage: "filter by device"},
 			&cli.Uint64Flag{Name: "call", Usage: "filter by call `ID`"},
-			&cli.StringSliceFlag{Name: "kind", Usage: "filter by record `KINDS`, separated by commas"},
+			&cli.StringSliceFlag{Name: "kind", Usage: "filter by record `KINDS`, separated by commas: " + strings.Join(api.WatchKinds(), ", ")},
 			&cli.StringFlag{Name: "after", Usage: "start after this feed `POSITION` (default: now)"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "from-start", Usage: "start at the oldest record in the feed"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "records", Usage: "with --json, include each full record, with numbers and user data"},
@@ -42,7 +42,10 @@ const (
 
 func watch(ctx context.Context, c *cmd) error {
 	if c.String("after") != "" && c.Bool("from-start") {
-		return usagef("--after and --from-start exclude each other")
+		return usagef("--after and --from-start are mutually exclusive")
+	}
+	if err := api.CheckWatchKinds(c.StringSlice("kind")); err != nil {
+		return usagef("--kind: %v", err)
 	}
 	w := &watcher{cmd: c, q: &apipb.WatchRequest{
 		Switch: c.String("switch"), Device: c.String("device"), Call: c.Uint64("call"), Kinds: c.StringSlice("kind"),
@@ -78,14 +81,14 @@ type watcher struct {
 func (w *watcher) take(e *apipb.WatchEvent) error {
 	if !w.seen && w.lost {
 		w.lost = false
-		fmt.Fprintln(w.std.Err, "linkctl: back, going on after", clean(or(w.q.After, "now")))
+		fmt.Fprintln(w.std.Err, "linkctl: reconnected, resuming after", clean(or(w.q.After, "now")))
 	}
 	if e.Kind == "" && !e.CursorTooOld && !w.began {
 		w.explainEmpty(e.Text)
 	}
 	w.seen, w.began = true, true
 	if e.CursorTooOld {
-		fmt.Fprintf(w.std.Err, "linkctl: cursor too old: the records after %s are gone; going on at %s. linkctl calls and dn list show what was missed\n",
+		fmt.Fprintf(w.std.Err, "linkctl: cursor too old: the records after %s are no longer available; resuming at %s. linkctl calls and linkctl dn list show the current state\n",
 			clean(or(w.q.After, "the beginning")), clean(e.Position))
 	}
 	if e.Position != "" {
@@ -114,11 +117,11 @@ func (w *watcher) judge(ctx context.Context, err error) error {
 	}
 	if !w.lost {
 		w.lost = true
-		reason := "the node ended the feed"
+		reason := "the node closed the stream"
 		if err != nil {
 			reason = told(err)
 		}
-		fmt.Fprintf(w.std.Err, "linkctl: %s; trying again\n", reason)
+		fmt.Fprintf(w.std.Err, "linkctl: %s; retrying\n", reason)
 	}
 	return nil
 }

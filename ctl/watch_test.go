@@ -81,7 +81,7 @@ func TestWatchGoesOnAfterItsCursor(t *testing.T) {
 	if diff := cmp.Diff(want, asked, protocmp.Transform()); diff != "" {
 		t.Errorf("asked (-want +got):\n%s", diff)
 	}
-	if !strings.Contains(stderr, "broke: the node is shutting down; trying again") || !strings.Contains(stderr, "back, going on after 6.9") {
+	if !strings.Contains(stderr, "was interrupted: the node is shutting down; retrying") || !strings.Contains(stderr, "reconnected, resuming after 6.9") {
 		t.Errorf("stderr: %s", stderr)
 	}
 }
@@ -90,7 +90,7 @@ func TestWatchJSON(t *testing.T) {
 	too := &apipb.WatchEvent{Position: "90.1", TimeMs: now, CursorTooOld: true}
 	out, stderr, _ := watched(t, newFake(), "90.2", []string{"--json", "--after", "1.1"}, []any{too, &apipb.WatchEvent{Position: "90.1"}, event("90.2", "call")})
 	golden(t, "watch.json", out)
-	if !strings.Contains(stderr, "cursor too old: the records after 1.1 are gone; going on at 90.1. linkctl calls and dn list show what was missed") {
+	if !strings.Contains(stderr, "cursor too old: the records after 1.1 are no longer available; resuming at 90.1. linkctl calls and linkctl dn list show the current state") {
 		t.Errorf("stderr: %s", stderr)
 	}
 }
@@ -122,7 +122,7 @@ func TestWatchAfterACleanEnd(t *testing.T) {
 	t.Setenv("LINKCTL_ENDPOINTS", serve(t, f))
 	var stderr bytes.Buffer
 	code := Run(ctx, Std{strings.NewReader(""), &atLeast{what: "1.2", n: 1, done: cancel}, &stderr}, []string{"linkctl", "watch"})
-	if code != exitInterrupted || !strings.Contains(stderr.String(), "the node ended the feed; trying again") {
+	if code != exitInterrupted || !strings.Contains(stderr.String(), "the node closed the stream; retrying") {
 		t.Errorf("exit status %d; %s", code, stderr.String())
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrUnreadable means that the data is not a log entry of any release.
-var ErrUnreadable = errors.New("this is no log entry")
+var ErrUnreadable = errors.New("malformed Raft log entry")
 
 // ReadEntry decodes the data of the log entry at index.
 func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
@@ -22,7 +22,7 @@ func ReadEntry(index uint64, data []byte) (*fsmpb.Entry, error) {
 		return nil, fmt.Errorf("read log entry %d: %w: %w", index, ErrUnreadable, err)
 	}
 	if e.Level > MaxLevel {
-		return nil, fmt.Errorf("log entry %d needs feature level %d and this build knows %d: install the newer release on this node", index, e.Level, MaxLevel)
+		return nil, fmt.Errorf("log entry %d needs feature level %d, but this build supports up to %d: upgrade this node", index, e.Level, MaxLevel)
 	}
 	return e, nil
 }

@@ -85,7 +85,7 @@ func (m *Machine) TimeMS() int64 { return m.inner().TimeMS() }
 
 // ErrSpoilt means that an object differs from what its last entry wrote: memory is faulty, or a
 // reader has changed a shared object.
-var ErrSpoilt = errors.New("part of this node's state changed without an entry")
+var ErrSpoilt = errors.New("this node's state changed without a Raft log entry")
 
 // Snapshot is a State with a checksum of its objects as entries wrote them.
 type Snapshot struct {

@@ -11,7 +11,7 @@ import (
 )
 
 // errAnew ends a run of a node that begins anew with an empty disk.
-var errAnew = errors.New("beginning anew with an empty disk")
+var errAnew = errors.New("restarting with an empty data directory")
 
 // often is how soon after data were set aside others of the same host may be.
 const often = time.Hour
@@ -26,7 +26,7 @@ func (d *Daemon) unfit() string {
 func (d *Daemon) renounce(why string, letGo func() error) error {
 	dir := d.c.Node.DataDir
 	if since := time.Since(store.LastAside(dir)); since < often && why != asked {
-		return fmt.Errorf("that was done %s ago already: this host's disk or memory can't be trusted; replace it, or let it try again with linkd rejoin", since.Round(time.Second))
+		return fmt.Errorf("the data was already set aside %s ago, so this host's disk or memory is suspect: replace it, or retry with linkd rejoin", since.Round(time.Second))
 	}
 	if err := store.Condemn(dir, why); err != nil {
 		return err
@@ -38,16 +38,16 @@ func (d *Daemon) renounce(why string, letGo func() error) error {
 	return nil
 }
 
-const asked = "an operator wants it to join anew"
+const asked = "an operator requested a rejoin"
 
 // Rejoin has a node set its data aside and join its cluster anew, as soon as the others can do
 // without them: at once if it runs, else when it starts.
 func Rejoin(c *config.Config) error {
 	if data, _ := store.Inspect(c.Node.DataDir); data.Node != "" && data.Node != c.Node.ID { // Condemn reports an unusable directory
-		return fmt.Errorf("data_dir belongs to node %s, and this file is node %s's: correct node.id or data_dir", data.Node, c.Node.ID)
+		return fmt.Errorf("data_dir belongs to node %s, but this file is for node %s: correct node.id or data_dir", data.Node, c.Node.ID)
 	}
 	if err := store.Condemn(c.Node.DataDir, asked); err != nil {
-		return fmt.Errorf("note in node.data_dir that its data are to be set aside: %w", err)
+		return fmt.Errorf("record the rejoin request in node.data_dir: %w", err)
 	}
 	return nil
 }

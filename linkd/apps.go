@@ -69,7 +69,7 @@ func (d *Daemon) appFindings() (out []*apipb.Finding) {
 	for _, l := range d.c.Apps {
 		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
 			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
-				"has app_listener %s for switch %s, which the cluster lacks", l.Name, l.Switch))
+				"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, l.Switch))
 		}
 	}
 	for _, t := range d.webhooks.Troubles(d.node.Role().Leading()) {

@@ -112,7 +112,7 @@ func Build() string { return api.Build() }
 func Run(ctx context.Context, c *config.Config, log hclog.Logger, reload Reload, faults Faults) error {
 	defer flush(log, time.Second)
 	if err := hugePages(); err != nil { // once: a second time the memory would be in use
-		log.Info("no huge pages: if this process is killed, the others will know some tens of milliseconds later than they could", "why", err)
+		log.Info("huge pages unavailable: peers will detect a crash of this process some tens of milliseconds later", "why", err)
 	}
 	for _, warning := range c.Warnings() {
 		log.Warn("configuration file has a probable mistake", "warning", warning)
@@ -140,7 +140,7 @@ func RunOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger,
 				c = now // others may have moved since this node was started
 			}
 		}
-		log.Warn("beginning anew with an empty disk; what was on it is kept", "in", to)
+		log.Warn("restarting with an empty data directory; the old data is set aside", "in", to)
 		faults = Faults{}
 	}
 }
@@ -165,19 +165,19 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		return fmt.Errorf("set up metrics: %w", err)
 	}
 	d.wait("is starting")
-	d.stop = time.AfterFunc(math.MaxInt64, func() { d.sick(fmt.Errorf("it has not stopped within %s", stopTime)) })
+	d.stop = time.AfterFunc(math.MaxInt64, func() { d.sick(fmt.Errorf("shutdown did not finish within %s", stopTime)) })
 	defer d.stop.Stop()
 	options := store.Options{
 		Logs: store.LogStore(d.c.Node.LogStore), Clock: d.host.Clock, Metrics: d.registry, Logger: d.log.Named("store"),
 		OnStuck: func(op string, elapsed time.Duration) {
-			d.sick(fmt.Errorf("the disk under %s hangs: %s has taken %s; ending the process so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
+			d.sick(fmt.Errorf("the disk under %s hangs: %s has taken %s; exiting so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
 		},
 		OnFailed: func(op string, err error) {
-			help := "make room on the disk, or mend it, and start linkd again"
+			help := "free disk space or repair the disk, and restart linkd"
 			if op == store.Read || op == store.ReadSnapshot {
-				help = "start linkd again: it checks its data, and joins anew if necessary"
+				help = "restart linkd: it checks its data and rejoins if necessary"
 			}
-			d.sick(fmt.Errorf("the disk under %s fails (%s: %w); ending the process so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
+			d.sick(fmt.Errorf("the disk under %s fails (%s: %w); exiting so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
 		},
 	}
 	if s := d.host.Simulation; s != nil {
@@ -201,7 +201,7 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		return err
 	}
 	if d.shown, err = d.shows(); err != nil {
-		return fmt.Errorf("read what operators are to be shown: %w", err)
+		return fmt.Errorf("load the operator API's TLS credentials: %w", err)
 	}
 	if d.secrets, err = d.followSecrets(); err != nil {
 		return err
@@ -284,7 +284,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 }
 
 func (d *Daemon) start(ctx context.Context, p *ports) error {
-	d.wait("waits for the other nodes")
+	d.wait("is waiting for the other nodes")
 	n := d.node
 	// What runs beside Raft ends before it; leadership is handed over first.
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -297,7 +297,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		}
 	}
 	// Operators are answered before the cluster is formed: it may wait for somebody.
-	running.Go(func() { failed("operators' API", d.serveAPI(work, p)) })
+	running.Go(func() { failed("operator API", d.serveAPI(work, p)) })
 	running.Go(func() { d.reread(work, d.reload) })
 	running.Go(func() { d.service.CountRates(work) })
 	if err := n.Start(ctx); err != nil {
@@ -330,7 +330,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		return failure
 	}
 	d.wait("is stopping")
-	d.log.Info("stopping: handing over first")
+	d.log.Info("shutting down: transferring leadership and clients first")
 	leave, cancel := context.WithTimeout(work, leaveTime)
 	defer cancel()
 	running.Go(func() {
@@ -338,7 +338,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		cancel()
 	})
 	if err := n.Leave(leave); err != nil {
-		d.log.Warn("stopping without handing over", "error", err)
+		d.log.Warn("shutting down without a planned switchover", "error", err)
 	}
 	d.shift.Load().links.WaitHandedOver(leave)
 	if errors.Is(context.Cause(ctx), errAnew) {
@@ -349,7 +349,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 
 // register tells the cluster about this node, then calls it ready.
 func (d *Daemon) register(ctx context.Context) {
-	d.wait("waits for a leader")
+	d.wait("is waiting for a leader")
 	if err := d.node.Register(ctx); err == nil {
 		d.log.Info("ready", "leader", d.node.Role().Leader())
 		d.wait()
@@ -358,10 +358,10 @@ func (d *Daemon) register(ctx context.Context) {
 			return
 		}
 		if text, todo := d.servesStrangers(v); text != "" {
-			d.log.Warn("whoever reaches a clients' port can command the switch", "advice", todo)
+			d.log.Warn("a listener accepts unknown clients, which can control the switch", "advice", todo)
 		}
 		if text, todo := d.otherFile(v); text != "" {
-			d.log.Warn("this node's file "+text, "advice", todo)
+			d.log.Warn("this node's configuration file "+text, "advice", todo)
 		}
 	}
 }
@@ -383,7 +383,7 @@ func (d *Daemon) notReady() []string {
 		return append([]string(nil), d.waiting...)
 	}
 	if !d.node.Role().LeaderKnown() {
-		return append([]string{"hears no leader"}, d.elsewhere()...)
+		return append([]string{"has no contact with a leader"}, d.elsewhere()...)
 	}
 	return nil
 }
@@ -411,7 +411,7 @@ func (d *Daemon) fail(err error) {
 	if d.ending.Load() {
 		return // of what the end cut off nobody needs to read
 	}
-	d.log.Error("this node can't go on", "error", err)
+	d.log.Error("fatal error: node is exiting", "error", err)
 	select {
 	case d.failed <- err:
 	default:

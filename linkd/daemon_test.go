@@ -187,7 +187,7 @@ func TestANodeAlone(t *testing.T) {
 			return r
 		}
 		good, bad := &apipb.DeviceInfo{Id: "2000"}, &apipb.DeviceInfo{Id: "2001", Aliases: []string{"1000"}}
-		if r := put(good, bad); r.Refused != 1 || r.Results[1].Result != "refused" || !strings.Contains(r.Results[1].Error, "already leads to device 1000") {
+		if r := put(good, bad); r.Refused != 1 || r.Results[1].Result != "refused" || !strings.Contains(r.Results[1].Error, "already belongs to device 1000") {
 			t.Errorf("%v", r)
 		}
 		if r := put(good); r.Created != 1 {
@@ -227,7 +227,7 @@ func TestANodeAlone(t *testing.T) {
 
 	t.Run("the log level changes while it runs", func(t *testing.T) {
 		d.again <- syscall.SIGHUP
-		d.log.wait(t, "log level and certificates are read again")
+		d.log.wait(t, "log level and certificates reloaded")
 	})
 }
 

@@ -34,5 +34,5 @@ func (d *Daemon) dnsFindings() []*apipb.Finding {
 		return nil
 	}
 	return []*apipb.Finding{operator.DNSFailing.Finding(operator.OK, d.c.Node.ID,
-		"check the name servers of its host; a restart or a changed address needs them", "uses the addresses that it last resolved: %s", trouble)}
+		"check the host's DNS servers: a restart or an address change needs them", "is using cached DNS addresses: %s", trouble)}
 }

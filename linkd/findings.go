@@ -38,24 +38,24 @@ func (d *Daemon) membership() (out []*apipb.Finding) {
 		say(operator.NodeNotReady, operator.Degraded, "", "%s", why)
 	}
 	if why := d.node.Forming(); why != "" {
-		say(operator.NotFormed, operator.Degraded, "", "has no cluster yet: %s", why)
+		say(operator.NotFormed, operator.Degraded, "", "has not joined a cluster yet: %s", why)
 	}
 	if rival := d.node.Rival(); rival != "" {
-		say(operator.TwoClusters, operator.Unhealthy, "decide for one; linkd rejoin, on each host of the other, has it join", "leads a cluster, and %s leads another one: both serve", rival)
+		say(operator.TwoClusters, operator.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other", "leads one cluster and %s leads another (split brain): both serve clients", rival)
 	} else if strangers := d.strangers(); len(strangers) > 0 {
-		say(operator.PeerUnknown, operator.OK, "to have them back: linkd rejoin, on their hosts; if they are gone for good, take them out of the file",
-			"has a file that names %s, which the cluster doesn't have", strings.Join(strangers, " and "))
+		say(operator.PeerUnknown, operator.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
+			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))
 	}
 	if d.node.Drained(id) {
-		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" puts it back", "is drained: it neither leads nor serves clients")
+		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
 	}
 	if i := d.alone(); i != nil {
 		var names []string
 		for sw := range (served{d}).View().AloneOn(id) {
 			names = append(names, sw.Name)
 		}
-		say(operator.NodeAlone, operator.Degraded, "mend the network to the other nodes: then the cluster takes its calls over by itself (docs/guides/islands.md)",
-			"has been cut off since %s, and serves %s alone: nothing else is in service here, and nothing can be configured", time.UnixMilli(i.SinceMs).Local().Format(time.DateTime), strings.Join(names, " and "))
+		say(operator.NodeAlone, operator.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
+			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(i.SinceMs).Local().Format(time.DateTime), strings.Join(names, " and "))
 	}
 	if text, todo := d.unguarded(); text != "" {
 		say(operator.NodeOpen, operator.OK, todo, "%s", text)
@@ -65,33 +65,33 @@ func (d *Daemon) membership() (out []*apipb.Finding) {
 		say(operator.StrangersServed, operator.OK, todo, "%s", text)
 	}
 	if text, todo := d.otherFile(v); text != "" {
-		say(operator.FileDiffers, operator.OK, todo, "has a file that %s", text)
+		say(operator.FileDiffers, operator.OK, todo, "has a configuration file that %s", text)
 	}
 	if !d.node.Role().LeaderKnown() {
 		for _, why := range d.elsewhere() {
-			say(operator.NodeOutside, operator.Degraded, "correct its address in its own file, and restart linkd there", "is looked for in vain: %s", why)
+			say(operator.NodeOutside, operator.Degraded, "correct the node's address in its configuration file, and restart linkd", "may be unreachable at its advertised address: %s", why)
 		}
 	}
 	if lost := d.node.Orphaned(); len(lost) > 0 {
-		say(operator.NoMajority, operator.Unhealthy, "if those disks are lost for good: linkd recover on this host (docs/guides/backup-restore.md)",
-			"has the cluster's data, and %s came back with empty disks: there is no majority any more", strings.Join(lost, " and "))
+		say(operator.NoMajority, operator.Unhealthy, "if that data is permanently lost, run linkd recover on this host (docs/guides/backup-restore.md)",
+			"has the cluster's data, but %s restarted with empty data directories: quorum is lost", strings.Join(lost, " and "))
 	}
 	if are, wanted := d.node.Votes(); are < wanted {
-		say(operator.VotesMissing, operator.Degraded, "linkctl members shows who is to get a vote; if none is, start another node, or take those out of the leader's file that are gone for good",
-			"leads %d voters, and there are to be %d: the next fault may be an outage", are, wanted)
+		say(operator.VotesMissing, operator.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
+			"leads a cluster of %d voters instead of %d: the next failure may cause an outage", are, wanted)
 	}
 	if why := d.node.Outside(); why != "" {
-		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md says what each reason means", "is outside of the cluster: %s", why)
+		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)
 	}
 	return out
 }
 
 func (d *Daemon) stateFindings() (out []*apipb.Finding) {
 	if err := d.store.Unsaved(); err != nil {
-		out = append(out, operator.StateNotSaved.Finding(operator.Degraded, d.c.Node.ID, "make room under "+d.c.Node.DataDir+" there: the log grows until the disk is full", "can't save its state: %v", err))
+		out = append(out, operator.StateNotSaved.Finding(operator.Degraded, d.c.Node.ID, "free disk space under "+d.c.Node.DataDir+" on that node: the Raft log grows until the disk is full", "cannot write a Raft snapshot: %v", err))
 	}
 	if doubt := d.node.Doubt(); doubt != nil {
-		out = append(out, operator.StatesDiffer.Finding(operator.Degraded, "", "restart linkd there, so that it reads its state anew", "holds a state that is in doubt: %v", doubt))
+		out = append(out, operator.StatesDiffer.Finding(operator.Degraded, "", "restart linkd on that node, so that it reloads its state", "has a state hash mismatch: %v", doubt))
 	}
 	return out
 }
@@ -100,20 +100,20 @@ func (d *Daemon) listenerFindings() (out []*apipb.Finding) {
 	v := d.node.Replica().View()
 	for _, l := range d.c.ClientPorts() {
 		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
-			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "linkctl apply a file that has switch \""+l.Switch+"\"; or name another one in "+l.Block+" there, and restart linkd",
-				"has a listener %s for switch %s, which the cluster doesn't have: it serves nobody", l.Name, l.Switch))
+			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and restart linkd",
+				"has listener %s for switch %s, which is not configured in the cluster: it serves no clients", l.Name, l.Switch))
 		}
 		if l.Scope != clients.LocalScope {
 			continue
 		}
 		if n := siteless(v, l.Switch); n > 0 {
-			out = append(out, operator.ListenerUseless.Finding(operator.Degraded, l.Name, "set site in switch \""+l.Switch+"\", its dn_range or dn: linkctl apply",
-				"has a listener %s with scope = \"local\", and %d DNs of switch %s have no site: its clients hear nothing of them", l.Name, n, l.Switch))
+			out = append(out, operator.ListenerUseless.Finding(operator.Degraded, l.Name, "set site in switch \""+l.Switch+"\", or in its dn_range or dn blocks, and run linkctl apply",
+				"has listener %s with scope = \"local\", but %d DNs of switch %s have no site: its clients receive no events for them", l.Name, n, l.Switch))
 		}
 	}
 	for _, name := range lacking(v, d.c.Node.ID) {
-		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if they should: add it to the node's file, and restart linkd there",
-			"has no listener %s, which all other nodes have: its clients can't come here", name))
+		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if that is unintended, add the listener to the node's configuration file and restart linkd",
+			"lacks listener %s, which all other nodes have: its clients cannot fail over to this node", name))
 	}
 	return out
 }
@@ -160,7 +160,7 @@ func siteless(v *fsm.State, sw string) (n int) {
 func (d *Daemon) refusals() (out []*apipb.Finding) {
 	for _, l := range d.shift.Load().ports() {
 		for _, p := range l.Refused() {
-			out = append(out, operator.ClientRefused.Finding(operator.Degraded, p.Address.String(), p.HowNamed(), "refuses %s on listener %s: no client block names it", p, l.Name()))
+			out = append(out, operator.ClientRefused.Finding(operator.Degraded, p.Address.String(), p.HowNamed(), "refuses %s on listener %s: no client block matches it", p, l.Name()))
 		}
 	}
 	return out
@@ -172,8 +172,8 @@ func (d *Daemon) untold() []*apipb.Finding {
 	if err == nil {
 		return nil
 	}
-	return []*apipb.Finding{operator.AlarmsWait.Finding(operator.Degraded, d.c.Alarms.Syslog, "start the server, or mend the way to it; alarms in the node's file names it",
-		"leads, and can't tell %s of alarms: %v", d.c.Alarms.Syslog, err)}
+	return []*apipb.Finding{operator.AlarmsWait.Finding(operator.Degraded, d.c.Alarms.Syslog, "check the syslog server, the network path to it, and the alarms block in the node's configuration file",
+		"(leader) cannot send alarms to %s: %v", d.c.Alarms.Syslog, err)}
 }
 
 // clocks are said by the leader, which alone compares them.
@@ -184,8 +184,8 @@ func (d *Daemon) clocks() (out []*apipb.Finding) {
 		if off[id] < 0 {
 			how = "behind"
 		}
-		out = append(out, operator.ClockDiffers.Finding(operator.Degraded, id, "set the clocks of all hosts by NTP: log lines can't be compared, and certificates may seem to have ended",
-			"leads, and %s's clock is %s %s its own", id, off[id].Abs().Round(time.Second), how))
+		out = append(out, operator.ClockDiffers.Finding(operator.Degraded, id, "synchronise all hosts' clocks with NTP; otherwise log timestamps disagree and certificates may appear expired",
+			"(leader) reports that %s's clock is %s %s its own", id, off[id].Abs().Round(time.Second), how))
 	}
 	return out
 }
@@ -206,8 +206,8 @@ func (d *Daemon) room() []*apipb.Finding {
 	if health == operator.OK {
 		return nil
 	}
-	return []*apipb.Finding{operator.DiskNearlyFull.Finding(health, d.c.Node.ID, "make room under "+d.c.Node.DataDir+" there: a node that can't write its log ends",
-		"has %d MiB left on its disk of %d", free>>20, size>>20)}
+	return []*apipb.Finding{operator.DiskNearlyFull.Finding(health, d.c.Node.ID, "free disk space under "+d.c.Node.DataDir+" on that node: it exits if it cannot write its Raft log",
+		"has %d MiB of %d MiB free on its data disk", free>>20, size>>20)}
 }
 
 func roomHealth(free, size uint64) string {
@@ -227,8 +227,8 @@ func (d *Daemon) secretFile() []*apipb.Finding {
 		return nil
 	}
 	if err := secret.Check(); err != nil {
-		return []*apipb.Finding{operator.SecretUnusable.Finding(operator.Unhealthy, d.c.Node.ID, "correct the secret file: it is read without a restart",
-			"cannot use its secret file, so the earlier secrets and their tokens stay valid, and it would not start again: %v", err)}
+		return []*apipb.Finding{operator.SecretUnusable.Finding(operator.Unhealthy, d.c.Node.ID, "correct the secret file; it is reloaded without a restart",
+			"cannot use its secret file, so the previous secrets and their tokens stay valid, and a restart would fail: %v", err)}
 	}
 	return nil
 }
@@ -240,17 +240,17 @@ const ahead = 30 * 24 * time.Hour
 func (d *Daemon) certificates() (out []*apipb.Finding) {
 	look := func(block, cert, key, ca string) {
 		ends, err := tlsfiles.Ends(cert, key, ca)
-		todo := "put new files in the place of those that " + block + " names there: they are read without a restart"
+		todo := "replace the files named in " + block + " on that node; they are reloaded without a restart"
 		say := func(health, text string, args ...any) {
 			out = append(out, operator.CertificateEnds.Finding(health, d.c.Node.ID, todo, text, args...))
 		}
 		switch left := time.Until(ends); {
 		case err != nil:
-			say(operator.Unhealthy, "has a certificate that can't be used: %v", err)
+			say(operator.Unhealthy, "has an unusable certificate: %v", err)
 		case left < 0:
-			say(operator.Unhealthy, "has a certificate that ended on %s", ends.UTC().Format(time.DateOnly))
+			say(operator.Unhealthy, "has a certificate that expired on %s", ends.UTC().Format(time.DateOnly))
 		case left < ahead:
-			say(operator.Degraded, "has a certificate that ends on %s", ends.UTC().Format(time.DateOnly))
+			say(operator.Degraded, "has a certificate that expires on %s", ends.UTC().Format(time.DateOnly))
 		}
 	}
 	if t := d.c.TLS; t != nil {

@@ -48,17 +48,17 @@ func TestCertificateEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := &Daemon{c: &config.Config{HTTPS: &config.HTTPS{Cert: expired.Cert, Key: expired.Key}}}
-	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that ended on ") {
+	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that expired on ") {
 		t.Errorf("one of https that has ended: %v", f)
 	}
 	listener := cstaserver.Options{Options: clients.Options{TLS: &clients.TLS{Cert: expired.Cert, Key: expired.Key}}}
 	d = &Daemon{c: &config.Config{Listeners: []cstaserver.Options{listener}}}
-	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that ended on ") {
+	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that expired on ") {
 		t.Errorf("a listener's that has ended: %v", f)
 	}
 	for life, want := range map[time.Duration]string{
-		ahead + time.Hour: "", ahead - time.Hour: "degraded has a certificate that ends on " + time.Now().Add(ahead-time.Hour).UTC().Format(time.DateOnly),
-		-time.Minute: "unhealthy has a certificate that can't be used",
+		ahead + time.Hour: "", ahead - time.Hour: "degraded has a certificate that expires on " + time.Now().Add(ahead-time.Hour).UTC().Format(time.DateOnly),
+		-time.Minute: "unhealthy has an unusable certificate",
 	} {
 		files, err := ca.Issue(t.TempDir(), "n1", life)
 		if err != nil {

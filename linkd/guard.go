@@ -23,7 +23,7 @@ const howGuarded = "give every node the same secret (linkctl secret new) in clus
 func (d *Daemon) guarded() error {
 	if secret := d.c.Secret(); secret != nil && secret.File != "" {
 		if _, err := os.Stat(secret.File); errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("there is no %s: copy it from another node, or make one for all of them: linkctl secret new > %[1]s", secret.File)
+			return fmt.Errorf("secret file %s does not exist: copy it from another node, or create one for all nodes: linkctl secret new > %[1]s", secret.File)
 		}
 	}
 	if d.c.OpensAPI() {
@@ -33,9 +33,9 @@ func (d *Daemon) guarded() error {
 		return nil
 	}
 	if d.store.Empty() && !d.store.Joins && d.damage == "" {
-		return fmt.Errorf("whoever reaches %s could pass for a node, and command the switches: %s; or set node.insecure = true", d.c.Node.RaftListen, howGuarded)
+		return fmt.Errorf("without a cluster secret, anyone who reaches %s could act as a node and control the switches: %s; or set node.insecure = true", d.c.Node.RaftListen, howGuarded)
 	}
-	d.log.Warn("whoever reaches the Raft port can pass for a node, and command the switches", "advice", howGuarded)
+	d.log.Warn("Raft port is unauthenticated: anyone who reaches it can act as a node and control the switches", "advice", howGuarded)
 	return nil
 }
 
@@ -54,9 +54,9 @@ func (d *Daemon) here(address string) string {
 func (d *Daemon) unguarded() (text, todo string) {
 	switch {
 	case d.c.Unguarded():
-		return "is open: whoever reaches its ports can pass for a node, and do all that linkctl does", howGuarded
+		return "has no cluster secret: anyone who reaches its ports can act as a node or an operator", howGuarded
 	case d.c.Node.Insecure && !d.c.OnOneHost():
-		return "takes nodes without the cluster's secret, too", "once every node has it, take insecure = true out of its file and restart linkd there"
+		return "also accepts nodes without the cluster secret", "once every node has the secret, remove insecure = true from this node's configuration file and restart linkd"
 	}
 	return "", ""
 }
@@ -73,6 +73,6 @@ func (d *Daemon) servesStrangers(v *fsm.State) (text, todo string) {
 	if len(open) == 0 {
 		return "", ""
 	}
-	return "serves whoever reaches " + strings.Join(open, " and ") + ": he hears all calls, and can clear them",
-		`name the T-Servers in blocks client and have linkctl apply tell the cluster; then set strangers = "refuse" there, and restart linkd there; "serve" leaves it so`
+	return "accepts unknown clients on " + strings.Join(open, " and ") + ": they can monitor and clear all calls",
+		`add a client block for each T-Server with linkctl apply, then set strangers = "refuse" on the listener and restart linkd; strangers = "serve" keeps it open`
 }

@@ -19,7 +19,7 @@ func (d *Daemon) ignoredSettings() (out []*apipb.Finding) {
 	for _, l := range d.shift.Load().links.Status() {
 		if l.Outdated {
 			out = append(out, operator.SettingIgnored.Finding(operator.OK, l.Name, "linkctl links restart "+l.Name,
-				"keeps link %s of switch %s open with the settings from before the last apply", l.Name, l.Switch))
+				"still uses the settings from before the last apply for link %s of switch %s", l.Name, l.Switch))
 		}
 	}
 	return out

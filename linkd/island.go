@@ -70,7 +70,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 		if err == nil {
 			back = d.serveAlone(ctx, i, p, running, failed)
 		} else if ctx.Err() == nil {
-			d.log.Error("this node can't serve its switches alone", "error", err)
+			d.log.Error("cannot start serving as an island", "error", err)
 			d.awaitOthers(ctx)
 		}
 		d.turn(d.newShift(d.node.Group, d.failover))
@@ -78,7 +78,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 		d.letGo()
 		if err == nil {
 			if err := i.End(); err != nil {
-				d.log.Warn("the island didn't end as it should", "error", err)
+				d.log.Warn("island did not shut down cleanly", "error", err)
 			}
 		}
 	}
@@ -135,7 +135,7 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 		return nil, errors.Join(err, i.End())
 	}
 	for sw := range i.Replica().View().AloneOn(d.c.Node.ID) {
-		d.log.Warn("cut off from the others: this node serves the switch alone", "switch", sw.Name)
+		d.log.Warn("partitioned: serving the switch as an island", "switch", sw.Name)
 	}
 	return i, nil
 }
@@ -166,10 +166,10 @@ func (d *Daemon) serveAlone(ctx context.Context, i *island.Island, p *ports, run
 		cancel()
 		switch {
 		case err == nil:
-			d.log.Info("the cluster has this node's calls again")
+			d.log.Info("island calls merged into the cluster")
 			return back
 		case !again:
-			d.log.Error("the cluster doesn't take this node's calls, and finds them anew where clients monitor them", "error", err)
+			d.log.Error("the cluster rejected the island's calls: a resync will recover those on monitored devices", "error", err)
 			return back
 		}
 		back()

@@ -70,7 +70,7 @@ func (m *monitorResponses) finding(v *fsm.State, sw *fsm.Switch) *apipb.Finding 
 	}
 	const todo = "compare the DNs with the switch's, and check the link's rights and monitor licences; linkctl dn list shows each DN"
 	say := func(health, which string) *apipb.Finding {
-		return operator.MonitorsRefused.Finding(health, sw.Name, todo, "leads, and switch %s refuses %s (%s)", sw.Name, which, cause)
+		return operator.MonitorsRefused.Finding(health, sw.Name, todo, "(leader) reports that switch %s refuses %s (%s)", sw.Name, which, cause)
 	}
 	monitored := v.Census(sw.Name).Monitored
 	last, _ := v.Device(sw.Name, r.device)

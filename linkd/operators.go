@@ -79,7 +79,7 @@ func (d *Daemon) openToAll() bool { return d.shown == nil }
 func (d *Daemon) pin() ([]byte, error) {
 	switch {
 	case d.shown == nil:
-		return nil, errors.New("whoever reaches this node's API may do all without a token: " + howGuarded)
+		return nil, errors.New("this node's API has no authentication, so tokens have no effect: " + howGuarded)
 	case d.c.HTTPS != nil || d.c.TLS != nil:
 		return nil, nil
 	}

@@ -69,7 +69,7 @@ func TestOperatorsFromElsewhere(t *testing.T) {
 			t.Errorf("%s looks: %v, acts: %v; want %v and %v", who, look, act, c.look, c.act)
 		}
 	}
-	if _, err := client(other).Calls(t.Context(), new(apipb.CallsRequest)); err == nil || !strings.Contains(err.Error(), "another cluster's") {
+	if _, err := client(other).Calls(t.Context(), new(apipb.CallsRequest)); err == nil || !strings.Contains(err.Error(), "from another cluster") {
 		t.Errorf("a token of another cluster: %v", err)
 	}
 

@@ -56,7 +56,7 @@ func (d *Daemon) otherFile(v *fsm.State) (text, todo string) {
 	if c.differs == "" {
 		return "", ""
 	}
-	return "says otherwise than the cluster, which counts: " + c.differs, "nothing, if the file is only older: linkctl export shows what the cluster has. linkctl apply makes the cluster what a file says, all of it"
+	return "differs from the cluster's configuration, which takes precedence: " + c.differs, "no action is needed if the file is only outdated: linkctl export shows the cluster's configuration, and linkctl apply replaces it with a file's"
 }
 
 func differences(v *fsm.State, file *config.Shared) string {

@@ -49,7 +49,7 @@ func (d *Daemon) open() (_ *ports, err error) {
 	}
 	if socket != nil {
 		if p.socket, err = socket(d.c.Node.APISocket); err != nil {
-			d.log.Warn("operators on this host can't ask without a token: set node.api_socket to a path where a socket can be", "error", err)
+			d.log.Warn("local API socket unavailable, so linkctl needs a token on this host too: set node.api_socket to a usable path", "error", err)
 		}
 	}
 	for _, l := range d.c.ClientPorts() {

@@ -88,7 +88,7 @@ func (d *Daemon) votes(node string) bool {
 // handOver gives leadership to another node.
 func (d *Daemon) handOver(ctx context.Context, node string) error {
 	if err := d.node.Transfer(ctx, node); err != nil {
-		return fmt.Errorf("hand leadership to %s: %w", node, err)
+		return fmt.Errorf("transfer leadership to %s: %w", node, err)
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (d *Daemon) elsewhere() []string {
 	if ip == nil || ip.IsLoopback() || err != nil || slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }) {
 		return nil
 	}
-	return []string{fmt.Sprintf("this host doesn't have the address %s, where the others look for it: unless a gateway does, correct the address of peer %s in its file", host, d.c.Node.ID)}
+	return []string{fmt.Sprintf("this host does not have its advertised address %s: unless NAT forwards it, correct the address of peer %s in the configuration file", host, d.c.Node.ID)}
 }
 
 // strangers are the peers in this node's file that are no members of its cluster.
@@ -156,7 +156,7 @@ func (d *Daemon) probe(ctx context.Context, m raft.Server) error {
 		defer cancel()
 		id, _, err := d.node.Port().ProbeDirect(ctx, string(m.Address))
 		if err == nil && id != string(m.ID) {
-			err = fmt.Errorf("node %s answers there", id)
+			err = fmt.Errorf("node %s responds at that address", id)
 		}
 		a.err = err
 		close(a.done)

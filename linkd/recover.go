@@ -42,7 +42,7 @@ func RecoverOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Log
 	}
 	has, err := node.ReadRemains(d.store)
 	if err != nil {
-		return fmt.Errorf("see what node %s has of its cluster: %w", c.Node.ID, err)
+		return fmt.Errorf("read the Raft data of node %s: %w", c.Node.ID, err)
 	}
 	port, err := d.host.Listen(d.here(c.Node.RaftListen))
 	if err != nil {
@@ -61,14 +61,14 @@ func RecoverOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Log
 		return err
 	}
 	at := time.UnixMilli(has.State.TimeMS())
-	fmt.Fprintf(out, "%s has the cluster as of %s, %s ago: log entry %d, %d calls, %d clients' sessions.\n",
+	fmt.Fprintf(out, "%s has the cluster's state as of %s, %s ago: Raft log entry %d, %d calls, %d client sessions.\n",
 		c.Node.ID, at.UTC().Format("2006-01-02 15:04:05 MST"), time.Since(at).Round(time.Second), has.State.Index(), has.State.CallCount(), count(has.State.Sessions()))
 	for _, o := range others {
 		fmt.Fprintf(out, "  %s\n", o)
 	}
-	fmt.Fprintf(out, "\nThe cluster begins anew with this node alone. Calls are taken from the switch again; what else changed since is lost.\n"+
-		"Are the others switched off? If they only can't be reached, they may be serving now, and then two clusters would.\n"+
-		"Afterwards linkd rejoin, on each of their hosts, has them join this one.\n")
+	fmt.Fprintf(out, "\nThe cluster will restart with this node as its only member. Calls are resynced from the switch; other later changes are lost.\n"+
+		"Make sure that the other nodes are stopped. If they are only unreachable, they may still be serving, which would cause a split brain.\n"+
+		"Afterwards, run linkd rejoin on each of their hosts.\n")
 	if !confirm() {
 		return errors.New("nothing was changed")
 	}
@@ -76,9 +76,9 @@ func RecoverOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Log
 		return fmt.Errorf("cancel this node's pending rejoin: %w", err)
 	}
 	if err := d.node.Recover(has); err != nil {
-		return fmt.Errorf("begin the cluster anew: %w", err)
+		return fmt.Errorf("recover the cluster: %w", err)
 	}
-	fmt.Fprintf(out, "Done. Start linkd here, then linkd rejoin on %s.\n", strings.Join(d.others(), " and "))
+	fmt.Fprintf(out, "Done. Start linkd on this host, then run linkd rejoin on %s.\n", strings.Join(d.others(), " and "))
 	return nil
 }
 

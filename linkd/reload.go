@@ -26,11 +26,11 @@ func (d *Daemon) reread(ctx context.Context, r Reload) {
 		}
 		c, err := r.Read()
 		if err != nil {
-			d.log.Error("the configuration can't be read again, the former one stays in force", "error", err)
+			d.log.Error("configuration reload failed: keeping the previous configuration", "error", err)
 			continue
 		}
 		d.book.Level().File(c.Node.LogLevel)
-		d.log.Info("log level and certificates are read again; the rest of the node's own settings needs a restart, and clients, switches, links, limits and timers are the cluster's: the file only seeds a new one", "log_level", c.Node.LogLevel)
+		d.log.Info("log level and certificates reloaded; other node settings need a restart, and clients, switches, links, limits and timers need linkctl apply", "log_level", c.Node.LogLevel)
 		d.node.Port().ReadTLS()
 		d.mu.Lock()
 		ivrs := d.ivrs

@@ -17,12 +17,12 @@ const lastWords = 100 * time.Millisecond
 func (d *Daemon) sick(err error) {
 	d.ending.Store(true)
 	if s := d.host.Simulation; s != nil {
-		d.log.Error("this node can't go on", "error", err)
+		d.log.Error("fatal error: node is exiting", "error", err)
 		s.Exit(err)
 		return
 	}
 	briefly(func() {
-		d.log.Error("this node can't go on", "error", err)
+		d.log.Error("fatal error: node is exiting", "error", err)
 		d.log.SetLevel(hclog.Off) // nobody needs to read what the end cuts off
 		flush(d.log, lastWords)
 	})

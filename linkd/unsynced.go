@@ -37,7 +37,7 @@ func logUnsyncedParties(ctx context.Context, r *replica.Replica, term uint64, lo
 			return true
 		})
 		if errors.Is(err, fsm.ErrCursorTooOld) {
-			log.Warn("parties that were not synchronised may be missing from this log: the feed moved on too fast", "number", logUnsynced)
+			log.Warn("some records of unsynchronised call parties may be missing from the node log: the feed advanced too fast", "number", logUnsynced)
 			at = feed.Floor()
 			continue
 		}

@@ -80,7 +80,7 @@ func runFailover(c *cli.Context) error {
 		o.Scenarios = append(o.Scenarios, failover.Scenario(s))
 	}
 	if o.Kills < 1 || o.Rate < 100 || o.Rate > 10000 || o.Devices < 1 || o.Devices > 10000 {
-		return fmt.Errorf("%w: a number is out of its range, see bench failover --help", errUsage)
+		return fmt.Errorf("%w: a number is out of range: see bench failover --help", errUsage)
 	}
 	if c.Bool("inside") {
 		rows, err := failover.Run(c.Context, o)
@@ -109,8 +109,8 @@ func runFailover(c *cli.Context) error {
 		}
 		rows, err := inside(c, w, s)
 		if errors.Is(err, hosts.ErrNone) {
-			r.LeftOut = append(r.LeftOut, fmt.Sprintf("The scenario %s is left out: %v.", s, err))
-			w.say("the scenario %s is left out: %v", s, err)
+			r.LeftOut = append(r.LeftOut, fmt.Sprintf("The scenario %s is skipped: %v.", s, err))
+			w.say("the scenario %s is skipped: %v", s, err)
 		} else if err != nil {
 			return err
 		}

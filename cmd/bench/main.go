@@ -27,7 +27,7 @@ func main() {
 		return
 	case interrupted:
 		if !slices.Contains(os.Args, insideFlag) { // the process that started it says so
-			fmt.Fprintln(os.Stderr, "bench: interrupted; everything that it started has ended")
+			fmt.Fprintln(os.Stderr, "bench: interrupted; all its processes have stopped")
 		}
 		os.Exit(130)
 	}

@@ -30,14 +30,14 @@ func TestMistakesAreSaid(t *testing.T) {
 	}
 	out := t.TempDir()
 	for want, args := range map[string][]string{
-		"unknown command":  {"frobnicate"},
-		"takes no arg":     {"throughput", "--linkd", linkd, "--out", out, "holdline"},
-		"build linkd":      {"failover", "--linkd", out + "/absent", "--out", out},
-		`"consul"`:         {"throughput", "--linkd", linkd, "--out", out, "--subjects", "consul"},
-		"1 to 1024":        {"throughput", "--linkd", linkd, "--out", out, "--parallel", "2000"},
-		`"earthquake"`:     {"failover", "--linkd", linkd, "--out", out, "--scenarios", "earthquake"},
-		"out of its range": {"failover", "--linkd", linkd, "--out", out, "--kills", "0"},
-		"not defined":      {"failover", "--colour"},
+		"unknown command": {"frobnicate"},
+		"takes no arg":    {"throughput", "--linkd", linkd, "--out", out, "holdline"},
+		"build linkd":     {"failover", "--linkd", out + "/absent", "--out", out},
+		`"consul"`:        {"throughput", "--linkd", linkd, "--out", out, "--subjects", "consul"},
+		"1 to 1024":       {"throughput", "--linkd", linkd, "--out", out, "--parallel", "2000"},
+		`"earthquake"`:    {"failover", "--linkd", linkd, "--out", out, "--scenarios", "earthquake"},
+		"out of range":    {"failover", "--linkd", linkd, "--out", out, "--kills", "0"},
+		"not defined":     {"failover", "--colour"},
 	} {
 		a := app()
 		a.Writer, a.ErrWriter = new(bytes.Buffer), new(bytes.Buffer)

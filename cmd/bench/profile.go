@@ -62,13 +62,13 @@ func profile(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		w.say("%.0f events/s, p50 %.2f ms, p99 %.2f ms while it was taken", f.PerSecond, f.Latency.P50, f.Latency.P99)
+		w.say("%.0f events/s, p50 %.2f ms, p99 %.2f ms while profiling", f.PerSecond, f.Latency.P50, f.Latency.P99)
 	} else {
 		f, err := rig.Open(c.Context, c.Int("steady"), c.Duration("length")+warm, c.Duration("length")+warm, func(time.Duration, []int) {})
 		if err != nil {
 			return err
 		}
-		w.say("%.0f events/s, p50 %.2f ms, p99 %.2f ms while it was taken", f.PerSecond, f.Latency.P50, f.Latency.P99)
+		w.say("%.0f events/s, p50 %.2f ms, p99 %.2f ms while profiling", f.PerSecond, f.Latency.P50, f.Latency.P99)
 	}
 	for range rig.Cluster.Nodes {
 		if err := <-taken; err != nil {

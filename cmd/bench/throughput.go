@@ -75,7 +75,7 @@ func throughput(c *cli.Context) error {
 	if felt.Rate > 0 || felt.Bursts > 0 {
 		f, err := rounds.RunFelt(c.Context, o, felt)
 		if err != nil {
-			return fmt.Errorf("what users feel: %w", err)
+			return fmt.Errorf("measure steady load and bursts: %w", err)
 		}
 		r.Felt = &f
 	}

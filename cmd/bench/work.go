@@ -41,7 +41,7 @@ func newWork(c *cli.Context) (*work, error) {
 	w := &work{c: c, out: c.String("out"), began: time.Now(), failed: true}
 	var err error
 	if w.self, err = os.Executable(); err != nil {
-		return nil, fmt.Errorf("find this program, to run it as a node: %w", err)
+		return nil, fmt.Errorf("find this executable, to run it as a node: %w", err)
 	}
 	if w.linkd = c.String("linkd"); w.linkd == "" {
 		w.linkd = filepath.Join(filepath.Dir(w.self), "linkd")
@@ -94,7 +94,7 @@ func (w *work) publish(name string, v any, m machine.Facts, tables []*report.Tab
 	for _, t := range tables {
 		t.Print(w.c.App.Writer)
 	}
-	fmt.Fprintf(w.c.App.Writer, "\nAll of it: %s\n", filepath.Join(w.out, name))
+	fmt.Fprintf(w.c.App.Writer, "\nFull results: %s\n", filepath.Join(w.out, name))
 	return nil
 }
 

@@ -26,7 +26,7 @@ func devCommand() *cli.Command {
 			"  linkd dev --drill --protocol broadworks  kill the leader, then an Application Server of a simulated BroadWorks",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "protocol", Value: drill.CSTA, Usage: "`PROTOCOL` of the simulated switch: csta, broadworks or asterisk"},
-			&cli.BoolFlag{Name: "ber", Usage: "a simulated CSTA switch and one of the two CSTA clients speak BER instead of XML"},
+			&cli.BoolFlag{Name: "ber", Usage: "the simulated CSTA switch and one of the two CSTA clients use BER instead of XML"},
 			&cli.BoolFlag{Name: "drill", Usage: "kill the leader, compare switch, node and client state, and exit (status 1 if they differ)"},
 			&cli.StringFlag{Name: "plant", Usage: "inject a `FAULT` that the drill must detect: skip-resync"},
 			&cli.IntFlag{Name: "port", Value: 7700, Usage: "web UI `PORT`; the next ports serve CSTA clients, GED-188 clients and the JSON API, three each"},
@@ -53,14 +53,14 @@ func devCommand() *cli.Command {
 			}
 			self, err := os.Executable()
 			if err != nil {
-				return fmt.Errorf("find this program, to run it as a node: %w", err)
+				return fmt.Errorf("find this executable, to run it as a node: %w", err)
 			}
 			o.Linkd = self
 			if !o.Drill {
 				port := c.Int("port")
 				page, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 				if err != nil {
-					return fmt.Errorf("open the page: %w: choose another port with --port", err)
+					return fmt.Errorf("open the web UI: %w: choose another port with --port", err)
 				}
 				defer page.Close()
 				o.Ports, o.Show = port+1, func(ctx context.Context, s *drill.Scene) error { return demo.Show(ctx, s, page, o.Out) }

@@ -26,7 +26,7 @@ func main() {
 		return
 	}
 	if strings.HasPrefix(err.Error(), "Required flag") { // urfave/cli has no type for it
-		err = fmt.Errorf("%w: which node? say --config FILE before anything else", errUsage)
+		err = fmt.Errorf("%w: --config FILE is required, and must come before any argument", errUsage)
 	}
 	fmt.Fprintln(os.Stderr, "linkd:", err)
 	if errors.Is(err, errUsage) || errors.Is(err, linkd.ErrInitInput) || errors.As(err, new(config.Errors)) {

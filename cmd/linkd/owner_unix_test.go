@@ -69,7 +69,7 @@ func TestRootLeavesNoFileThatTheServiceCannotUse(t *testing.T) {
 	must(linkd("rejoin").Run())
 	ownedAfter("rejoin")
 	must(os.Remove(filepath.Join(data, "lock")))
-	if out, _ := linkd("recover", "--yes").CombinedOutput(); !strings.Contains(string(out), "no majority is lost") {
+	if out, _ := linkd("recover", "--yes").CombinedOutput(); !strings.Contains(string(out), "quorum is not lost") {
 		t.Errorf("recover: %s", out)
 	}
 	ownedAfter("recover")

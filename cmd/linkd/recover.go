@@ -46,7 +46,7 @@ func loadAsOwner(c *cli.Context) (*config.Config, error) {
 
 // agreed asks a person.
 func agreed(in io.Reader, out io.Writer) bool {
-	fmt.Fprint(out, "Go on? [y/N] ")
+	fmt.Fprint(out, "Continue? [y/N] ")
 	answer, _ := bufio.NewReader(in).ReadString('\n')
 	fmt.Fprintln(out)
 	return strings.EqualFold(strings.TrimSpace(answer), "y") || strings.EqualFold(strings.TrimSpace(answer), "yes")
@@ -70,7 +70,7 @@ func rejoinCommand() *cli.Command {
 			if err := linkd.Rejoin(file); err != nil {
 				return err
 			}
-			fmt.Fprintf(c.App.Writer, "%s sets its data aside and joins anew: at once if linkd runs here, else when it starts. linkctl status shows when it is back.\n", file.Node.ID)
+			fmt.Fprintf(c.App.Writer, "%s will set its data aside and rejoin: now if linkd is running, otherwise at its next start. Follow its progress with linkctl status.\n", file.Node.ID)
 			return nil
 		},
 	}

@@ -26,7 +26,7 @@ The help texts of [linkd](#linkd) and [linkctl](#linkctl). Every linkctl command
 var (
 	commandList = regexp.MustCompile(`(?m)^COMMANDS:\n((?: .*\n)+)`)
 	// The version differs between builds, and the rest would repeat under every command.
-	omitted = regexp.MustCompile(`(?m)^VERSION:\n.*\n|^ +--help, -h .*\n|^ +For every command:\n\s*\n(?: +--.*\n)+`)
+	omitted = regexp.MustCompile(`(?m)^VERSION:\n.*\n|^ +--help, -h .*\n|^ +Global options:\n\s*\n(?: +--.*\n)+`)
 	// Blank lines and an empty list of options may remain.
 	blanks, noOptions = regexp.MustCompile(`\n\s*\n`), regexp.MustCompile(`OPTIONS:\s*$`)
 )

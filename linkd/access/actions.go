@@ -108,7 +108,7 @@ func (g *Guard) begin(ctx context.Context, procedure string, msg any) (id uint64
 	case err != nil && g.o.Leaderless():
 		return 0, nil, api.NotLeader("", "")
 	case err != nil:
-		return 0, nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("nothing was done: the log must keep who did it, and doesn't take that: %w", err))
+		return 0, nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("nothing was changed, because the audit log entry could not be committed: %w", err))
 	}
 	return id, func(outcome string) {
 		_, _ = g.note(&fsmpb.Action{Id: id, Outcome: outcome}) // best effort: the action stands there already

@@ -50,8 +50,8 @@ type Guard struct {
 
 // New makes a Guard.
 func New(o Options) (*Guard, error) {
-	g := &Guard{o: o, pace: rate.NewLimiter(0.1, 20), apart: func(do func()) { go do() }, open: questions{Shares: Shares{What: "open questions", Most: questionsMax, Each: questionsEach}}, refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "holdline_api_refused_total", Help: "Questions to the operators' API that were refused, by reason.",
+	g := &Guard{o: o, pace: rate.NewLimiter(0.1, 20), apart: func(do func()) { go do() }, open: questions{Shares: Shares{What: "open requests", Most: questionsMax, Each: questionsEach}}, refused: prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "holdline_api_refused_total", Help: "Operator API requests that were refused, by reason.",
 	}, []string{"reason"})}
 	g.strange, _ = lru.New(4096)
 	if err := o.Metrics.Register(g.refused); err != nil {
@@ -112,7 +112,7 @@ func (g *Guard) still(a asker) error {
 		return nil
 	}
 	if t, ok := g.o.Replica.View().TokenOf(a.token); !ok || !fsm.Counts(t, now()) || g.o.Secrets.Rotated(t) {
-		return connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("token %s counts no more", a.who))
+		return connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("token %s is no longer valid", a.who))
 	}
 	return nil
 }
@@ -123,26 +123,26 @@ func now() int64 { return time.Now().UnixMilli() }
 // judge gives the token that was shown, if it permits what he wants.
 func (g *Guard) judge(q api.Question, needs right) (*fsm.Token, error) {
 	if !q.Secure {
-		return nil, g.refuse(q, noTLS, "", errors.New("this port speaks TLS and wants a token: see linkctl token create --help"))
+		return nil, g.refuse(q, noTLS, "", errors.New("this port requires TLS and a token: see linkctl token create --help"))
 	}
 	if q.Token == nil {
-		return nil, g.refuse(q, noToken, "", errors.New("from elsewhere than a node's host a token is needed: linkctl token create there makes one, for LINKCTL_TOKEN"))
+		return nil, g.refuse(q, noToken, "", errors.New("remote access needs a token: run linkctl token create on a node's host, and set LINKCTL_TOKEN"))
 	}
 	hash := sha256.Sum256(q.Token)
 	t, ok := g.o.Replica.View().TokenOf(hash[:])
 	switch {
 	case !ok:
-		return nil, g.refuse(q, unknown, "", errors.New("the cluster doesn't know this token: linkctl token create on a node's host makes one"))
+		return nil, g.refuse(q, unknown, "", errors.New("unknown token: run linkctl token create on a node's host"))
 	case t.Revoked:
 		return nil, g.refuse(q, revoked, t.Name, fmt.Errorf("token %s was revoked", t.Name))
 	case !fsm.Counts(t, now()):
-		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s ended at %s: linkctl token create makes a new one", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
+		return nil, g.refuse(q, ended, t.Name, fmt.Errorf("token %s expired at %s: create a new one with linkctl token create", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.RFC3339)))
 	case g.o.Secrets.Rotated(t):
 		return nil, g.refuse(q, rotated, t.Name, fmt.Errorf("token %s was invalidated by a secret rotation: create a new one with linkctl token create", t.Name))
 	case t.Application:
 		return nil, g.refuse(q, tooLittle, t.Name, fmt.Errorf("token %s is for an app_listener, not for the operator API", t.Name))
 	case t.Role < max(needs.role, reader):
-		err := fmt.Errorf("token %s is for role %s, and this needs role %s", t.Name, Word(t.Role), Word(needs.role))
+		err := fmt.Errorf("token %s has role %s, but this request needs role %s", t.Name, Word(t.Role), Word(needs.role))
 		return nil, g.refuse(q, tooLittle, t.Name, err)
 	}
 	return t, nil
@@ -173,7 +173,7 @@ func (g *Guard) refuse(q api.Question, reason, name string, why error) error {
 	if name == "" && !g.pace.Allow() {
 		return connect.NewError(code, why)
 	}
-	g.o.Logger.Warn("operator refused; further questions of the kind are counted only", "from", q.Address, "asked", q.Method, "reason", reason, "token", name)
+	g.o.Logger.Warn("operator request refused; repeats are only counted", "from", q.Address, "asked", q.Method, "reason", reason, "token", name)
 	if name != "" {
 		g.apart(func() {
 			_, _ = g.note(&fsmpb.Action{Who: name, From: q.Address, What: q.Method, Outcome: "refused: " + reason}) // the log line is there

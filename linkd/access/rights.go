@@ -65,7 +65,7 @@ var rights = map[string]right{
 func (a asker) mayAskFor(m proto.Message) error {
 	for _, more := range []protoreflect.Name{"numbers", "records"} {
 		if a.role < operator && set(m, more) {
-			return connect.NewError(connect.CodePermissionDenied, fmt.Errorf("the token is for role reader, and %s need role operator: ask without them", more))
+			return connect.NewError(connect.CodePermissionDenied, fmt.Errorf("the token has role reader, but %s need role operator: repeat the request without them", more))
 		}
 	}
 	return nil

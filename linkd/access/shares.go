@@ -35,9 +35,9 @@ func (s *Shares) Take(who string) error {
 	}
 	switch {
 	case has >= most:
-		return connect.NewError(connect.CodeResourceExhausted, fmt.Errorf("%s has %d %s on this node: end one, or ask another node", cmp.Or(who, "its host"), has, s.What))
+		return connect.NewError(connect.CodeResourceExhausted, fmt.Errorf("%s already has %d %s on this node: close one, or use another node", cmp.Or(who, "the local host"), has, s.What))
 	case who != "" && s.all >= s.Most:
-		return connect.NewError(connect.CodeResourceExhausted, fmt.Errorf("this node has room for no more %s: ask another one, or on this one's host", s.What))
+		return connect.NewError(connect.CodeResourceExhausted, fmt.Errorf("this node has reached its limit of %s: use another node, or run linkctl on this node's host", s.What))
 	case who != "":
 		s.all++
 	}

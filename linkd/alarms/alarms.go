@@ -101,7 +101,7 @@ func (a *Alarms) change(ctx context.Context, term uint64, c *fsmpb.ChangeAlarms)
 	c.Term = term
 	_, err := a.o.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_ChangeAlarms{ChangeAlarms: c}})
 	if err != nil && ctx.Err() == nil {
-		a.o.Logger.Warn("alarms not changed", "error", err)
+		a.o.Logger.Warn("alarm update not committed", "error", err)
 	}
 	return err == nil
 }

@@ -42,7 +42,7 @@ func (a *Alarms) isolated() bool {
 	switch now := time.Now().UnixMilli(); {
 	case isolated == (was != nil && was.ClearedMs == 0):
 	case isolated:
-		f := operator.NoLeader.Finding(operator.Unhealthy, a.o.Node, "linkctl status shows who can't reach whom", "%s hears no leader: it serves nobody", a.o.Node)
+		f := operator.NoLeader.Finding(operator.Unhealthy, a.o.Node, "linkctl status shows which nodes cannot reach each other", "%s has no contact with a leader and serves no clients", a.o.Node)
 		a.alone.Store(&apipb.AlarmInfo{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, RaisedMs: now})
 	default:
 		over := proto.CloneOf(was)

@@ -94,7 +94,7 @@ func TestMessages(t *testing.T) {
 		time.Sleep(time.Minute)
 		for i, want := range []string{
 			`<27>1 2000-01-01T00:00:10Z east.example.com holdline n2 link_lost [alarm resource="a" probableCause="communicationsSubsystemFailure" perceivedSeverity="minor"] link a is down (linkctl links)`,
-			`<29>1 2000-01-01T00:01:30Z east.example.com holdline n2 link_lost [alarm resource="a" probableCause="communicationsSubsystemFailure" perceivedSeverity="cleared"] over: link a is down`,
+			`<29>1 2000-01-01T00:01:30Z east.example.com holdline n2 link_lost [alarm resource="a" probableCause="communicationsSubsystemFailure" perceivedSeverity="cleared"] cleared: link a is down`,
 		} {
 			if got := r.message(i).String(); got != want {
 				t.Errorf("got  %s\nwant %s", got, want)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/syslog"
@@ -47,7 +48,7 @@ func (a *Alarms) tell(ctx context.Context, term uint64, changed <-chan struct{})
 			a.unsent.Store(&err)
 		}
 		if err != nil && pause == retryFirst && ctx.Err() == nil {
-			a.o.Logger.Warn("alarms wait for the syslog server", "waiting", len(all)-sent, "error", err)
+			a.o.Logger.Warn("cannot send alarms to the syslog server: they are queued", "waiting", len(all)-sent, "error", err)
 		}
 		c := new(fsmpb.ChangeAlarms)
 		for _, n := range all[:sent] {
@@ -76,7 +77,7 @@ func (a *Alarms) send(ctx context.Context, messages ...syslog.Message) (int, err
 // when no more of it comes.
 func (a *Alarms) untold(v *fsm.State) (all []news) {
 	for x := range v.Alarms() {
-		i := &apipb.AlarmInfo{Name: x.Name, Object: x.Object, Health: x.Health, Text: x.Text, Todo: x.Todo, RaisedMs: x.RaisedMs}
+		i := &apipb.AlarmInfo{Name: x.Name, Object: x.Object, Health: x.Health, Text: x.Text, Todo: stored.Text(x.Todo), RaisedMs: x.RaisedMs}
 		over := x.ClearedMs != 0
 		switch {
 		case x.Count > 0 && over && x.Told < fsm.ClearTold:
@@ -103,7 +104,7 @@ func (a *Alarms) message(i *apipb.AlarmInfo) syslog.Message {
 	at, severity, perceived, text := i.RaisedMs, syslog.Error, "minor", i.Text
 	switch {
 	case i.ClearedMs != 0:
-		at, severity, perceived, text = i.ClearedMs, syslog.Notice, "cleared", "over: "+i.Text
+		at, severity, perceived, text = i.ClearedMs, syslog.Notice, "cleared", "cleared: "+i.Text
 	case i.Health == operator.Unhealthy:
 		severity, perceived = syslog.Alert, "critical"
 	}

@@ -102,13 +102,13 @@ var (
 	ErrSessionEnd = errors.New("the session ended")
 	ErrStopped    = errors.New("the client stopped its session")
 	ErrTimer      = errors.New("the session timer expired")
-	ErrOffline    = errors.New("the node doesn't serve clients now")
+	ErrOffline    = errors.New("the node is not serving clients")
 	errShutdown   = errors.New("the node is shutting down")
-	errEvicted    = errors.New("its place was needed")
-	ErrIdle       = errors.New("no message of the client in time")
+	errEvicted    = errors.New("evicted to admit another connection")
+	ErrIdle       = errors.New("the client's idle timeout expired")
 	errNoAnswer   = errors.New("heartbeats not answered")
-	ErrSuperseded = errors.New("the session was attached elsewhere")
-	errWanted     = errors.New("told to leave, and its session is wanted elsewhere")
+	ErrSuperseded = errors.New("the session moved to another connection")
+	errWanted     = errors.New("the client was asked to disconnect, and another connection has claimed its session")
 )
 
 func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
@@ -179,17 +179,6 @@ func probe(nc net.Conn, every time.Duration, misses int) {
 	if tcp, ok := nc.(*net.TCPConn); ok {
 		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: every > 0, Idle: every, Interval: every, Count: misses})
 	}
-}
-
-// label is the known reason in an error.
-func label(err error) string {
-	for _, known := range []error{ErrGone, ErrBad, errShutdown, errEvicted, ErrIdle, errNoAnswer, ErrSlow,
-		ErrSuperseded, errWanted, errUnserved, ErrSessionEnd, ErrStopped, ErrTimer, ErrOffline, ErrStranger, ErrChanged} {
-		if errors.Is(err, known) {
-			return known.Error()
-		}
-	}
-	return "connection lost"
 }
 
 // read hands messages to the loop. Once that has stopped, it discards them until the client closes.
@@ -272,7 +261,7 @@ func (c *Conn) loop() error {
 		case <-c.evicted:
 			return errEvicted
 		case <-c.out.greedy:
-			return c.tooSlow("most of what waits for all clients of this node waits for it")
+			return c.tooSlow("it has the largest share of this node's full send buffers")
 		case <-c.ctx.Done():
 			return errShutdown
 		}
@@ -290,7 +279,7 @@ func (c *Conn) writeFailure() error {
 
 // tooSlow cuts a client off that can't keep up.
 func (c *Conn) tooSlow(why string) error {
-	c.Log.Warn("client cut off: it does not keep up", "client", c.client.Name, "reason", why, "waiting_octets", c.out.pending())
+	c.Log.Warn("slow client disconnected", "client", c.client.Name, "reason", why, "waiting_octets", c.out.pending())
 	return fmt.Errorf("%w: %s", ErrSlow, why)
 }
 

@@ -21,7 +21,7 @@ func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 	if d, _ := v.Device(sw, device); (plain || d.GetProvisioned()) && Covers(v, sw, allowed, device) {
 		return nil
 	}
-	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCalledDevice", Text: fmt.Sprintf("the destination is not among the destinations of %s", c.Name)}
+	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCalledDevice", Text: fmt.Sprintf("the destination is not in the destinations list of %s", c.Name)}
 }
 
 // MayDial returns the refusal if a request makes the switch call a number that is not among the
@@ -29,7 +29,7 @@ func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
 	callsDevice := r.Service == fsmpb.Service_MAKE_CALL || r.Service == fsmpb.Service_SET_AGENT_STATE
 	if callsDevice && !c.isDN(v, sw, r.Device) && c.MayCall(v, sw, r.Device) != nil {
-		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not among the destinations of %s: provision it if it is a DN", c.Name)}
+		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not in the destinations list of %s: provision it if it is a DN", c.Name)}
 	}
 	return c.MayCall(v, sw, r.Destination)
 }
@@ -54,7 +54,7 @@ func (c *Conn) HasDestinations() bool { return len(c.client.Setup.GetDestination
 // allowCall checks where a request sends a call. Only the switch knows that of an Escape.
 func (c *Conn) allowCall(r *fsmpb.Request) error {
 	if r.Service == fsmpb.Service_ESCAPE && c.HasDestinations() {
-		return c.refuseDestination(&fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s has destinations, so it may not send Escape", c.client.Name)})
+		return c.refuseDestination(&fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s has a destinations list, so it may not send Escape", c.client.Name)})
 	}
 	return c.refuseDestination(c.client.MayDial(c.View(), c.l.place.Switch, r))
 }

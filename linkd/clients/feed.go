@@ -103,11 +103,11 @@ func (c *Conn) checkLag() {
 	feed := c.View().Feed()
 	switch lag := c.lag(feed); {
 	case lag > uint64(c.l.o.QueueRecords):
-		c.End(c.tooSlow(fmt.Sprintf("%d records of the feed wait for it, the limit is %d", lag, c.l.o.QueueRecords)))
+		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d feed records, and the limit is %d", lag, c.l.o.QueueRecords)))
 	case c.at.Before(feed.Floor()):
-		c.End(c.tooSlow("the feed no longer holds what it has not taken"))
+		c.End(c.tooSlow("the feed no longer holds its undelivered events"))
 	case c.waiting() > c.l.o.QueueBytes:
-		c.End(c.tooSlow(fmt.Sprintf("%d octets wait for it, the limit is %d", c.waiting(), c.l.o.QueueBytes)))
+		c.End(c.tooSlow(fmt.Sprintf("its backlog is %d bytes, and the limit is %d", c.waiting(), c.l.o.QueueBytes)))
 	}
 }
 

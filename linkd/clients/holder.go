@@ -234,7 +234,7 @@ func (s *Session) alive() {
 	c := s.c
 	c.Task(answerLimit, func(ctx context.Context) func() {
 		if _, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: answered}}); err != nil {
-			c.Log.Debug("sign of life not recorded", "session", answered.Items[0].Session, "error", err)
+			c.Log.Debug("session heartbeat not committed", "session", answered.Items[0].Session, "error", err)
 		}
 		return func() {}
 	})

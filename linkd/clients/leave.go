@@ -20,7 +20,7 @@ func (s *Session) Stop(stopped func()) {
 		_, err := c.l.d.Log.Propose(ctx, end)
 		return func() {
 			if err != nil {
-				c.Log.Warn("session not ended; it ends when its time is over", "session", s.ID, "error", err)
+				c.Log.Warn("session end not committed: the session will expire instead", "session", s.ID, "error", err)
 			}
 			stopped()
 			c.End(ErrStopped)
@@ -114,7 +114,7 @@ func (l *Listener) settle(session uint64, cmd *fsmpb.Command) {
 func (l *Listener) propose(ctx context.Context, session uint64, cmd *fsmpb.Command) bool {
 	_, err := l.d.Log.Propose(ctx, cmd)
 	if err != nil {
-		l.log.Debug("end of a connection not recorded", "session", session, "error", err)
+		l.log.Debug("disconnection not committed", "session", session, "error", err)
 	}
 	return err == nil
 }

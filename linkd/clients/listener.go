@@ -220,7 +220,7 @@ func (l *Listener) room(from string) (old *Conn, full error) {
 func (l *Listener) bad(peer, reason string, err error) {
 	l.count.bad.WithLabelValues(reason).Inc()
 	if l.d.Notices.Due(peer, reason) {
-		l.log.Warn("input refused; further ones of this peer are counted only", "peer", peer, "reason", reason, "error", err)
+		l.log.Warn("input refused; repeats from this peer are only counted", "peer", peer, "reason", reason, "error", err)
 	}
 }
 
@@ -228,7 +228,7 @@ func (l *Listener) bad(peer, reason string, err error) {
 func (l *Listener) refuse(c *Conn, reason, why string) {
 	l.count.refused.WithLabelValues(reason).Inc()
 	if l.d.Notices.Due(c.addr, reason) {
-		l.log.Warn("client refused; further refusals like this one are counted only", "peer", c.addr, "client", c.client.Name, "reason", reason, "why", why)
+		l.log.Warn("client refused; repeats are only counted", "peer", c.addr, "client", c.client.Name, "reason", reason, "why", why)
 	}
 }
 

@@ -39,18 +39,49 @@ func NewCount(r prometheus.Registerer, protocol, listener string) (*Count, error
 		attachments: counter("attachments_total", "Sessions attached to a connection."),
 		closed:      vec("closed_total", "Connections closed, by reason.", "reason"),
 		bad:         vec("bad_input_total", "Input that was refused, by reason.", "reason"),
-		refused:     vec("refused_total", "Requests refused because of who asks, by reason.", "reason"),
-		Requests:    vec("requests_total", "Requests of clients, by service.", "service"),
+		refused:     vec("refused_total", "Requests refused by client authorisation, by reason.", "reason"),
+		Requests:    vec("requests_total", "Client requests, by service.", "service"),
 		Errors:      vec("errors_total", "Requests answered with an error, by category.", "category"),
-		events:      counter("events_total", "Events sent, those replayed included."),
-		replayed:    counter("replayed_events_total", "Events sent to clients that came back."),
+		events:      counter("events_total", "Events sent, including replayed ones."),
+		replayed:    counter("replayed_events_total", "Events replayed to reconnecting clients."),
 		repeated:    counter("repeated_events_total", "Replayed events that this node had delivered before."),
-		lost:        counter("events_lost_total", "Times that a client was told of lost messages."),
-		Encoded:     counter("events_encoded_total", "Events encoded, once for all clients of the node that speak an edition."),
-		stripped:    counter("secrets_missing_total", "Relayed messages sent with empty secret values, because no node had them any more."),
-		shed:        counter("shed_total", "Requests refused because the log was too far behind."),
-		Cut:         counter("events_cut_total", "Events sent without private or user data, as they were too long."),
-		open:        prometheus.NewGauge(prometheus.GaugeOpts(desc("connections", "Connections now open."))),
+		lost:        counter("events_lost_total", "messagesLost notifications sent to clients."),
+		Encoded:     counter("events_encoded_total", "Events encoded, once for all of the node's clients that use the same edition."),
+		stripped:    counter("secrets_missing_total", "Relayed messages sent with empty secret values, because no node still had them."),
+		shed:        counter("shed_total", "Requests refused because of overload: Raft log commits were too far behind."),
+		Cut:         counter("events_cut_total", "Events sent without private or user data, because they were too long."),
+		open:        prometheus.NewGauge(prometheus.GaugeOpts(desc("connections", "Open connections."))),
 	}
 	return c, errors.Join(failed, r.Register(c.open))
+}
+
+// label returns the reason label of closed_total for the error that ended a connection. The labels
+// are released names, and do not follow the errors' texts.
+func label(err error) string {
+	for _, known := range []struct {
+		err   error
+		label string
+	}{
+		{ErrGone, "closed by the client"},
+		{ErrBad, "bad input"},
+		{errShutdown, "the node is shutting down"},
+		{errEvicted, "its place was needed"},
+		{ErrIdle, "no message of the client in time"},
+		{errNoAnswer, "heartbeats not answered"},
+		{ErrSlow, "too slow"},
+		{ErrSuperseded, "the session was attached elsewhere"},
+		{errWanted, "told to leave, and its session is wanted elsewhere"},
+		{errUnserved, "monitors were refused during an outage"},
+		{ErrSessionEnd, "the session ended"},
+		{ErrStopped, "the client stopped its session"},
+		{ErrTimer, "the session timer expired"},
+		{ErrOffline, "the node doesn't serve clients now"},
+		{ErrStranger, "nobody knows this client here"},
+		{ErrChanged, "the client was deleted or is another one now"},
+	} {
+		if errors.Is(err, known.err) {
+			return known.label
+		}
+	}
+	return "connection lost"
 }

@@ -196,7 +196,7 @@ func (p *Progress) propose(ctx context.Context, items []*fsmpb.SessionProgress_I
 	defer cancel()
 	_, err := p.log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{Items: items}}})
 	if err != nil && ctx.Err() == nil {
-		p.logger.Warn("delivered positions not recorded", "sessions", len(items), "error", err)
+		p.logger.Warn("delivery positions not committed", "sessions", len(items), "error", err)
 	}
 	if err != nil {
 		p.again(items)

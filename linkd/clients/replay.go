@@ -105,7 +105,7 @@ func (c *Conn) reportLoss() {
 		return
 	}
 	c.Count.lost.Inc()
-	c.Log.Warn("client told of lost messages", "client", c.client.Name, "session", c.Session.ID, "reason", c.lostOwed)
+	c.Log.Warn("messagesLost sent to a client", "client", c.client.Name, "session", c.Session.ID, "reason", c.lostOwed)
 	c.lostTold, c.lostOwed = time.Now(), ""
 	c.TellStatus(fsm.StatusMessagesLost)
 }

@@ -35,8 +35,8 @@ type Object struct {
 
 // Why a connection ends, beside what conn.go has.
 var (
-	ErrStranger = errors.New("nobody knows this client here")
-	ErrChanged  = errors.New("the client was deleted or is another one now")
+	ErrStranger = errors.New("unknown client")
+	ErrChanged  = errors.New("the client's block was deleted, or it now matches a different one")
 )
 
 // ServesStrangers tells whether a listener serves clients that nobody named. Without a word
@@ -60,7 +60,7 @@ func (c *Conn) recognise() {
 			c.idle.Store(&c.client.Identity)
 		}
 		if (c.Session.ID != 0 || c.Session.Attached()) && was.Identity != c.client.Identity {
-			c.End(fmt.Errorf("%w: it was %s, and is %s", ErrChanged, was.Identity, c.client.Identity))
+			c.End(fmt.Errorf("%w: it was %s, and is now %s", ErrChanged, was.Identity, c.client.Identity))
 			return
 		}
 		c.Session.review()
@@ -108,7 +108,7 @@ func (p Peer) HowNamed() string {
 	if len(p.Certificates) > 0 {
 		by = fmt.Sprintf("certificates = [%q]", p.Certificates[0])
 	}
-	return fmt.Sprintf(`if it may: linkctl export > f, add client "NAME" { %s } to f, linkctl apply f`, by)
+	return fmt.Sprintf(`to admit it, run linkctl export FILE, add client "NAME" { %s }, and run linkctl apply FILE`, by)
 }
 
 func (p Peer) String() string {
@@ -190,7 +190,7 @@ func (c *Conn) allowed(r Right, objects ...Object) *fsm.Refusal {
 func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Refusal {
 	may := c.Setup
 	if (r == MayRecord || r == MayListen) && !slices.Contains(may.GetMay(), string(r)) {
-		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: name the right in its client block", c.Name, r)}
+		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: add that right to its client block", c.Name, r)}
 	}
 	if may == nil {
 		return nil // a stranger that is served
@@ -218,16 +218,16 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 		device = v.PartyID(sw, device)
 	}
 	if device != "" && !own(device) || device == "" && o.Call == 0 {
-		what := "a number that it asked for"
+		what := "a requested number"
 		if d, ok := v.Device(sw, device); ok && d.Provisioned { // else it may be a caller's, and this is logged
 			what = device
 		}
-		denied := &fsm.Refusal{Category: "operation", Value: o.denied, Text: fmt.Sprintf("%s is none of the DNs of %s", what, c.Name)}
+		denied := &fsm.Refusal{Category: "operation", Value: o.denied, Text: fmt.Sprintf("%s is not among the DNs of %s", what, c.Name)}
 		if denied.Value == "" {
 			denied.Value = "privilegeViolationSpecifiedDevice"
 		}
 		if device == "" {
-			denied.Text = fmt.Sprintf("%s may have some DNs only, and asked for all", c.Name)
+			denied.Text = fmt.Sprintf("%s is limited to some DNs, but requested all", c.Name)
 		}
 		return denied
 	}
@@ -254,7 +254,7 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 	if device != "" {
 		return &fsm.Refusal{Category: "operation", Value: "invalidConnectionID"}
 	}
-	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: fmt.Sprintf("no DN of %s has a part in call %d", c.Name, o.Call)}
+	return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: fmt.Sprintf("no DN of %s is a party to call %d", c.Name, o.Call)}
 }
 
 // Covers reports whether a device is among some DNs, which are written as in a client block.

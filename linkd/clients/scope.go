@@ -71,7 +71,7 @@ func (c *Conn) outside(r Right, o Object) *fsm.Refusal {
 	if !ok || r == MayMonitor || o.Call != 0 || v.SiteOf(d) == c.l.d.Site {
 		return nil
 	}
-	return &fsm.Refusal{Category: "operation", Value: cmp.Or(o.denied, "privilegeViolationSpecifiedDevice"), Text: fmt.Sprintf("%s is at site %q, and this listener serves %s alone", d.Id, v.SiteOf(d), c.l.d.Site)}
+	return &fsm.Refusal{Category: "operation", Value: cmp.Or(o.denied, "privilegeViolationSpecifiedDevice"), Text: fmt.Sprintf("%s is at site %q, but this listener serves only %s", d.Id, v.SiteOf(d), c.l.d.Site)}
 }
 
 // tellService tells a client that began to monitor a device that it is out of service here: clients

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/holdline/holdline/linkd/secret"
@@ -110,10 +111,10 @@ func (s *Session) dead() <-chan struct{} {
 
 // Refusals of requests that don't get into the log.
 var (
-	errTooMany    = &fsm.Refusal{Category: "subscribedResourceAvailability", Value: "outstandingReqLimitExceeded", Text: "the client waits for as many answers as it may"}
-	errBusy       = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceBusy", Text: "the log is too far behind"}
-	errNoRoom     = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceLimitExceeded", Text: "the log doesn't take the request"}
-	errNotServing = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "networkOutOfService", Text: "this node doesn't serve clients"}
+	errTooMany    = &fsm.Refusal{Category: "subscribedResourceAvailability", Value: "outstandingReqLimitExceeded", Text: "the client has reached its limit of pending requests"}
+	errBusy       = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceBusy", Text: "overload: Raft log commits are too far behind"}
+	errNoRoom     = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "resourceLimitExceeded", Text: "the request could not be queued for the Raft log"}
+	errNotServing = &fsm.Refusal{Category: "systemResourceAvailibility", Value: "networkOutOfService", Text: "this node is not serving clients"}
 )
 
 // Admit says why the client may not ask for something now that needs a right; nil: it may.
@@ -267,7 +268,7 @@ func (s *Session) Open(opened func(error)) {
 			case had == 0:
 				s.ID = id
 			case id != had && !s.stopping: // else its answer ends the connection
-				err = fmt.Errorf("%w: its time was over", ErrSessionEnd)
+				err = fmt.Errorf("%w: it expired", ErrSessionEnd)
 				c.End(err)
 			}
 			opened(err)
@@ -290,7 +291,7 @@ func (s *Session) Attach() {
 		case had != 0 && id != had:
 			done = func() {
 				undo()
-				c.End(fmt.Errorf("%w: its time was over", ErrSessionEnd))
+				c.End(fmt.Errorf("%w: it expired", ErrSessionEnd))
 			}
 		default:
 			done = func() { s.bind(id, attachment) }
@@ -305,7 +306,7 @@ func (s *Session) attach(ctx context.Context, wish *fsmpb.OpenSession, others Ma
 		return 0, 0, err
 	}
 	if id == 0 {
-		return 0, 0, fmt.Errorf("%w: its time was over", ErrSessionEnd)
+		return 0, 0, fmt.Errorf("%w: it expired", ErrSessionEnd)
 	}
 	attachment, err = s.attachedAfter(ctx, id, at)
 	return id, attachment, err
@@ -395,13 +396,13 @@ func (s *Session) changed(v *fsm.State, r *fsm.Record, k *fsmpb.SessionChange) {
 	case k.Session != s.ID || !s.met:
 	case k.Kind == fsmpb.SessionChange_ENDED:
 		if !s.stopping { // else its answer ends the connection
-			c.End(fmt.Errorf("%w: %s", ErrSessionEnd, k.Reason))
+			c.End(fmt.Errorf("%w: %s", ErrSessionEnd, stored.Text(k.Reason)))
 		}
 	case k.Kind == fsmpb.SessionChange_DETACHED && k.Attachment == s.attachment:
 		now, _ := v.Session(s.ID)
-		c.Log.Warn("another connection of this client took its session over",
+		c.Log.Warn("session taken over by another connection of the same client",
 			"client", s.c.client.Name, "identity", s.c.client.Identity, "session", s.ID, "peer_now", now.GetPeer(), "node", now.GetNode())
-		c.End(fmt.Errorf("%w: %s", ErrSuperseded, k.Reason))
+		c.End(fmt.Errorf("%w: %s", ErrSuperseded, stored.Text(k.Reason)))
 	}
 }
 

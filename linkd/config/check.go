@@ -48,7 +48,7 @@ func (d *decoder) checkShared(c *Config) {
 func (d *decoder) checkPeers(c *Config) {
 	peers := c.Cluster.Peers
 	if n := len(peers); n == 0 || n > 7 {
-		d.errorf(d.at[&c.Cluster], "cluster has %d peers: allowed are 1 to 7", n)
+		d.errorf(d.at[&c.Cluster], "cluster has %d peers, but must have 1 to 7", n)
 	}
 	member := false
 	addresses := make(map[string]string)
@@ -57,7 +57,7 @@ func (d *decoder) checkPeers(c *Config) {
 		if p.ID == c.Node.ID {
 			member = true
 			if own := c.Node.RaftAdvertise; own != "" && own != p.Address {
-				d.errorf(d.at[&c.Node.RaftAdvertise], "raft_advertise is %s, but the other nodes dial %s, the address of peer %q: make them equal or leave raft_advertise out", own, p.Address, p.ID)
+				d.errorf(d.at[&c.Node.RaftAdvertise], "raft_advertise is %s, but the other nodes dial %s, the address of peer %q: make them equal or remove raft_advertise", own, p.Address, p.ID)
 			}
 		}
 		if other, ok := addresses[p.Address]; ok {
@@ -66,7 +66,7 @@ func (d *decoder) checkPeers(c *Config) {
 		addresses[p.Address] = p.ID
 	}
 	if !member && !c.IsEdge() && c.Node.RaftAdvertise == "" {
-		d.errorf(d.at[&c.Node.ID], "node %q is not among the peers of cluster: add peer %q { ... }, or set raft_advertise if it shall join later", c.Node.ID, c.Node.ID)
+		d.errorf(d.at[&c.Node.ID], "node %q is not among the cluster's peers: add peer %q { ... }, or set raft_advertise if it joins an existing cluster", c.Node.ID, c.Node.ID)
 	}
 }
 
@@ -77,7 +77,7 @@ func (d *decoder) checkAddresses(c *Config) {
 		if other, ok := used[*l.address]; !ok {
 			used[*l.address] = l.what
 		} else if !strings.HasSuffix(*l.address, ":0") { // any free port
-			d.errorf(d.at[l.address], "%s %s is taken by %s: each needs its own", l.what, *l.address, other)
+			d.errorf(d.at[l.address], "%s %s is already used by %s: each needs its own", l.what, *l.address, other)
 		}
 	}
 }
@@ -117,13 +117,13 @@ func (d *decoder) checkSIP(c *Config) {
 	for i := range c.SIP {
 		l := &c.SIP[i]
 		if len(l.PBXs) == 0 {
-			d.errorf(d.at[&l.PBXs], "sip_listener %q has no PBX that it could believe: write the addresses of those that register phones", l.Name)
+			d.errorf(d.at[&l.PBXs], "sip_listener %q has no trusted PBX: list the addresses of the PBXs that register phones in pbxs", l.Name)
 		} else if at, err := netip.ParseAddrPort(l.Registrar); err == nil && !l.Trusts(at.Addr().Unmap()) {
-			d.errorf(d.at[&l.Registrar], "sip_listener %q has phones register with %s, which is not among its pbxs: add it there", l.Name, l.Registrar)
+			d.errorf(d.at[&l.Registrar], "sip_listener %q has the registrar %s, which is not among its pbxs: add it there", l.Name, l.Registrar)
 		}
 	}
 	if check := c.SIPCheck; check != nil && len(check.Targets) == 0 {
-		d.errorf(d.at[&check.Targets], "sip_check may ask nobody: write the addresses of those that may be asked, or leave the block out")
+		d.errorf(d.at[&check.Targets], "sip_check has no targets: list the addresses that may be checked, or remove the block")
 	}
 }
 
@@ -143,18 +143,18 @@ func (d *decoder) checkClients(c *Config) {
 		cl := &c.Clients[i]
 		what, own := fsm.Identity(cl.Setup())
 		if len(own) == 0 {
-			d.errorf(d.at[cl], "client %q can't be told apart: set addresses, certificates or applications", cl.Name)
+			d.errorf(d.at[cl], "client %q cannot be identified: set addresses, certificates or applications", cl.Name)
 		}
 		at := map[string]any{"token": &cl.Tokens, "application": &cl.Applications, "certificate": &cl.Certificates, "address": &cl.Addresses}[what]
 		for _, id := range own {
 			if other, ok := owners[what+id]; ok {
-				d.errorf(d.at[at], "client %q has the %s %q of client %q: it must lead to one client", cl.Name, what, id, other)
+				d.errorf(d.at[at], "client %q has the %s %q of client %q: it must identify only one client", cl.Name, what, id, other)
 			}
 			owners[what+id] = cl.Name
 		}
 		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs, "destinations": &cl.Destinations} {
 			if *list != nil && len(*list) == 0 {
-				d.errorf(d.at[list], "client %q has an empty %s, which would mean all: leave it out for that, or take the client out", cl.Name, name)
+				d.errorf(d.at[list], "client %q has an empty %s list, which would allow all: omit the setting to allow all, or remove the client", cl.Name, name)
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func (d *decoder) checkLinkNames(c *Config) {
 		for j := range c.Switches[i].Links {
 			l := &c.Switches[i].Links[j]
 			if other, ok := owners[l.Name]; ok && other != c.Switches[i].Name {
-				d.errorf(d.at[&l.Name], "link %q exists in switch %q: link names are unique in the cluster", l.Name, other)
+				d.errorf(d.at[&l.Name], "link %q already exists in switch %q: link names must be unique in the cluster", l.Name, other)
 			}
 			owners[l.Name] = c.Switches[i].Name
 		}
@@ -192,7 +192,7 @@ func (d *decoder) checkProtocol(s *Switch) {
 		switch mine := f.Name == string(s.Protocol); {
 		case !f.Block || !mine && f.Value.IsNil():
 		case !mine:
-			d.errorf(d.at[f.Value.Interface()], "switch %q has a block %s and protocol = %q: set protocol = %q, or leave the block out", s.Name, f.Name, s.Protocol, f.Name)
+			d.errorf(d.at[f.Value.Interface()], "switch %q has a block %s, but protocol = %q: set protocol = %q, or remove the block", s.Name, f.Name, s.Protocol, f.Name)
 		case f.Value.IsNil():
 			var needs string
 			for _, must := range setting.Fields(reflect.New(f.Value.Type().Elem()).Elem()) {

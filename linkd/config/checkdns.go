@@ -67,14 +67,14 @@ func (d *decoder) checkDN(dn *DN) {
 		d.doubt(d.at[&dn.DefaultRoute], "dn %q is a %s: default_route is for kind = \"route_point\"", dn.Number, dn.Kind)
 	}
 	if len(dn.FurtherRoutes) > 0 && dn.DefaultRoute == "" {
-		d.doubt(d.at[&dn.FurtherRoutes], "dn %q has further_routes and no default_route: name the first one there", dn.Number)
+		d.doubt(d.at[&dn.FurtherRoutes], "dn %q has further_routes but no default_route: set the first route as default_route", dn.Number)
 	}
 	if len(dn.OwnerClients) > 0 && dn.ServiceFrom != "client" {
 		d.doubt(d.at[&dn.OwnerClients], ownersUnused, dn.title(), dn.ServiceFrom)
 	}
 }
 
-const ownersUnused = "%s takes its service from %q: owner_clients is for service_from = \"client\""
+const ownersUnused = "%s has service_from = %q: owner_clients applies only to service_from = \"client\""
 
 func (dn *DN) title() string   { return fmt.Sprintf("dn %q", dn.Number) }
 func (r *Range) title() string { return fmt.Sprintf("dn_range from %s to %s", r.From, r.To) }
@@ -88,7 +88,7 @@ func (d *decoder) checkDNs(s *Switch, switches map[string]bool) {
 		d.checkDN(dn)
 		for _, to := range dn.FurtherRoutes {
 			if sw, _, other := strings.Cut(to, "/"); other && !switches[sw] {
-				d.doubt(d.at[&dn.FurtherRoutes], "dn %q: its route %q leads to switch %q, which isn't in this file", dn.Number, to, sw)
+				d.doubt(d.at[&dn.FurtherRoutes], "dn %q: route %q refers to switch %q, which is not in this file", dn.Number, to, sw)
 			}
 		}
 		claim := func(name string, at place) {
@@ -118,9 +118,9 @@ func (d *decoder) checkRanges(s *Switch) sortedRanges {
 		r := &s.Ranges[i]
 		switch {
 		case len(r.From) != len(r.To):
-			d.errorf(d.at[&r.To], "%s: both need the same number of digits", r.title())
+			d.errorf(d.at[&r.To], "%s: from and to need the same number of digits", r.title())
 		case r.From > r.To:
-			d.errorf(d.at[&r.To], "%s runs backwards: exchange them", r.title())
+			d.errorf(d.at[&r.To], "%s runs backwards: swap from and to", r.title())
 		case r.Size() > maxRange:
 			d.errorf(d.at[&r.To], "%s holds %d numbers: at most %d are allowed", r.title(), r.Size(), maxRange)
 		}

@@ -131,7 +131,7 @@ func (d *decoder) blocks(b *body, f setting.Field, where string, at place) {
 		return
 	}
 	for _, again := range found[1:] {
-		d.errorf(again.at, "second block %s: only one is allowed, the first is in line %d", f.Name, found[0].at.line)
+		d.errorf(again.at, "duplicate block %s: only one is allowed, and the first is in line %d", f.Name, found[0].at.line)
 	}
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
@@ -172,7 +172,7 @@ func (d *decoder) sameLabels(blocks []*block) {
 			continue
 		}
 		if f, ok := first[blk.labels[0].text]; ok {
-			d.errorf(blk.labels[0].at, "second %s %q: names must differ, the first is in line %d", blk.kind, blk.labels[0].text, f.line)
+			d.errorf(blk.labels[0].at, "duplicate %s %q: names must be unique, and the first is in line %d", blk.kind, blk.labels[0].text, f.line)
 			continue
 		}
 		first[blk.labels[0].text] = blk.labels[0].at
@@ -183,12 +183,12 @@ func (d *decoder) sameLabels(blocks []*block) {
 func (d *decoder) attribute(a *attribute, f setting.Field, dn bool) {
 	d.at[f.Value.Addr().Interface()] = a.at
 	if a.value.Type() == cty.NilType {
-		d.errorf(a.at, "%s must be written out: %s; variables and functions are not known here", f.Name, f.Kind())
+		d.errorf(a.at, "%s must be a literal value: %s; variables and functions are not supported", f.Name, f.Kind())
 		return
 	}
 	texts, ok := textsOf(a.value, f)
 	switch {
-	case !ok && a.number != "" && f.Value.Kind() == reflect.String:
+	case !ok && a.number != "" && f.Value.Kind() == reflect.String && !f.IsList() && f.Fits(a.number) == nil:
 		d.errorf(a.at, "%s is the number %s, but must be quoted: write %[1]s = %[2]q", f.Name, a.number)
 	case !ok:
 		d.errorf(a.at, "%s is %s, but must be %s", f.Name, shown(a.value), f.Must())
@@ -226,7 +226,7 @@ func (d *decoder) fit(at place, f setting.Field, texts []string, dn bool) {
 	seen := make(map[string]bool)
 	for _, text := range texts {
 		if seen[text] {
-			report(at, "%s has %q twice: once is enough", f.Name, text)
+			report(at, "%s lists %q twice: remove the duplicate", f.Name, text)
 		}
 		seen[text] = true
 		if err := f.Fits(text); err != nil && tolerated {

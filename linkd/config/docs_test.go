@@ -182,7 +182,7 @@ func TestTags(t *testing.T) {
 			if f.Required && ok {
 				t.Errorf("%s %s: required and with a default", path, f.Name)
 			}
-			if form := f.Tag.Get("form"); form != "" && f.Allowed() == "any text" {
+			if form := f.Tag.Get("form"); form != "" && f.Allowed() == "any string" {
 				t.Errorf("%s %s: no form %q", path, f.Name, form)
 			}
 			if f.Kind() == "a whole number" || f.IsDuration() {

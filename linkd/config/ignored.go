@@ -103,7 +103,7 @@ func (s *Switch) unmetForTLS(name string) *unmet {
 		return needs("tls = true in the switch block")
 	case !s.TLSApplied:
 		return &unmet{"until it is applied at feature level 12, because earlier releases ignored it",
-			"check that the links lead to the switch's TLS port and that its certificate fits, then run linkctl apply; or remove it"}
+			"check that the links use the switch's TLS port and that its certificate is valid, then run linkctl apply; or remove it"}
 	case name == "tls_key" && own.CertFile == "":
 		return needs("tls_cert")
 	}
@@ -118,7 +118,7 @@ func (s *Switch) unmetInBlock(name string) *unmet {
 	case name == "ca_file" && !shared && !s.blockTLS():
 		return needs("tls = true")
 	case name == "ca_file" && shared && own.CAFile != "":
-		return &unmet{"beside tls_ca", "remove one of them"}
+		return &unmet{"together with tls_ca", "remove one of them"}
 	case name == "call_audit_rate" && s.block().(*xsilink.Settings).Audit == 0:
 		return needs("audit")
 	}

@@ -26,7 +26,7 @@ func (d *decoder) checkIslandsExist(c *Config) {
 func (c *Config) Prices() (lines []string) {
 	for _, s := range c.Switches {
 		if s.Island != "" {
-			lines = append(lines, fmt.Sprintf("switch %q is reached through node %s alone (island): while that is down nobody serves it, until linkd runs there again or linkctl apply has a file without island", s.Name, s.Island))
+			lines = append(lines, fmt.Sprintf("switch %q is reached only through node %s (island): while that node is down, the switch is not served until linkd restarts there or you remove island with linkctl apply", s.Name, s.Island))
 		}
 	}
 	return lines

@@ -26,7 +26,7 @@ switch "pbx" {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p := c.Prices(); len(p) != 1 || !strings.Contains(p[0], "through node n1 alone") {
+	if p := c.Prices(); len(p) != 1 || !strings.Contains(p[0], "only through node n1") {
 		t.Errorf("whoever checks the file isn't told the price: %q", p)
 	}
 	if w := c.Warnings(); len(w) > 0 {

@@ -41,9 +41,9 @@ func TestCostlyFilesAreRejectedCheaply(t *testing.T) {
 		"directives":           {value(`"` + rep("%{if true}", 5000) + `"`), "more operators"},
 		"negations":            {value(rep("!", 100_000) + "true"), "more operators"},
 		"conditionals":         {value(rep("true?1:", 100_000) + "1"), "longer than the limit of 300 KiB"},
-		"loops":                {value(rep("[for a in [1,2,3,4,5,6,7,8,9]:", 12) + "a" + rep("]", 12)), "must be written out"},
-		"exponent":             {value(`["${1e99999999}x"]`), "must be written out"},
-		"exponent in a string": {value(`["${"1e99999999" * 1}x"]`), "must be written out"},
+		"loops":                {value(rep("[for a in [1,2,3,4,5,6,7,8,9]:", 12) + "a" + rep("]", 12)), "must be a literal value"},
+		"exponent":             {value(`["${1e99999999}x"]`), "must be a literal value"},
+		"exponent in a string": {value(`["${"1e99999999" * 1}x"]`), "must be a literal value"},
 		"ranges":               {pbx("p", ranges), `switch "p" brings the file to 10000000 DNs, and the limit is 500000`},
 		"DN blocks":            {pbx("p", rep("dn \"1\" {}\n", MaxDNs+1)), "more DNs than the limit of 500000"},
 		"other blocks":         {rep("a {}\n", 100_000), "more blocks than the limit of 20000"},
@@ -186,6 +186,20 @@ func TestUnquotedNumberKeepsItsZeros(t *testing.T) {
 	_, err := ParseShared("x.hcl", []byte(pbx("p", "dn_range {\n from = 0100\n to = \"0101\"\n}")))
 	if err == nil || !strings.HasSuffix(err.Error(), `must be quoted: write from = "0100"`) {
 		t.Error(err)
+	}
+}
+
+// A diagnostic may only advise a value that is then accepted.
+func TestAdviceForAValueOfTheWrongType(t *testing.T) {
+	for setting, want := range map[string]string{
+		"linger = 30":         `linger is 30, but must be a string in quotes: a duration in whole units up to 168h like "90s" or "1m30s", "0", or "forever"`,
+		"linger = 0":          `linger is the number 0, but must be quoted: write linger = "0"`,
+		"standby = 1":         `standby is 1, but must be a string in quotes: "hot", "warm" or "cold"`,
+		"failback_after = 30": "failback_after is 30, but must be a duration in quotes: 1s..24h",
+	} {
+		if _, err := ParseShared("x.hcl", []byte(pbx("p", setting))); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", setting, err, want)
+		}
 	}
 }
 

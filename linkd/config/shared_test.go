@@ -56,7 +56,7 @@ func TestSharedErrors(t *testing.T) {
 		"switch \"s\" {}":             `x.hcl:1:1: switch "s" has no link`,
 		"swtch {}":                    `did you mean switch?`,
 		"limits {\n  sessions = 0\n}": "x.hcl:2:14: sessions is 0, but must be 1..65536",
-		"client \"c\" {}":             `client "c" can't be told apart`,
+		"client \"c\" {}":             `client "c" cannot be identified`,
 	} {
 		if _, err := ParseShared("x.hcl", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

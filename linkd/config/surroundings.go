@@ -39,7 +39,7 @@ func Review(path string, prepare func(*Config) error) (c *Config, warnings []str
 func (d *decoder) surroundings(c *Config) {
 	if t := c.TLS; t != nil {
 		if err := (raftnet.TLSFiles{Cert: t.Cert, Key: t.Key, CA: t.CA}).Check(c.Node.ID); err != nil {
-			d.errorf(d.at[t], "tls can't be used: %v", err)
+			d.errorf(d.at[t], "invalid tls block: %v", err)
 		}
 	}
 	if s := c.Secret(); s != nil {
@@ -49,13 +49,13 @@ func (d *decoder) surroundings(c *Config) {
 	}
 	d.wrong(d.at[&c.Alarms.SyslogCA], syslog.Server{CA: c.Alarms.SyslogCA}.Check())
 	if n := len(c.Cluster.Peers); n%2 == 0 {
-		d.errorf(d.at[&c.Cluster], "cluster has %d peers: a new one needs 1, 3, 5 or 7, as an even number survives no more failures than one fewer; one that exists goes on", n)
+		d.errorf(d.at[&c.Cluster], "cluster has %d peers: a new cluster needs 1, 3, 5 or 7, because an even number tolerates no more failures than one fewer; an existing cluster keeps running", n)
 	}
 	for i := range c.Cluster.Peers {
 		p := &c.Cluster.Peers[i]
 		_, listens, _ := net.SplitHostPort(c.Node.RaftListen)
 		if _, port, _ := net.SplitHostPort(p.Address); p.ID == c.Node.ID && listens != port && listens != "0" {
-			d.errorf(d.at[&p.Address], "the other nodes look for %q at %s, and it listens on port %s: set raft_listen, if no gateway changes the port", p.ID, p.Address, listens)
+			d.errorf(d.at[&p.Address], "the other nodes dial %q at %s, but it listens on port %s: correct raft_listen, unless NAT translates the port", p.ID, p.Address, listens)
 		}
 	}
 	d.checkListeners(c, (*cstaserver.Options).CheckFiles)
@@ -80,7 +80,7 @@ func (d *decoder) surroundings(c *Config) {
 			asked = asked || t.CA != ""
 		}
 		if len(names) > 0 && !slices.Contains(names, l.Switch) {
-			d.errorf(d.at[&l.Switch], "%s %q serves switch %q, which the file doesn't have%s", block, l.Name, l.Switch, hint(l.Switch, names))
+			d.errorf(d.at[&l.Switch], "%s %q serves switch %q, which is not in this file%s", block, l.Name, l.Switch, hint(l.Switch, names))
 		}
 	}
 	for _, l := range c.ClientPorts() {
@@ -97,7 +97,7 @@ func (d *decoder) surroundings(c *Config) {
 	}
 	for i := range c.Webhooks {
 		if w := &c.Webhooks[i]; len(names) > 0 && !slices.Contains(names, w.Switch) {
-			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which the file doesn't have%s", w.Name, w.Switch, hint(w.Switch, names))
+			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which is not in this file%s", w.Name, w.Switch, hint(w.Switch, names))
 		}
 	}
 	for i := range c.SIP {
@@ -108,14 +108,14 @@ func (d *decoder) surroundings(c *Config) {
 		at := slices.IndexFunc(c.Switches, func(s Switch) bool { return s.Name == l.Switch })
 		switch {
 		case len(names) > 0 && at < 0:
-			d.errorf(d.at[&l.Switch], "sip_listener %q is for switch %q, which the file doesn't have%s", l.Name, l.Switch, hint(l.Switch, names))
+			d.errorf(d.at[&l.Switch], "sip_listener %q is for switch %q, which is not in this file%s", l.Name, l.Switch, hint(l.Switch, names))
 		case at >= 0 && !c.Switches[at].registers():
-			d.errorf(d.at[&l.Switch], "sip_listener %q would change nothing: no DN of switch %q has service_from = \"register\"", l.Name, l.Switch)
+			d.errorf(d.at[&l.Switch], "sip_listener %q has no effect: no DN of switch %q has service_from = \"register\"", l.Name, l.Switch)
 		}
 	}
 	for i := range c.Clients {
 		if cl := &c.Clients[i]; len(cl.Certificates) > 0 && !asked {
-			d.errorf(d.at[&cl.Certificates], "client %q is known by its certificate, and no listener asks for one: give one tls { ... } with a ca", cl.Name)
+			d.errorf(d.at[&cl.Certificates], "client %q is identified by certificate, but no listener requests one: add tls { ... } with a ca to a listener", cl.Name)
 		}
 	}
 }

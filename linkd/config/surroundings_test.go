@@ -53,7 +53,7 @@ switch "pbx" {
 	for i, want := range []struct {
 		line int
 		text string
-	}{{10, "/none/n1.pem"}, {17, `serves switch "pbxa", which the file doesn't have: did you mean pbx?`}, {21, "/none/syslog.pem"}} {
+	}{{10, "/none/n1.pem"}, {17, `serves switch "pbxa", which is not in this file: did you mean pbx?`}, {21, "/none/syslog.pem"}} {
 		if wrong[i].Line != want.line || !strings.Contains(wrong[i].Text, want.text) {
 			t.Errorf("%v, want line %d with %q", wrong[i], want.line, want.text)
 		}
@@ -62,8 +62,8 @@ switch "pbx" {
 		`peer "n2" {
     address = "127.0.0.2:7400"
   }
-  peer "n1"`: "cluster has 2 peers: a new one needs 1, 3, 5 or 7",
-		`peer "n1"`: `look for "n1" at 127.0.0.1:7401, and it listens on port 7400`,
+  peer "n1"`: "cluster has 2 peers: a new cluster needs 1, 3, 5 or 7",
+		`peer "n1"`: `dial "n1" at 127.0.0.1:7401, but it listens on port 7400`,
 	} {
 		other := strings.Replace(text[:strings.Index(text, "tls {")], `peer "n1"`, change, 1)
 		if change == `peer "n1"` {
@@ -94,7 +94,7 @@ switch "pbx" {
 	if err := os.WriteFile(path, []byte(secured), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Check(path); !errors.As(err, &wrong) || len(wrong) != 2 || !strings.Contains(wrong[0].Text, "/none/csta.pem") || !strings.Contains(wrong[1].Text, "no listener asks for one") {
+	if _, err := Check(path); !errors.As(err, &wrong) || len(wrong) != 2 || !strings.Contains(wrong[0].Text, "/none/csta.pem") || !strings.Contains(wrong[1].Text, "no listener requests one") {
 		t.Errorf("%v", err)
 	}
 	// Switches are the cluster's once it is seeded: a file may be without them.

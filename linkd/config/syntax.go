@@ -113,7 +113,7 @@ func (r *reader) statements(into *body, from, to, depth int) {
 		case len(text) > maxSettingBytes:
 			r.errorf(at, "this setting is longer than the limit of %d KiB", maxSettingBytes>>10)
 		case tooComplex(text):
-			r.errorf(at, "this setting has more operators and brackets than the limit of %d: write its value out", maxOperators)
+			r.errorf(at, "this setting has more operators and brackets than the limit of %d: use a literal value", maxOperators)
 		default:
 			r.parse(into, text)
 		}

@@ -39,7 +39,7 @@ func (w *Watch) stand(ctx context.Context, own Report) {
 		return
 	}
 	w.o.Noticed(Standing, own.Process)
-	w.elect(ctx, "standing for election: a majority found that the leader's process has ended", own.Process.Node, own.Term)
+	w.elect(ctx, "starting election: a majority confirmed that the leader's process exited", own.Process.Node, own.Term)
 }
 
 // giveWay waits while one of those that come before this node is being elected: its votes are
@@ -117,19 +117,19 @@ func (w *Watch) elect(ctx context.Context, why, leader string, term uint64) {
 	w.count(func(s *Stats) { s.Elections++ })
 	w.log.Info(why, "leader", leader, "term", term)
 	if err := w.o.Elect(ctx); err != nil && ctx.Err() == nil {
-		w.log.Warn("could not stand for election", "error", err)
+		w.log.Warn("cannot start an election", "error", err)
 	}
 }
 
 // Stats counts what a Watch saw.
 type Stats struct {
-	StreamEnds uint64 `help:"Raft streams that ended at the far side, of any node."`
-	Looks      uint64 `help:"Times that a leader was asked whether it lives, as a stream of it ended."`
-	Deaths     uint64 `help:"Processes of other nodes found to have ended."`
-	Heard      uint64 `help:"Reports of other nodes about a process that ended."`
-	Silences   uint64 `help:"Times that this node stood for election as a majority had not heard the leader for its time."`
+	StreamEnds uint64 `help:"Raft streams that another node closed."`
+	Looks      uint64 `help:"Liveness checks of the leader after one of its Raft streams closed."`
+	Deaths     uint64 `help:"Exits of other nodes' processes that this node detected."`
+	Heard      uint64 `help:"Process exit reports received from other nodes."`
+	Silences   uint64 `help:"Elections that this node started because the leader's heartbeat timed out on a majority."`
 	Elections  uint64 `help:"Elections that this node started without waiting for a heartbeat to time out."`
-	Deposed    uint64 `help:"Times that another node was elected though this one led, lived and did not hand over."`
+	Deposed    uint64 `help:"Times that another node was elected while this leader was running, without a planned switchover."`
 }
 
 // count changes the Stats.

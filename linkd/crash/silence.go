@@ -80,7 +80,7 @@ func (w *Watch) inquire(ctx context.Context, u Unheard) {
 	w.count(func(s *Stats) { s.Silences++ })
 	w.o.Noticed(Missed, Process{Node: u.Leader})
 	w.stood.Store(u.Term)
-	w.elect(ctx, "standing for election: a majority has not heard the leader for its time", u.Leader, u.Term)
+	w.elect(ctx, "starting election: the leader's heartbeat timed out on a majority", u.Leader, u.Term)
 }
 
 // ask collects the reports of all voters that don't hear the leader, this node's
@@ -127,7 +127,7 @@ func (w *Watch) ask(ctx context.Context, u Unheard, all []raft.Server) (reports 
 func (w *Watch) answer(_ context.Context, _ string, data []byte) ([]byte, error) {
 	var asked Unheard
 	if err := json.Unmarshal(data, &asked); err != nil {
-		return nil, fmt.Errorf("read a question about a silent leader: %w", err)
+		return nil, fmt.Errorf("decode a leader timeout query: %w", err)
 	}
 	own, silent := w.unheard()
 	own.Silent = silent && own.Leader == asked.Leader

@@ -62,6 +62,6 @@ func (w *Watch) Follows(leader string) {
 		s.deposed = s.deposed[1:]
 	}
 	s.measure(now)
-	w.log.Warn("another node was elected though this one, the leader, lives", "leader", leader,
+	w.log.Warn("another node was elected while this leader was still running", "leader", leader,
 		"times", len(s.deposed), "within", spell, "stalled_for", s.longest.Round(time.Millisecond), "advice", w.o.Advice(s.longest))
 }

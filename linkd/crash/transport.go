@@ -69,7 +69,7 @@ func (t *Transport) Elect(ctx context.Context) error {
 	select {
 	case r := <-answer:
 		if r.Error != nil {
-			return fmt.Errorf("ask Raft for an election: %w", r.Error)
+			return fmt.Errorf("start a Raft election: %w", r.Error)
 		}
 		return nil
 	case <-ctx.Done():

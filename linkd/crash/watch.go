@@ -237,7 +237,7 @@ func (w *Watch) look(ctx context.Context, p Process) {
 			return
 		}
 		if clock.Sleep(ctx, wait); ctx.Err() != nil {
-			w.log.Info("the leader's stream ended, and its process still answers or can't be reached: heartbeats decide", "leader", p.Node)
+			w.log.Info("the leader's Raft stream closed, but its exit is unconfirmed: waiting for the heartbeat timeout", "leader", p.Node)
 			return
 		}
 	}

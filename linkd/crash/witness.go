@@ -59,7 +59,7 @@ func (w *Watch) found(p Process) {
 	}
 	w.count(func(s *Stats) { s.Deaths++ })
 	w.o.Noticed(FoundDead, p)
-	w.log.Warn("the leader's process has ended", "leader", p.Node, "boot", p.Boot, "term", r.Term)
+	w.log.Warn("the leader's process has exited", "leader", p.Node, "boot", p.Boot, "term", r.Term)
 	if !w.votes() {
 		return
 	}
@@ -89,7 +89,7 @@ func (w *Watch) tell(ctx context.Context, id, address string, r Report) {
 	for wait := pauseMax; ctx.Err() == nil; wait *= 2 {
 		answer, err := w.call(ctx, address, data)
 		if err != nil {
-			w.log.Debug("can't tell of the leader's end", "node", id, "error", err)
+			w.log.Debug("cannot report the leader's exit to a peer", "node", id, "error", err)
 			clock.Sleep(ctx, wait)
 			continue
 		}
@@ -112,7 +112,7 @@ func (w *Watch) call(ctx context.Context, address string, data []byte) ([]byte, 
 func (w *Watch) hear(_ context.Context, from string, data []byte) ([]byte, error) {
 	var r Report
 	if err := json.Unmarshal(data, &r); err != nil {
-		return nil, fmt.Errorf("read a report of a node's end: %w", err)
+		return nil, fmt.Errorf("decode a node exit report: %w", err)
 	}
 	w.count(func(s *Stats) { s.Heard++ })
 	var own Report

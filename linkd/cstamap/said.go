@@ -103,7 +103,7 @@ var elements = withSecrets(trace.Elements{
 	"localConnectionInfo": plain("state"), "localConnectionState": plain("state"), "localCallState": plain("state"), "cause": plain("cause"), "systemStatus": plain("status"),
 	"requestedAgentState": plain("agent"), "agentState": plain("agent"), "pendingAgentState": plain("then"), "agentID": plain("agent ID"),
 	"doNotDisturbOn": plain("do not disturb"), "forwardingType": plain("forwarding"), "forwardStatus": plain("on"), "activateForward": plain("on"),
-	"rejectCause": plain("cause"), "messageToBePlayed": plain("message"), "duration": plain(""), "participationType": plain("as"), "numberQueued": plain("queued"), "callsInFront": plain("in front"),
+	"rejectCause": plain("cause"), "messageToBePlayed": plain("message"), "duration": plain(""), "participationType": plain("as"), "numberQueued": plain("queued"), "callsInFront": plain("calls ahead"),
 	"operation": plain("refused:"), "security": plain("refused:"), "stateIncompatibility": plain("refused:"), "performanceManagement": plain("refused:"),
 	"systemResourceAvailibility": plain("refused:"), "systemResourceAvailability": plain("refused:"), "subscribedResourceAvailability": plain("refused:"),
 	"privateErrorCode": {Label: "refused:"}, "applError": {Label: "refused:"}, "definedError": plain("refused:"), "definedEndReason": plain("reason"), "definedTermReason": plain("reason"),

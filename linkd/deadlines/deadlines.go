@@ -42,7 +42,7 @@ func Run(ctx context.Context, log Log, r Replica, nowMS func() int64, logger hcl
 			passed[i] = &fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs}}}
 		}
 		if _, err := log.ProposeAll(ctx, passed); err != nil && ctx.Err() == nil {
-			logger.Warn("deadlines not proposed", "count", len(due), "first", due[0].Kind, "error", err)
+			logger.Warn("timer expiries not committed", "count", len(due), "first", due[0].Kind, "error", err)
 		}
 		if left := fsm.Due(r.View(), nowMS()); len(left) > 0 && left[0] == due[0] {
 			wait(ctx, nil, true, retry) // still there: it was not due by the entry's time

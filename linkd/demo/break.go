@@ -130,7 +130,7 @@ func (d *Demo) compare(ctx context.Context) error {
 		_ = stream.Close()
 		return stream.Err()
 	}
-	return errors.New("no node answers")
+	return errors.New("no node responds")
 }
 
 // awaitOver waits until the cluster has none of these calls of the switch any more.

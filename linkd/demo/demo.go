@@ -60,7 +60,7 @@ func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) er
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	d.introduce(l.Addr())
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve the page: %w", err)
+		return fmt.Errorf("serve the web UI: %w", err)
 	}
 	fmt.Fprintln(out, "\nstopping ...")
 	return nil
@@ -81,22 +81,22 @@ func (d *Demo) introduce(page net.Addr) {
 	_, port, _ := net.SplitHostPort(page.String())
 	sites := ""
 	if last := d.scene.Cluster.Nodes[2]; last.Site != "" {
-		sites = fmt.Sprintf("  go run ./cmd/linkctl sites\n  touch %s    # cuts %s off, rm heals it\n\n", last.Cut, last.Site)
+		sites = fmt.Sprintf("  go run ./cmd/linkctl sites\n  touch %s    # partitions %s; rm heals the partition\n\n", last.Cut, last.Site)
 	}
 	fmt.Fprintf(d.out, `
   http://localhost:%s
 
-shows it, and lets you break it. A T-Server of your own finds it on this machine at
-ports %s, a CSTA link to each node; an application for Cisco CTI Server
-takes two of the ports %s as its sides A and B. In another terminal:
+is the web UI, where you can inject faults. Connect your own T-Server to this machine's
+ports %s, with one CSTA link per node. A Cisco CTI Server client
+uses two of the ports %s as sides A and B. In another terminal:
 
   export LINKCTL_ENDPOINTS=%s
   go run ./cmd/linkctl status
-  curl http://%s/active                 # as a load balancer asks: docs/guides/ivr.md
-  curl -N -d ready http://%[5]s/agent/%s # an agent signs on for a DN
+  curl http://%s/active                 # load balancer health check: docs/guides/ivr.md
+  curl -N -d ready http://%[5]s/agent/%s # an agent signs on to a DN
   curl -N http://%[8]s/v1/events        # call events as JSON: docs/guides/applications.md
 
-%[7]sCtrl-C ends everything.
+%[7]sCtrl-C stops everything.
 `, port, strings.Join(ports, ", "), strings.Join(cisco, ", "), strings.Join(sockets, ","), d.scene.Cluster.Nodes[0].IVR, drill.AgentsDN, sites, d.scene.Cluster.Nodes[0].App)
 }
 
@@ -121,7 +121,7 @@ func (d *Demo) keep(ctx context.Context, n *drill.Process) {
 			d.last = outcome{What: "kill", Object: n.ID, began: began}
 		}
 		d.mu.Unlock()
-		fmt.Fprintf(d.out, "%s has ended; it starts again in %s\n", n.ID, downtime)
+		fmt.Fprintf(d.out, "%s has exited; restarting it in %s\n", n.ID, downtime)
 		if led {
 			d.work.Go(func() { d.measure(ctx, began, d.another(n)) })
 		}

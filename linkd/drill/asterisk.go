@@ -17,7 +17,7 @@ func (s Sides) readAsterisk(ctx context.Context) (*Truth, error) {
 	// In this order what didn't change between two readings is as the second has it.
 	var x amiface.Truth
 	if err := s.get(ctx, "/ami", &x); err != nil {
-		return nil, fmt.Errorf("read the switch's truth: %w", err)
+		return nil, fmt.Errorf("read the simulated switch's state: %w", err)
 	}
 	t, err := s.readModel(ctx)
 	if err != nil {

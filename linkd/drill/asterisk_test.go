@@ -475,7 +475,7 @@ func (s *switchboard) nothingRepaired() {
 		s.t.Errorf("%d times a node held something else than Asterisk said: events were lost", n)
 	}
 	for _, p := range s.cluster.Nodes {
-		if log, _ := os.ReadFile(p.Log); strings.Contains(string(log), "lists say otherwise") {
+		if log, _ := os.ReadFile(p.Log); strings.Contains(string(log), "lists contradict") {
 			s.t.Errorf("node %s: Asterisk's lists contradicted its events", p.ID)
 		}
 	}

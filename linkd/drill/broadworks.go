@@ -40,7 +40,7 @@ func (s Sides) readBroadWorks(ctx context.Context) (*Truth, error) {
 	// In this order what didn't change between two readings is as the second has it.
 	var x xsiface.Truth
 	if err := s.get(ctx, "/xsi", &x); err != nil {
-		return nil, fmt.Errorf("read the switch's truth: %w", err)
+		return nil, fmt.Errorf("read the simulated switch's state: %w", err)
 	}
 	t, err := s.readModel(ctx)
 	if err != nil {

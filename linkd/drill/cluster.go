@@ -408,7 +408,7 @@ func (n *Process) Terminate(ctx context.Context) error {
 		defer n.mu.Unlock()
 		return n.err
 	case <-ctx.Done():
-		return fmt.Errorf("node %s doesn't stop: %w", n.ID, context.Cause(ctx))
+		return fmt.Errorf("node %s did not stop: %w", n.ID, context.Cause(ctx))
 	}
 }
 
@@ -437,7 +437,7 @@ func (n *Process) WaitReady(ctx context.Context) error {
 			return nil
 		}
 		if !n.Running() {
-			return fmt.Errorf("node %s ended: %w; its log: %s", n.ID, n.err, n.Log)
+			return fmt.Errorf("node %s exited: %w; see its log: %s", n.ID, n.err, n.Log)
 		}
 		if err := sleep(ctx, 10*time.Millisecond); err != nil {
 			return fmt.Errorf("node %s is not ready (%w): %w", n.ID, why, err)

@@ -51,7 +51,7 @@ type Verdict struct {
 }
 
 func (v Verdict) String() string {
-	return fmt.Sprintf("compared: %d calls, %d parties on each node, %d parts told to each client, %d agents, %d events   desync: %d",
+	return fmt.Sprintf("compared: %d calls, %d parties on each node, %d connections at each client, %d agents, %d events   desync: %d",
 		v.Calls, v.Parties, v.Told, v.Agents, v.Events, len(v.Desync))
 }
 
@@ -61,7 +61,7 @@ func (v Verdict) Err() error {
 	case len(v.Desync) > 0:
 		return fmt.Errorf("%d differences, first: %s", len(v.Desync), v.Desync[0])
 	case v.Calls == 0 || v.Parties == 0 || v.Told == 0 || v.Events == 0:
-		return errors.New("nothing was compared: no call was up while the truths were read")
+		return errors.New("nothing was compared: no call was active while the states were read")
 	}
 	return nil
 }
@@ -313,7 +313,7 @@ func (c *comparison) judgeTold(who string, s stable, ours map[string]string, par
 	for _, p := range parts {
 		call, known := ours[p.Call]
 		if !known {
-			differ("%s was told of call %s at %s (%s), which no node holds", who, p.Call, p.Device, p.State)
+			differ("%s has call %s at %s (%s), which no node holds", who, p.Call, p.Device, p.State)
 			continue
 		}
 		parties, ok := s.calls[call]
@@ -323,16 +323,16 @@ func (c *comparison) judgeTold(who string, s stable, ours map[string]string, par
 		told[p.Device+" "+call] = true
 		switch state, there := parties[p.Device]; {
 		case !there:
-			differ("%s was told that %s is %s in call %s (%s at the switch), and it has no part there", who, p.Device, p.State, p.Call, call)
+			differ("%s has %s as %s in call %s (%s at the switch), but the switch has no such connection", who, p.Device, p.State, p.Call, call)
 		case state != p.State:
-			differ("%s was told that %s is %s in call %s (%s at the switch), and it is %s", who, p.Device, p.State, p.Call, call, state)
+			differ("%s has %s as %s in call %s (%s at the switch), but the switch has it as %s", who, p.Device, p.State, p.Call, call, state)
 		}
 		c.told[who+p.Device+call] = true
 	}
 	for call, parties := range s.calls {
 		for device := range parties {
 			if !told[device+" "+call] && slices.Contains(c.Devices, device) {
-				differ("%s was not told of call %s of the switch at %s", who, call, device)
+				differ("%s lacks call %s of the switch at %s", who, call, device)
 			}
 		}
 	}
@@ -353,7 +353,7 @@ func (c *comparison) judgeAgents(before, after *Truth, devices map[string][]*api
 		}
 		for who, agents := range said {
 			if is, told := agents[a.ID]; told && !slices.ContainsFunc(a.Groups, func(g agentGroup) bool { return slices.Contains(ciscoStates[g.State], is) }) {
-				differ("%s was told that agent %s is in state %d, at the switch %v", who, a.ID, is, a.Groups)
+				differ("%s has agent %s in state %d, but the switch has %v", who, a.ID, is, a.Groups)
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(devices)) {

@@ -33,7 +33,7 @@ func (o DevOptions) Check() error {
 	case o.Plant != "" && o.Plant != plantable:
 		return fmt.Errorf("fault %q: use one of %s", o.Plant, plantable)
 	case o.Plant != "" && !o.Drill:
-		return errors.New("--plant goes with --drill")
+		return errors.New("--plant needs --drill")
 	case o.Rate < 0 || o.Rate > 200:
 		return fmt.Errorf("%g calls per second: use 0 to 200", o.Rate)
 	case o.Agents < 10 || o.Agents > 800:
@@ -78,7 +78,7 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 		return err
 	}
 	defer scene.Close()
-	say("starting three nodes, a simulated switch with two links, two T-Servers and an application for Cisco CTI Server ...")
+	say("starting three nodes, a simulated switch with two links, two T-Servers and a Cisco CTI Server client ...")
 	if o.Edge {
 		say("starting an edge node with a third T-Server ...")
 	}
@@ -127,7 +127,7 @@ func (s *Scene) drill(ctx context.Context, say func(string, ...any)) error {
 	if err != nil {
 		return err
 	}
-	say("%s leads; %d calls are up. Killing it (kill -9) ...", leader.ID, len(truth.Calls))
+	say("%s leads; %d calls are active. Killing it (kill -9) ...", leader.ID, len(truth.Calls))
 	killed := time.Now()
 	leader.Kill()
 	limit, cancel := context.WithTimeout(ctx, startLimit)
@@ -150,12 +150,12 @@ func (s *Scene) drill(ctx context.Context, say func(string, ...any)) error {
 	}
 	say("%s leads after %d ms; both T-Servers have all monitors back and new events after %d ms", next.ID, elected.Sub(killed).Milliseconds(), told.Milliseconds())
 	if s.o.Protocol == BroadWorks {
-		say("stopping an Application Server (70%% of its calls are forgotten) ...")
+		say("stopping an Application Server (it loses 70%% of its calls) ...")
 		lost, took, err := s.failServer(limit)
 		if err != nil {
 			return err
 		}
-		say("%d calls were forgotten; all devices were compared with the switch after %d ms", lost, took.Milliseconds())
+		say("the switch lost %d calls; all devices were resynced after %d ms", lost, took.Milliseconds())
 	}
 	return s.report(limit, say)
 }
@@ -168,12 +168,12 @@ func (s *Scene) report(ctx context.Context, say func(string, ...any)) error {
 	}
 	for _, t := range s.TServers {
 		r := t.Report()
-		say("%s: %d events, %d repeated inside the replay window, %d faults", t.Name(), r.Events, r.Repeats, r.FaultN)
+		say("%s: %d events, %d duplicates within the replay window, %d protocol violations", t.Name(), r.Events, r.Repeats, r.FaultN)
 		v.Desync = append(r.Faults, v.Desync...)
 	}
 	for _, a := range s.Applications {
 		r := a.Report()
-		say("%s: %d events, %d faults", a.Name(), r.Events, r.FaultN)
+		say("%s: %d events, %d protocol violations", a.Name(), r.Events, r.FaultN)
 		v.Desync = append(r.Faults, v.Desync...)
 	}
 	if s.oracle != nil {

@@ -105,7 +105,7 @@ func (s *stage) doubt(p *Process) string {
 	for _, m := range s.status(p).Members {
 		if m.Id == p.ID {
 			for _, f := range m.Findings {
-				if strings.Contains(f.Text, "in doubt") {
+				if strings.Contains(f.Text, "has a state hash mismatch") {
 					return f.Text
 				}
 			}

@@ -42,7 +42,7 @@ func ReadTruth(ctx context.Context, control string) (*Truth, error) {
 func (s Sides) readModel(ctx context.Context) (*Truth, error) {
 	var t Truth
 	if err := s.get(ctx, "/truth", &t); err != nil {
-		return nil, fmt.Errorf("read the switch's truth: %w", err)
+		return nil, fmt.Errorf("read the simulated switch's state: %w", err)
 	}
 	if t.HidesCallers { // who is outside has a trunk's name at best
 		t.tellsOwnUsers()
@@ -86,7 +86,7 @@ func (s Sides) inject(ctx context.Context, f switchsim.Fault) error {
 		return err
 	}
 	if err := ask(ctx, s.client, http.MethodPost, "http://"+s.Switch+"/fault/"+f.Kind, bytes.NewReader(body), nil); err != nil {
-		return fmt.Errorf("break the switch: %w", err)
+		return fmt.Errorf("inject a fault into the switch: %w", err)
 	}
 	return nil
 }

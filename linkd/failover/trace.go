@@ -88,7 +88,7 @@ type Recorder struct {
 func New(metrics prometheus.Registerer) (*Recorder, error) {
 	r := &Recorder{steps: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: "holdline", Subsystem: "failover", Name: "step_seconds",
-		Help:    "Time from the first sign that the old leader was gone to each step of this node's takeovers.",
+		Help:    "Time from the first sign of the old leader's failure to each step of a failover to this node.",
 		Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
 	}, []string{"kind", "step"})}
 	if metrics == nil {

@@ -64,12 +64,12 @@ func (g *Group) contact() *raft.Observer {
 		case raft.FailedHeartbeatObservation:
 			if _, known := gone[seen.PeerID]; !known {
 				gone[seen.PeerID] = cmp.Or(seen.LastContact, time.Now())
-				g.log.Warn("member not reached", "member", seen.PeerID, "last_contact", seen.LastContact)
+				g.log.Warn("member unreachable", "member", seen.PeerID, "last_contact", seen.LastContact)
 			}
 		case raft.ResumedHeartbeatObservation:
 			if _, known := gone[seen.PeerID]; known {
 				delete(gone, seen.PeerID)
-				g.log.Info("member reached again", "member", seen.PeerID)
+				g.log.Info("member reachable again", "member", seen.PeerID)
 			}
 		case raft.PeerObservation: // another disk, or none: nobody will say that it resumed
 			delete(gone, seen.Peer.ID)

@@ -14,7 +14,7 @@ import (
 func (g *Group) found(ctx context.Context) error {
 	bootstrap := func(b *fsmpb.Bootstrap) error {
 		if _, err := g.proposer.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: b}}); err != nil {
-			return fmt.Errorf("found the cluster: %w", err)
+			return fmt.Errorf("initialise the cluster: %w", err)
 		}
 		return nil
 	}
@@ -32,10 +32,10 @@ func (g *Group) found(ctx context.Context) error {
 		}
 		_, err := g.proposer.Propose(ctx, c)
 		if ctx.Err() != nil {
-			return fmt.Errorf("seed the cluster: %w", err)
+			return fmt.Errorf("load the initial configuration into the cluster: %w", err)
 		}
 		if err != nil {
-			g.log.Error("part of the configuration was not seeded", "error", err)
+			g.log.Error("part of the initial configuration was rejected", "error", err)
 		}
 	}
 	return bootstrap(&fsmpb.Bootstrap{})

@@ -50,9 +50,9 @@ func (g *Group) start(ctx context.Context) (end func()) {
 			if ctx.Err() == nil {
 				// A leader that can't do its work is worse than none. If nobody takes
 				// over, it tries again.
-				g.log.Error("can't do a leader's work, handing over", "error", err)
+				g.log.Error("leader initialisation failed: transferring leadership", "error", err)
 				if err := g.Transfer(ctx); err != nil {
-					g.log.Warn("hand over", "error", err)
+					g.log.Warn("leadership transfer failed", "error", err)
 				}
 			}
 		}
@@ -68,7 +68,7 @@ func (g *Group) gained(ctx context.Context) error {
 	g.o.Failover.Elected(term)
 	switch still, err := holds(g.raft, term); {
 	case err != nil:
-		return fmt.Errorf("apply what earlier leaders committed: %w", err)
+		return fmt.Errorf("apply the entries of earlier terms: %w", err)
 	case !still:
 		<-ctx.Done() // LeaderCh says so, too
 		return ctx.Err()

@@ -124,7 +124,7 @@ func (g *Group) watchLeader(ctx context.Context) {
 			g.o.Failover.Other()
 		}
 		if id != "" && g.role.get().isolated {
-			g.log.Info("a leader is heard of again", "leader", id)
+			g.log.Info("contact with a leader restored", "leader", id)
 		}
 		g.role.set(func(s *roleState) {
 			if s.leader != string(id) {
@@ -144,7 +144,7 @@ func (g *Group) watchLeader(ctx context.Context) {
 		select {
 		case <-seen:
 		case <-alone.C:
-			g.log.Warn("isolated: no leader is heard of", "for", patience.String())
+			g.log.Warn("isolated: no contact with a leader", "for", patience.String())
 			g.role.set(func(s *roleState) { s.isolated = true })
 			select {
 			case <-seen:

@@ -50,14 +50,14 @@ func (t Timing) bears(stall time.Duration) bool { return stall < t.Lease*4/5 }
 // Advice is for a cluster that elected another leader though this one lives.
 func (t Timing) Advice(stall time.Duration) string {
 	if t.bears(stall) {
-		return "this host didn't stall for so long: look at the network"
+		return "this host did not stall for that long: check the network"
 	}
 	for _, name := range []string{"metro", "wan"} {
 		if timings[name].bears(stall) {
-			return fmt.Sprintf("this host stalls; timing = %q bears it", name)
+			return fmt.Sprintf("this host stalled; timing = %q tolerates such a stall", name)
 		}
 	}
-	return "this host stalls for longer than any timing bears: look at its load and its hypervisor"
+	return "this host stalled for longer than any timing profile tolerates: check its load and its hypervisor"
 }
 
 // raftConfig is the configuration that measurements settled: see DESIGN.md.

@@ -52,7 +52,7 @@ func (g *Group) Leave(ctx context.Context) error {
 		if err = g.Transfer(ctx); err == nil {
 			return g.role.wait(ctx, func(s roleState) bool { return !s.leading && s.leader != "" && s.leader != g.o.ID })
 		}
-		g.log.Warn("leadership was not taken over, trying again", "error", err)
+		g.log.Warn("leadership transfer failed: retrying", "error", err)
 	}
-	return fmt.Errorf("hand leadership over: %w", err)
+	return fmt.Errorf("transfer leadership: %w", err)
 }

@@ -29,7 +29,7 @@ func NewRegistry() (*prometheus.Registry, error) {
 	cfg.EnableRuntimeMetrics = false                                                  // the collectors above have them, without a goroutine
 	cfg.FilterDefault, cfg.AllowedPrefixes = false, slices.Collect(maps.Keys(series)) // what is let through
 	if _, err := armon.NewGlobal(cfg, series); err != nil {
-		return nil, fmt.Errorf("take over raft's metrics: %w", err)
+		return nil, fmt.Errorf("register Raft's metrics: %w", err)
 	}
 	return reg, nil
 }

@@ -38,14 +38,14 @@ func newRaftSeries(reg prometheus.Registerer) raftSeries {
 	}
 	return raftSeries{
 		"raft.state.leader":                  count("raft_state_leader_total", "Times that this node became leader."),
-		"raft.state.candidate":               count("raft_state_candidate_total", "Times that this node stood for election."),
+		"raft.state.candidate":               count("raft_state_candidate_total", "Elections that this node started."),
 		"raft.commitTime":                    took("raft_commit_seconds", "On the leader: time from an entry's proposal to its commit."),
-		"raft.leader.lastContact":            took("raft_leader_last_contact_seconds", "On the leader: time since a majority answered, each time that it looked."),
-		"raft.candidate.electSelf":           took("raft_candidate_vote_seconds", "Time that a candidate took to store its own vote and to ask the others."),
-		"raft.replication.appendEntries.rpc": took("raft_append_entries_seconds", "On the leader: time from entries to a follower's answer.", "peer"),
-		"raft.replication.heartbeat":         took("raft_heartbeat_seconds", "On the leader: time from a heartbeat to a follower's answer.", "peer"),
-		"raft.thread.main.saturation":        share("raft_thread_main_busy_ratio", "Share of time that Raft's main thread is busy."),
-		"raft.thread.fsm.saturation":         share("raft_thread_fsm_busy_ratio", "Share of time that the thread that applies entries is busy."),
+		"raft.leader.lastContact":            took("raft_leader_last_contact_seconds", "On the leader: time since the last contact with a majority, at each lease check."),
+		"raft.candidate.electSelf":           took("raft_candidate_vote_seconds", "Time that a candidate took to store its own vote and request the others' votes."),
+		"raft.replication.appendEntries.rpc": took("raft_append_entries_seconds", "On the leader: round-trip time of AppendEntries to a follower.", "peer"),
+		"raft.replication.heartbeat":         took("raft_heartbeat_seconds", "On the leader: round-trip time of a heartbeat to a follower.", "peer"),
+		"raft.thread.main.saturation":        share("raft_thread_main_busy_ratio", "Fraction of time that Raft's main thread is busy."),
+		"raft.thread.fsm.saturation":         share("raft_thread_fsm_busy_ratio", "Fraction of time that the thread that applies entries is busy."),
 	}
 }
 

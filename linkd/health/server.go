@@ -47,7 +47,7 @@ func Start(l net.Listener, ready func() []string, metrics prometheus.Gatherer, l
 	mux.Handle("GET /metrics", http.TimeoutHandler(promhttp.HandlerFor(metrics, promhttp.HandlerOpts{
 		ErrorHandling:       promhttp.ContinueOnError, // one bad series doesn't hide the others
 		MaxRequestsInFlight: 4,
-	}), collectWithin, "the metrics took too long"))
+	}), collectWithin, "metrics collection timed out"))
 	s := &Server{
 		addr: l.Addr(),
 		mux:  mux,
@@ -63,7 +63,7 @@ func Start(l net.Listener, ready func() []string, metrics prometheus.Gatherer, l
 	}
 	s.wg.Go(func() {
 		if err := s.http.Serve(crowd.Bounded(l, maxConnections)); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("health is not answered any more", "address", s.addr, "error", err)
+			log.Error("health and metrics server stopped", "address", s.addr, "error", err)
 		}
 	})
 	return s
@@ -82,7 +82,7 @@ func (s *Server) Close() error {
 	}
 	s.wg.Wait()
 	if err != nil {
-		return fmt.Errorf("close health at %s: %w", s.addr, err)
+		return fmt.Errorf("close the health and metrics server at %s: %w", s.addr, err)
 	}
 	return nil
 }

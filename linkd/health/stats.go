@@ -16,7 +16,7 @@ import (
 func RegisterStats[T any](reg prometheus.Registerer, prefix string, read func() T) error {
 	t := reflect.TypeFor[T]()
 	if t.Kind() != reflect.Struct {
-		return fmt.Errorf("show %s in metrics: %s is no struct", prefix, t)
+		return fmt.Errorf("export %s as metrics: %s is not a struct", prefix, t)
 	}
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -36,7 +36,7 @@ func RegisterStats[T any](reg prometheus.Registerer, prefix string, read func() 
 			continue
 		}
 		if err := reg.Register(series); err != nil {
-			return fmt.Errorf("show %s in metrics: %w", prefix, err)
+			return fmt.Errorf("export %s as metrics: %w", prefix, err)
 		}
 	}
 	return nil

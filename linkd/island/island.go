@@ -43,7 +43,7 @@ type Island struct {
 func New(o Options) (*Island, error) {
 	index := fsm.IslandIndex(o.State, o.Self.Id, o.NowMS)
 	if index == 0 {
-		return nil, fmt.Errorf("begin an island: no switch names node %s for one", o.Self.Id)
+		return nil, fmt.Errorf("start an island: no switch has node %s as its island", o.Self.Id)
 	}
 	if o.Clock == nil {
 		o.Clock = clock.System()
@@ -55,7 +55,7 @@ func New(o Options) (*Island, error) {
 	address, transport := raft.NewInmemTransport("")
 	i := &Island{Failover: trace, self: o.Self, store: store.Memory(store.Options{Clock: o.Clock, Logger: o.Logger}), transport: transport}
 	if err := i.write(o, index, address); err != nil {
-		return nil, errors.Join(fmt.Errorf("begin an island: %w", err), i.store.Close())
+		return nil, errors.Join(fmt.Errorf("start an island: %w", err), i.store.Close())
 	}
 	timing, _ := group.TimingProfile("lan") // nobody else votes
 	i.Group = group.New(group.Options{
@@ -137,7 +137,7 @@ func (i *Island) handOver(ctx context.Context, log Log, cluster Replica) error {
 	last := i.Replica().View()
 	for _, c := range last.Homeward(cluster.View()) {
 		if _, err := log.Propose(ctx, c); err != nil {
-			return fmt.Errorf("hand the island's calls over: %w", err)
+			return fmt.Errorf("merge the island's calls into the cluster: %w", err)
 		}
 	}
 	_, err := cluster.WaitFor(ctx, func(v *fsm.State) bool { return v.Home(i.self.Id, last.Index()) })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/failover"
+	"github.com/holdline/holdline/linkd/internal/stored"
 )
 
 // Active says which node serves the switch now.
@@ -46,23 +47,23 @@ func (s *Server) serving(v *fsm.State) (x Active) {
 	}
 	switch linger := fsm.Linger(sw); {
 	case leader == "":
-		failing(failover.Standing, "the leader is gone, and another node is being elected")
+		failing(failover.Standing, "the leader is lost, and an election is in progress")
 	case !ok:
 		x.Why = fmt.Sprintf("the cluster has no switch %s", s.o.Switch)
 	case !sw.LinkUp && (sw.Epoch == 0 || linger >= 0 && lost > linger):
-		x.Why = fmt.Sprintf("no link to switch %s is up: %s", sw.Name, cmp.Or(sw.DownReason, "none ever was"))
+		x.Why = fmt.Sprintf("no link to switch %s is up: %s", sw.Name, cmp.Or(stored.Text(sw.DownReason), "none has been up yet"))
 	case !sw.LinkUp:
-		failing(linkLost, "the link to switch %s is lost, and another one is being taken: %s", sw.Name, sw.DownReason)
+		failing(linkLost, "the link to switch %s is lost, and another link is taking over: %s", sw.Name, stored.Text(sw.DownReason))
 	case link.GetNode() != leader || link.GetTerm() < v.Term():
-		failing(failover.Elected, "%s leads now, and is taking over switch %s", leader, sw.Name)
+		failing(failover.Elected, "%s is the new leader and is taking over switch %s", leader, sw.Name)
 	case !sw.Ready:
 		failing(failover.Claimed, "%s is taking over switch %s", leader, sw.Name)
 	case sw.Status == fsm.StatusDisabled || sw.Status == fsm.StatusPartiallyDisabled || sw.Status == fsm.StatusInitializing:
-		x.Why = fmt.Sprintf("switch %s says %s", sw.Name, sw.Status)
+		x.Why = fmt.Sprintf("switch %s reports status %s", sw.Name, sw.Status)
 	default:
 		x.Node, x.URL, x.OK = leader, s.urlOf(v, leader), leader == s.d.Node
 		if !x.OK {
-			x.Why = fmt.Sprintf("%s is the active node, and %s stands by", leader, s.d.Node)
+			x.Why = fmt.Sprintf("%s is the active node, and %s is a standby", leader, s.d.Node)
 		}
 	}
 	return x

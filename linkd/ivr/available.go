@@ -53,7 +53,7 @@ func (s *Server) ask(a *asked, x *Available) {
 	x.Answers = "yes"
 	if ok, why := s.d.Phones.Answers(a.r.Context(), a.who.Identity, a.sip); !ok {
 		x.OK, x.Answers = false, "no"
-		x.Why = strings.TrimPrefix(x.Why+"; "+fmt.Sprintf("%s can't take a call: %s", a.sip, why), "; ")
+		x.Why = strings.TrimPrefix(x.Why+"; "+fmt.Sprintf("%s cannot take a call: %s", a.sip, why), "; ")
 	}
 }
 
@@ -81,11 +81,11 @@ func outOfService(v *fsm.State, d *fsm.Device) string {
 	site := v.SiteOf(d)
 	switch {
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH && d.Service == fsmpb.ServiceState_SERVICE_OUT:
-		return fmt.Sprintf("the switch says that %s is out of service", d.Id)
+		return fmt.Sprintf("the switch reports that %s is out of service", d.Id)
 	case site != "" && v.CutOff(site):
-		return fmt.Sprintf("%s is at site %s, which is cut off", d.Id, site)
+		return fmt.Sprintf("%s is at site %s, which is partitioned", d.Id, site)
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER:
 		return fmt.Sprintf("no phone is registered for %s", d.Id)
 	}
-	return fmt.Sprintf("nobody is signed on for %s", d.Id)
+	return fmt.Sprintf("no agent or client is signed on to %s", d.Id)
 }

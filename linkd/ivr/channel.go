@@ -53,11 +53,11 @@ func wordOf(state fsmpb.AgentState) string {
 func (s *Server) signsOn(a *asked) *Refused {
 	switch {
 	case a.v.Level() < fsm.LevelSites:
-		return no(http.StatusServiceUnavailable, "agents can't sign on before every node runs this release")
+		return no(http.StatusServiceUnavailable, "agents cannot sign on until every node is upgraded")
 	case a.dn.ServiceFrom != fsmpb.ServiceFrom_FROM_CLIENT:
-		return no(http.StatusConflict, `DN %s takes its service from elsewhere: give it service_from = "client", and have linkctl apply tell the cluster`, a.dn.Id)
+		return no(http.StatusConflict, `DN %s does not accept agent sign-on: set service_from = "client" for it, and run linkctl apply`, a.dn.Id)
 	case len(a.dn.OwnerClients) > 0 && !fsm.SignsOn(a.dn, a.who.Identity):
-		return s.forbid(a.r, "%s is none of the owner_clients of DN %s", a.who.Name, a.dn.Id)
+		return s.forbid(a.r, "%s is not among the owner_clients of DN %s", a.who.Name, a.dn.Id)
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func (s *Server) read(a *asked) (*fsmpb.AgentReport, *Refused) {
 	state, ok := words[strings.ToLower(strings.TrimSpace(string(text)))]
 	id := a.r.URL.Query().Get("agent")
 	if err != nil || !ok || len(id) > longest {
-		return nil, no(http.StatusBadRequest, "say what the agent at %s is: ready, notready or loggedoff, as in curl -d ready; its ID may have %d bytes", a.dn.Id, longest)
+		return nil, no(http.StatusBadRequest, "send the state of the agent at %s as the body: ready, notready or loggedoff, as in curl -d ready; an agent ID has at most %d bytes", a.dn.Id, longest)
 	}
 	return &fsmpb.AgentReport{Switch: s.o.Switch, Device: a.dn.Id, AgentId: id, State: state}, nil
 }
@@ -86,7 +86,7 @@ func (s *Server) report(ctx context.Context, says *fsmpb.AgentReport) *Refused {
 	case errors.As(err, &refusal):
 		return no(http.StatusConflict, "%s", refusal.Text)
 	case err != nil:
-		return no(http.StatusServiceUnavailable, "nobody knows whether the log has what the agent at %s is, say it again: %v", says.Device, err)
+		return no(http.StatusServiceUnavailable, "the state of the agent at %s may not have been committed, so send it again: %v", says.Device, err)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func hasSignOn(v *fsm.State, d *fsm.Device, by string) bool {
 }
 
 // errStopping ends the channels of a node that stops.
-var errStopping = errors.New("the node is stopping: open the channel at the next one")
+var errStopping = errors.New("the node is shutting down: open the channel on another node")
 
 // hold says again and again that an agent is signed on, and tells it what became of that. It
 // returns whether the agent is gone: one whose node stops or is cut off has its life to find
@@ -176,7 +176,7 @@ func (s *Server) hold(w http.ResponseWriter, r *http.Request, who signon.Who, sa
 		signedOn = hasSignOn(v, d, who.By)
 		switch {
 		case was && !signedOn || !ok:
-			write(no(0, "this channel is over: another one was opened for %s, or the cluster heard nothing of it for %s", who.DN, life))
+			write(no(0, "this channel has ended: another one was opened for %s, or it could not be refreshed for %s", who.DN, life))
 			return true
 		case due: // its rights count as they are now
 			a, refused := s.admit(r, clients.MayControl)

@@ -19,14 +19,14 @@ func TestWhichNodeIsActive(t *testing.T) {
 		}
 		ask(200, `{"ok":true,"node":"n1","url":"http://n1:7700","failover":false,"step":"","why":""}`)
 		r.leader = ""
-		ask(503, `"node":"","url":"","failover":true,"step":"majority agreed","why":"the leader is gone`)
+		ask(503, `"node":"","url":"","failover":true,"step":"majority agreed","why":"the leader is lost`)
 		r.leader = "n2" // though the log still says that n1 has the link
-		ask(503, `"node":"","url":"","failover":true,"step":"elected","why":"n2 leads now`)
+		ask(503, `"node":"","url":"","failover":true,"step":"elected","why":"n2 is the new leader`)
 		r.term = r.log.NextTerm()
 		r.claim("n2")
 		ask(503, `"node":"","url":"","failover":true,"step":"link claimed"`)
 		r.ready() // while every device is still to be compared
-		ask(503, `{"ok":false,"node":"n2","url":"http://n2:7700","failover":false,"step":"","why":"n2 is the active node, and n1 stands by"}`)
+		ask(503, `{"ok":false,"node":"n2","url":"http://n2:7700","failover":false,"step":"","why":"n2 is the active node, and n1 is a standby"}`)
 
 		t.Log("the same node leads again, and knows its steps better than the log")
 		r.leader = "n1"
@@ -40,7 +40,7 @@ func TestWhichNodeIsActive(t *testing.T) {
 
 		t.Log("the link is lost; after the time that its calls linger that is no failover any more")
 		r.put(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "a", Epoch: r.epoch, Reason: "reset"}}})
-		ask(503, `"failover":true,"step":"link lost","why":"the link to switch pbx is lost, and another one is being taken: reset"`)
+		ask(503, `"failover":true,"step":"link lost","why":"the link to switch pbx is lost, and another link is taking over: reset"`)
 		r.after(time.Duration(fsm.DefaultLinger+1) * time.Millisecond)
 		ask(503, `"failover":false,"step":"","why":"no link to switch pbx is up: reset"`)
 	})
@@ -50,13 +50,13 @@ func TestWhoMayAsk(t *testing.T) {
 	inCluster(t, func(r *rig) {
 		r.want(stranger, "GET", "/active", "", 403, `linkctl apply`)
 		r.want(balancer, "POST", "/agent/2000", "ready", 403, `balancer may not control`)
-		r.want(ivr, "GET", "/available/7000", "", 403, `none of the DNs of ivr`)
+		r.want(ivr, "GET", "/available/7000", "", 403, `not among the DNs of ivr`)
 		r.want(ivr, "POST", "/agent/2001", "ready", 403, `owner_clients`)
 		r.want(balancer, "GET", "/available/7000", "", 404, `no DN 7000`)
 		r.want(balancer, "GET", "/", "", 404, `GET /active`)
 		r.cutOff.Store(true) // and may not even know its clients
 		for _, path := range []string{"/active", "/available/1000"} {
-			r.want(stranger, "GET", path, "", 503, `{"ok":false,"why":"n1 is cut off`)
+			r.want(stranger, "GET", path, "", 503, `{"ok":false,"why":"n1 is partitioned`)
 		}
 		r.cutOff.Store(false)
 		r.server.o.Strangers = "serve"
@@ -71,20 +71,20 @@ func TestWhatCanTakeACaller(t *testing.T) {
 			r.want(balancer, "GET", "/available/"+dn, "", status, want)
 		}
 		ask("1000", 200, `{"ok":true,"served":true,"in_service":true,"agent":"","answers":"","why":""}`)
-		ask("2000", 503, `"in_service":false,"agent":"","answers":"","why":"nobody is signed on for 2000"`)
+		ask("2000", 503, `"in_service":false,"agent":"","answers":"","why":"no agent or client is signed on to 2000"`)
 		ask("3000", 503, `no phone is registered for 3000`)
 		ask("sip:1000@phone;transport=tcp", 200, `"answers":"yes"`)
 		ask("sip:alice@phone", 200, `"answers":"yes"`)
 		ask("sip:bob@phone", 404, `no DN bob`)
-		ask("sip:1000@dead", 503, `"served":true,"in_service":true,"agent":"","answers":"no","why":"sip:1000@dead can't take a call: no answer within 2s"`)
+		ask("sip:1000@dead", 503, `"served":true,"in_service":true,"agent":"","answers":"no","why":"sip:1000@dead cannot take a call: no answer within 2s"`)
 		r.leader = ""
-		ask("sip:1000@phone", 503, `"served":false,"in_service":true,"agent":"","answers":"yes","why":"the leader is gone`)
+		ask("sip:1000@phone", 503, `"served":false,"in_service":true,"agent":"","answers":"yes","why":"the leader is lost`)
 		r.leader = "n1"
 		r.server.d.Phones = nil
 		ask("sip:1000@dead", 200, `"answers":"off"`)
 		r.put(&fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: &fsmpb.NodesReached{Term: r.member.View().Term(), Lost: []string{"n1", "n2"}}}})
 		r.put(&fsmpb.Command{Kind: &fsmpb.Command_PutDevices{PutDevices: &fsmpb.PutDevices{Switch: "pbx", Devices: []*fsmpb.DeviceSetup{{Id: "1000", Site: "east"}}}}})
-		ask("1000", 503, `1000 is at site east, which is cut off`)
+		ask("1000", 503, `1000 is at site east, which is partitioned`)
 	})
 }
 
@@ -135,7 +135,7 @@ func TestAnAgentsChannel(t *testing.T) {
 		_, hangUpLast := r.open(ivr, "POST", "/agent/2000?agent=4711", "ready")
 		for last := ""; ; last = lines.Text() {
 			if !lines.Scan() {
-				if want := `{"ok":false,"why":"this channel is over: another one was opened for 2000`; !strings.HasPrefix(last, want) {
+				if want := `{"ok":false,"why":"this channel has ended: another one was opened for 2000`; !strings.HasPrefix(last, want) {
 					t.Errorf("the first channel ended with %s, want %s", last, want)
 				}
 				break
@@ -162,11 +162,11 @@ func TestAChannelEnds(t *testing.T) {
 		says string
 		then string
 	}{
-		"the node stops": {func(r *rig) { r.stop() }, "the node is stopping: open the channel at the next one", "IN_SERVICE ready"},
-		"it is cut off":  {func(r *rig) { r.cutOff.Store(true) }, "n1 is cut off from the cluster", "IN_SERVICE ready"},
+		"the node stops": {func(r *rig) { r.stop() }, "the node is shutting down: open the channel on another node", "IN_SERVICE ready"},
+		"it is cut off":  {func(r *rig) { r.cutOff.Store(true) }, "n1 is partitioned", "IN_SERVICE ready"},
 		"others are the cluster's clients now": {func(r *rig) {
 			r.put(&fsmpb.Command{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: &fsm.Client{Name: "other", Addresses: []string{"10.0.0.2"}}}}})
-		}, "nobody knows 10.0.0.1 here", "SERVICE_OUT ready"},
+		}, "unknown client 10.0.0.1", "SERVICE_OUT ready"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(r *rig) {

@@ -84,10 +84,10 @@ func New(o Options, d Deps) (*Server, error) {
 	s := &Server{
 		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: "holdline", Subsystem: "ivr", Name: "requests_total", ConstLabels: labels, Help: "Questions of IVRs and load balancers, by the HTTP status of the answer.",
+			Namespace: "holdline", Subsystem: "ivr", Name: "requests_total", ConstLabels: labels, Help: "Requests of IVRs and load balancers, by HTTP status.",
 		}, []string{"question", "status"}),
 		channels: prometheus.NewGauge(prometheus.GaugeOpts{
-			Namespace: "holdline", Subsystem: "ivr", Name: "channels", ConstLabels: labels, Help: "Agents' channels now open.",
+			Namespace: "holdline", Subsystem: "ivr", Name: "channels", ConstLabels: labels, Help: "Open agent channels.",
 		}),
 	}
 	if err := errors.Join(d.Metrics.Register(s.requests), d.Metrics.Register(s.channels)); err != nil {
@@ -191,7 +191,7 @@ func (s *Server) questions() http.Handler {
 }
 
 func unknown(w http.ResponseWriter, a *asked) {
-	no(http.StatusNotFound, "there is no %s %s here: GET /active, GET /available/DN and POST /agent/DN are", a.r.Method, a.r.URL.Path).answer(w)
+	no(http.StatusNotFound, "unknown request %s %s: use GET /active, GET /available/DN or POST /agent/DN", a.r.Method, a.r.URL.Path).answer(w)
 }
 
 // counted remembers how a request was answered.
@@ -244,10 +244,10 @@ type asked struct {
 // admit says who asks and about what, or why that is refused.
 func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 	if host, _, _ := net.SplitHostPort(r.Host); r.Header.Get("Origin") != "" && net.ParseIP(host) == nil {
-		return nil, s.forbid(r, "a page at %.60q asks, whose name anybody can have lead here: ask by this node's IP address", r.Header.Get("Origin"))
+		return nil, s.forbid(r, "request from the web page %.60q refused, to prevent DNS rebinding: use this node's IP address", r.Header.Get("Origin"))
 	}
 	if !s.d.Role.Live() {
-		return nil, no(http.StatusServiceUnavailable, "%s is cut off from the cluster, or has just started: ask the next node", s.d.Node)
+		return nil, no(http.StatusServiceUnavailable, "%s is partitioned or starting: try another node", s.d.Node)
 	}
 	peer := clients.Peer{Listener: s.o.Name, Switch: s.o.Switch}
 	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
@@ -259,7 +259,7 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 	v := s.d.Replica.View()
 	a := &asked{r: r, v: v, who: clients.Recognise(v, s.known, peer)}
 	if a.who.Stranger && s.o.Strangers != clients.ServeStrangers {
-		return nil, s.forbid(r, "nobody knows %s here; %s", peer.Address, peer.HowNamed())
+		return nil, s.forbid(r, "unknown client %s; %s", peer.Address, peer.HowNamed())
 	}
 	if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
 		crowd.Keep(c)
@@ -290,7 +290,7 @@ func (s *Server) admit(r *http.Request, may clients.Right) (*asked, *Refused) {
 func (s *Server) forbid(r *http.Request, why string, args ...any) *Refused {
 	f := no(http.StatusForbidden, why, args...)
 	if s.d.Notices.Due(r.RemoteAddr, f.Why) {
-		s.log.Warn("client refused; further refusals like this one are counted only", "peer", r.RemoteAddr, "why", f.Why)
+		s.log.Warn("client refused; repeats are only counted", "peer", r.RemoteAddr, "why", f.Why)
 	}
 	return f
 }

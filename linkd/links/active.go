@@ -15,7 +15,7 @@ import (
 
 var (
 	errSuperseded   = errors.New("another leader claimed the switch")
-	errOutOfService = errors.New("the switch says that it is out of service")
+	errOutOfService = errors.New("the switch reports that it is out of service")
 )
 
 // activeLink is a connection that is driven, or about to be: it makes the connection do

@@ -19,10 +19,10 @@ const changeoverGap = 100 * time.Millisecond
 var (
 	// errChangeover ends the driving of a link for that of another one: the old one is
 	// read until the new one is claimed, so that nothing is lost.
-	errChangeover = errors.New("another link is to be driven")
-	errRestarted  = errors.New("an operator restarts it")
+	errChangeover = errors.New("another link is becoming active")
+	errRestarted  = errors.New("restarted by an operator")
 	errDisabled   = errors.New("the link was disabled")
-	errMoved      = errors.New("the link leads to another address")
+	errMoved      = errors.New("the link's address has changed")
 )
 
 // watchSpares looks after a switch's links while one of them is driven: it keeps spares
@@ -35,7 +35,7 @@ func (s *switchLeader) watchSpares(ctx context.Context, active *link, end contex
 		changed := s.m.change()
 		if !active.cold() { // else one association is all that the switch permits
 			if to, why := s.changeover(active, time.Since(began)); to != nil {
-				s.m.log.Info("changing the link", "switch", s.sw, "from", active.name, "to", to.name, "reason", why)
+				s.m.log.Info("changing the active link", "switch", s.sw, "from", active.name, "to", to.name, "reason", why)
 				s.preferred.Store(to)
 				end(errChangeover)
 				return
@@ -88,7 +88,7 @@ func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link,
 		case l == requested:
 			open[l.name] = true
 			if aligned {
-				return l, "an operator asked for it"
+				return l, "requested by an operator"
 			}
 		case l.priority() > c.Priority:
 			open[l.name] = true
@@ -110,9 +110,9 @@ func (s *switchLeader) changeover(active *link, driven time.Duration) (to *link,
 	case next != nil && unwanted != nil:
 		return next, unwanted.Error()
 	case best != nil && active.status().SystemStatus == fsm.StatusPartiallyDisabled:
-		return best, "the switch says partiallyDisabled"
+		return best, "the switch reports partiallyDisabled"
 	case back != nil && c.settings.Failback == "auto" && requested != active:
-		return back, fmt.Sprintf("its higher priority has worked for %v", c.settings.FailbackAfter)
+		return back, fmt.Sprintf("failback: the higher-priority link has been up for %v", c.settings.FailbackAfter)
 	}
 	return nil, ""
 }
@@ -123,7 +123,7 @@ func (l *link) leadsElsewhere() bool {
 	return strings.HasPrefix(l.status().LastError, driver.DifferentServers)
 }
 
-var errNewTLS = errors.New("its TLS settings have changed")
+var errNewTLS = errors.New("the link's TLS settings have changed")
 
 // unwanted says why a link is not to be driven any more, however well it works.
 func (l *link) unwanted() error {
@@ -148,7 +148,7 @@ func (l *link) unwanted() error {
 func (m *Manager) Switch(name string) error {
 	l := m.link(name)
 	if l == nil {
-		return fmt.Errorf("there is no link %s", name)
+		return fmt.Errorf("unknown link %s", name)
 	}
 	c := l.config.Load()
 	m.mu.Lock()
@@ -156,11 +156,11 @@ func (m *Manager) Switch(name string) error {
 	m.mu.Unlock()
 	switch {
 	case s == nil:
-		return errors.New("this node doesn't drive the link's switch: ask the leader")
+		return errors.New("this node does not hold the switch's active link: send the request to the leader")
 	case c.Disabled:
 		return fmt.Errorf("link %s is disabled: enable it first", name)
 	case l.cold():
-		return fmt.Errorf("switch %s permits one association only: disable the link that is driven instead", s.sw)
+		return fmt.Errorf("switch %s permits only one association: disable the active link instead", s.sw)
 	}
 	s.requested.Store(l)
 	l.retryNow()
@@ -173,9 +173,9 @@ func (m *Manager) Switch(name string) error {
 func (m *Manager) Restart(name string) error {
 	l := m.link(name)
 	if l == nil {
-		return fmt.Errorf("there is no link %s", name)
+		return fmt.Errorf("unknown link %s", name)
 	}
-	m.log.Info("an operator restarts the link", "link", name)
+	m.log.Info("link restart requested by an operator", "link", name)
 	l.mu.Lock()
 	conn := l.conn
 	l.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 // flushLimit bounds the wait for facts on their way when a connection is over.
 const flushLimit = time.Second
 
-var errGivenUp = errors.New("given up")
+var errGivenUp = errors.New("the leader released the link")
 
 // drive claims the link and drives it until its connection is over, another
 // claim supersedes it, or leadership is lost.
@@ -39,7 +39,7 @@ func (s *switchLeader) drive(ctx context.Context, a *activeLink) {
 	if a.epoch == 0 { // never claimed
 		a.sink.close()
 		l.close(a.conn, nil)
-		a.log.Info("link not taken over", "reason", err)
+		a.log.Info("link not claimed", "reason", err)
 		clock.Sleep(ctx, retryMin)
 		return
 	}
@@ -58,7 +58,7 @@ func (s *switchLeader) drive(ctx context.Context, a *activeLink) {
 		// one reads on: so it answers now.
 		a.requests.awaitAnswers(s.m.run)
 	}
-	a.log.Info("link left", "epoch", a.epoch, "reason", err)
+	a.log.Info("link no longer active", "epoch", a.epoch, "reason", err)
 	var fault error
 	if errors.Is(err, errOutOfService) || errors.Is(err, errMonitorsLost) || errors.Is(err, errCutOff) {
 		fault = err

@@ -28,17 +28,17 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 		if l.Via != "" {
 			relayed = 1
 		}
-		tell(desc("state", "1 for the state that the link is in on this node.", "state"), 1, string(l.State))
+		tell(desc("state", "1 for the link's current state on this node.", "state"), 1, string(l.State))
 		tell(desc("priority", "Configured priority of the link."), float64(l.Priority))
-		tell(desc("epoch", "Epoch in which this node drives the link; 0: it doesn't."), float64(l.Epoch))
-		tell(desc("state_age_seconds", "For how long the link has been in its state."), time.Since(l.Since).Seconds())
-		tell(desc("last_failure_timestamp_seconds", "When the link was last lost or could not be opened; 0: never."), failed)
-		tell(desc("requests_in_flight", "Requests to the switch without an answer."), float64(l.InFlight))
-		tell(desc("requests_waiting", "Requests to the switch that wait for their turn."), float64(l.Waiting))
-		tell(desc("round_trip_seconds", "Smoothed time from a request to its answer."), l.RoundTrip.Seconds())
-		tell(desc("monitors", "Monitors that this connection has at the switch."), float64(l.Monitors))
+		tell(desc("epoch", "Epoch in which this node holds the active link; 0 if it does not."), float64(l.Epoch))
+		tell(desc("state_age_seconds", "Time that the link has been in its current state."), time.Since(l.Since).Seconds())
+		tell(desc("last_failure_timestamp_seconds", "Time when the link was last lost or could not be opened; 0 if never."), failed)
+		tell(desc("requests_in_flight", "Requests sent to the switch that await a response."), float64(l.InFlight))
+		tell(desc("requests_waiting", "Requests queued for the switch."), float64(l.Waiting))
+		tell(desc("round_trip_seconds", "Smoothed time from a request to its response."), l.RoundTrip.Seconds())
+		tell(desc("monitors", "Monitors that this connection holds on the switch."), float64(l.Monitors))
 		tell(desc("covered_devices", "Devices that this hot standby would continue without a gap."), float64(l.Covered))
-		tell(desc("relayed", "1 if another node relays the link."), relayed)
-		tell(desc("silent_seconds", "For how long the switch has said nothing although it was asked; 0: it answers."), l.Silent.Seconds())
+		tell(desc("relayed", "1 if the link is tunnelled through another node."), relayed)
+		tell(desc("silent_seconds", "Time since the switch stopped responding to requests; 0 if it responds."), l.Silent.Seconds())
 	}
 }

@@ -18,8 +18,8 @@ import (
 func (m *Manager) reaches(sw *fsm.Switch) bool { return sw.Island == "" || sw.Island == m.o.NodeID }
 
 var (
-	errOtherWay = errors.New("the link is to be opened through the node that its switch names")
-	errCutOff   = errors.New("the node that it is opened through can't be reached")
+	errOtherWay = errors.New("the link must be reopened through the switch's island node")
+	errCutOff   = errors.New("the node that tunnels the link is unreachable")
 )
 
 // astray says why the connection's way can't stay: it goes through other sockets than those of the node that its
@@ -55,7 +55,7 @@ func (m *Manager) wayTo(sw *fsm.Switch) string {
 // openThrough opens the link through the only node that may.
 func (l *link) openThrough(ctx context.Context, c *config, node string) (driver.Conn, error) {
 	if l.m.o.Relay == nil || !l.m.leads() {
-		return nil, fmt.Errorf("%w: it is opened through node %s, by whoever leads", errNotReached, node)
+		return nil, fmt.Errorf("%w: only the leader opens it, through island node %s", errNotReached, node)
 	}
 	if n, _ := l.m.o.Replica.View().Node(node); n.GetCutOff() {
 		return nil, errCutOff // wayTo has it tried again once it isn't
@@ -66,11 +66,11 @@ func (l *link) openThrough(ctx context.Context, c *config, node string) (driver.
 				return l.m.o.Relay(ctx, node, o.Name+" "+address)
 			}
 		}
-		return nil, fmt.Errorf("node %s connects to no address that isn't a link's: %s", node, address)
+		return nil, fmt.Errorf("node %s tunnels only to the addresses of configured links, not to %s", node, address)
 	}
 	conn, err := l.openBy(ctx, c, relay, func(ctx context.Context) (net.Conn, error) { return relay(ctx, c.Address) })
 	if err != nil {
-		return nil, fmt.Errorf("open the link through node %s, which alone may: %w", node, err)
+		return nil, fmt.Errorf("open the link through island node %s: %w", node, err)
 	}
 	l.via(node)
 	return conn, nil
@@ -93,7 +93,7 @@ func (r *relays) add(c net.Conn) (net.Conn, error) {
 	defer r.mu.Unlock()
 	if r.ended {
 		c.Close()
-		return nil, errors.New("this node doesn't relay links any more")
+		return nil, errors.New("this node no longer tunnels links")
 	}
 	if r.open == nil {
 		r.open = make(map[*relayed]struct{})

@@ -114,7 +114,7 @@ func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings map[str
 	} else {
 		var err error
 		if c.settings, err = settingsOf(l.m.o.Drivers, sw, provisioned); err != nil {
-			l.m.log.Error("a link's setting can't be used; its default is", "error", err)
+			l.m.log.Error("invalid link setting: using its default", "error", err)
 		}
 	}
 	l.config.Store(c)
@@ -240,7 +240,7 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-var errAnew = errors.New("the attempt begins anew")
+var errAnew = errors.New("the connection attempt was restarted")
 
 // attempt opens the connection, unless retryNow wants it done anew.
 func (l *link) attempt(ctx context.Context, c *config) (driver.Conn, error) {

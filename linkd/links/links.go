@@ -154,7 +154,7 @@ func New(o Options) *Manager {
 	}
 	if o.Metrics != nil {
 		if err := o.Metrics.Register(gauges{m}); err != nil {
-			m.log.Error("the state of the links is not exported", "error", err)
+			m.log.Error("link state metrics not exported", "error", err)
 		}
 	}
 	return m
@@ -292,9 +292,9 @@ func (m *Manager) propose(ctx context.Context, what string, c *fsmpb.Command) (f
 	var refused *fsm.Refusal
 	switch {
 	case errors.As(err, &refused):
-		m.log.Info("the state machine refused", "command", what, "reason", refused)
+		m.log.Info("command rejected by the state machine", "command", what, "reason", refused)
 	case err != nil && ctx.Err() == nil:
-		m.log.Warn("could not propose", "command", what, "error", err)
+		m.log.Warn("command not committed", "command", what, "error", err)
 	}
 	return r, err
 }

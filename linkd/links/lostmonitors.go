@@ -16,7 +16,7 @@ import (
 // MonitorsLost is the reason of the LinkReport by which a hot standby says so. Other releases compare it: it never changes.
 const MonitorsLost = "a hot standby hears events that this link doesn't bring"
 
-var errMonitorsLost = errors.New("the switch brings no events on it any more, though others hear some")
+var errMonitorsLost = errors.New("the link no longer delivers events that other links receive")
 
 const (
 	lostAfter   = 10 * time.Second // what isn't brought by then won't be
@@ -46,7 +46,7 @@ func (h *hotStandby) watchDriven(v *fsm.State) {
 		return
 	}
 	h.reported, h.reportedAt = l.Epoch, time.Now()
-	m.log.Warn("a link brings no events, though this node hears some: telling the leader", "link", l.Name, "node", l.Node, "epoch", l.Epoch)
+	m.log.Warn("the active link misses events that this hot standby receives: reporting it to the leader", "link", l.Name, "node", l.Node, "epoch", l.Epoch)
 	m.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(m.run, lostAfter)
 		defer cancel()

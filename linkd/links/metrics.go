@@ -19,18 +19,18 @@ func newMetrics(to prometheus.Registerer, log hclog.Logger) *metrics {
 		}, append([]string{"link"}, labels...))
 		if to != nil {
 			if err := to.Register(v); err != nil {
-				log.Error("a metric of the links is not exported", "error", err)
+				log.Error("link metric not exported", "error", err)
 			}
 		}
 		return v
 	}
 	return &metrics{
-		facts:      vec("facts_total", "Facts that the switch told on a link this node drove."),
-		requests:   vec("requests_total", "Clients' requests given to the switch.", "outcome"),
+		facts:      vec("facts_total", "Events, responses and snapshots received while this node held the active link."),
+		requests:   vec("requests_total", "Client requests for the switch, by outcome.", "outcome"),
 		snapshots:  vec("snapshots_total", "Device snapshots taken.", "outcome"),
-		losses:     vec("losses_total", "Connections lost and attempts to connect that failed."),
-		frames:     vec("bad_frames_total", "Frames of the switch that could not be read.", "reason"),
-		audits:     vec("audits_total", "Devices asked about because a call there was quiet for too long."),
+		losses:     vec("losses_total", "Lost connections and failed connection attempts."),
+		frames:     vec("bad_frames_total", "Unreadable frames from the switch.", "reason"),
+		audits:     vec("audits_total", "Device snapshots requested because a call was idle for too long."),
 		mismatches: vec("standby_mismatches_total", "Events in which this node's hot standby and the active link differed."),
 	}
 }

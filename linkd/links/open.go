@@ -12,7 +12,7 @@ import (
 )
 
 // errNotReached is why a link can't be opened if no connection came about.
-var errNotReached = errors.New("not reached")
+var errNotReached = errors.New("not reachable")
 
 // open connects and associates: directly or, if the switch can't be reached from
 // the node that leads, through another node that reaches it. That node passes on
@@ -42,7 +42,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 		way := l.name + " " + c.Address // it may not know yet that the link has moved
 		conn, far := l.openBy(ctx, c, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
 		if far == nil {
-			l.m.log.Warn("the switch can't be reached from here: the link is relayed", "link", l.name, "through", node, "reason", err)
+			l.m.log.Warn("switch unreachable from this node: tunnelling the link through another node", "link", l.name, "through", node, "reason", err)
 			l.via(node)
 			return conn, nil
 		}
@@ -64,7 +64,7 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 	v := l.m.o.Replica.View()
 	d, ok := l.m.o.Drivers.Find(c.sw.Protocol, v.Level())
 	if !ok {
-		return nil, fmt.Errorf("there is no driver for %q", c.sw.Protocol)
+		return nil, fmt.Errorf("no driver for protocol %q", c.sw.Protocol)
 	}
 	var reached atomic.Bool
 	own := &driver.Link{
@@ -129,7 +129,7 @@ func (m *Manager) dial(ctx context.Context, address string) (net.Conn, error) {
 	if tcp, ok := c.(interface{ SetLinger(seconds int) error }); ok && err == nil {
 		if err = tcp.SetLinger(0); err != nil {
 			c.Close()
-			return nil, fmt.Errorf("have the connection end with a reset: %w", err)
+			return nil, fmt.Errorf("configure the connection to close with a TCP reset: %w", err)
 		}
 	}
 	return c, err
@@ -144,11 +144,11 @@ func (m *Manager) DialFor(ctx context.Context, from, way string) (net.Conn, erro
 	link, address, _ := strings.Cut(way, " ")
 	v := m.o.Replica.View()
 	if i := v.Island(); i != nil {
-		return nil, fmt.Errorf("node %s serves its switches alone until the cluster has taken in their calls", i.Node)
+		return nil, fmt.Errorf("node %s serves its switches as an island until the cluster has merged their calls", i.Node)
 	}
 	l, ok := v.Link(link)
 	if !ok || l.Disabled || l.Address != address {
-		return nil, fmt.Errorf("node %s knows no link %q that is in use", m.o.NodeID, way)
+		return nil, fmt.Errorf("node %s has no enabled link %q", m.o.NodeID, way)
 	}
 	c, err := m.dial(ctx, l.Address)
 	if err != nil {
@@ -157,6 +157,6 @@ func (m *Manager) DialFor(ctx context.Context, from, way string) (net.Conn, erro
 	if c, err = m.relays.add(c); err != nil {
 		return nil, err
 	}
-	m.log.Info("relaying a link", "link", link, "for", from)
+	m.log.Info("tunnelling a link for another node", "link", link, "for", from)
 	return c, nil
 }

@@ -325,13 +325,13 @@ func (p *placer) place(ctx context.Context) {
 func (p *placer) move(ctx context.Context, move placement.Move) bool {
 	quiet := p.warned[move.Next]
 	if !quiet && (move.Reason == placement.Reach || move.Reason == placement.Cover) {
-		p.m.log.Warn("leadership moves to where the links are", "to", move.To, "next", move.Next, "reason", move.Reason)
+		p.m.log.Warn("transferring leadership to a node with better links", "to", move.To, "next", move.Next, "reason", move.Reason)
 	} else if !quiet {
 		p.m.log.Info("transferring leadership", "to", move.To, "reason", move.Reason)
 	}
 	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
 		if p.failed, p.warned[move.Next] = time.Now(), true; !quiet {
-			p.m.log.Warn("leadership did not move", "to", move.Next, "error", err)
+			p.m.log.Warn("leadership transfer failed", "to", move.Next, "error", err)
 		}
 		return false
 	}

@@ -131,7 +131,7 @@ func TestDialFor_OnlyToLinks(t *testing.T) {
 		d := newDoors(t, []string{"a/2: normal"}, nil, "n1")
 		defer d.close()
 		synctest.Wait()
-		if _, err := d.nodes["n1"].links.DialFor(d.ctx, "n2", "door:a"); err == nil || !strings.Contains(err.Error(), "no link") {
+		if _, err := d.nodes["n1"].links.DialFor(d.ctx, "n2", "door:a"); err == nil || !strings.Contains(err.Error(), "no enabled link") {
 			t.Errorf("%v", err)
 		}
 		c, err := d.nodes["n1"].links.DialFor(d.ctx, "n2", "a door:a")

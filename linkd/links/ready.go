@@ -51,7 +51,7 @@ func (r *readiness) step(ctx context.Context, v *fsm.State) {
 	}
 	r.verified = true
 	a.m.o.Mark(failover.Verified, a.sw)
-	a.log.Info("everything is compared with the switch", "epoch", a.epoch)
+	a.log.Info("resync complete", "epoch", a.epoch)
 }
 
 // upToDate tells whether a switch that wants to know that this node is up to date was
@@ -76,7 +76,7 @@ func (r *readiness) upToDate(v *fsm.State) bool {
 		r.asked = true
 		conn.Ready(func(err error) {
 			if err != nil {
-				r.a.log.Warn("the switch was not told that this node is up to date", "error", err)
+				r.a.log.Warn("cannot report readiness to the switch", "error", err)
 			}
 			r.a.post(func() { r.told = true })
 		})

@@ -130,12 +130,12 @@ func (s *switchLeader) handOn(ctx context.Context, i *fsm.Intent, apart []byte) 
 		HandOn(context.Context, *fsmpb.Command, *fsmpb.Secret) error
 	})
 	if !ok || apart == nil {
-		s.m.resolve(ctx, "hand an intent on", pending)
+		s.m.resolve(ctx, "pass a request to the next leader", pending)
 		return
 	}
 	err := log.HandOn(ctx, &fsmpb.Command{Kind: &fsmpb.Command_IntentResolved{IntentResolved: pending}},
 		&fsmpb.Secret{Session: i.Session, Attachment: i.Attachment, Ordinal: i.Ordinal, Value: apart})
 	if err != nil && ctx.Err() == nil {
-		s.m.log.Warn("could not propose", "command", "hand an intent on", "error", err)
+		s.m.log.Warn("command not committed", "command", "pass a request to the next leader", "error", err)
 	}
 }

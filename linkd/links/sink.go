@@ -154,7 +154,7 @@ func (s *factSink) backlog() bool { return s.sending.Load() > 0 }
 func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int) (covered int) {
 	s.mu.Lock()
 	s.epoch = epoch
-	s.stream = s.m.o.Log.Stream("facts of link "+s.link, unapplied)
+	s.stream = s.m.o.Log.Stream("events of link "+s.link, unapplied)
 	inherited, left := s.resumed, s.kept
 	if s.buffer != nil {
 		covered = s.buffer.Covered()
@@ -197,7 +197,7 @@ func (s *factSink) send(f *fsmpb.Fact) {
 		return
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
-		s.m.log.Error("a fact can't go into the log", "link", s.link, "error", err)
+		s.m.log.Error("cannot propose a switch event to the Raft log", "link", s.link, "error", err)
 	}
 	s.m.metrics.facts.WithLabelValues(s.link).Inc()
 }

@@ -100,7 +100,7 @@ func (s *snapshots) take(d *fsm.Device) {
 	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again}, func(ok bool) {
 		if !ok && d.EventsLost && s.a.conn.Err() == nil { // its clients must not wait for a repair that may never come
 			s.a.sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{
-				Device: d.Id, Reason: "the switch gave no snapshot of device " + d.Id, Unrepaired: true,
+				Device: d.Id, Reason: "the switch returned no snapshot of device " + d.Id, Unrepaired: true,
 			}}})
 		}
 		last := s.a.sink.Last()

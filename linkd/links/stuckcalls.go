@@ -74,7 +74,7 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 			}
 			asked++
 			still[p] = now
-			a.log.Info("a call is quiet for long: asking the switch about it", "call", p.call, "device", p.device, "state", x.State.String(),
+			a.log.Info("call idle for a long time: requesting a device snapshot", "call", p.call, "device", p.device, "state", x.State.String(),
 				"quiet", quiet.Round(time.Second), "limit", limit.Round(time.Second))
 			a.m.metrics.audits.WithLabelValues(a.link.name).Inc()
 			a.leader.wg.Go(func() {

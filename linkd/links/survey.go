@@ -12,13 +12,13 @@ import (
 )
 
 // ErrNoSurvey is the error of Options.Survey for a node whose release has no surveys.
-var ErrNoSurvey = errors.New("the node does not know surveys")
+var ErrNoSurvey = errors.New("the node does not support link surveys")
 
 // Surveyed handles a request that the leader sent with Options.Survey.
 func (m *Manager) Surveyed(ctx context.Context, request []byte) ([]byte, error) {
 	var s placement.Survey
 	if err := json.Unmarshal(request, &s); err != nil {
-		return nil, fmt.Errorf("read a survey: %w", err)
+		return nil, fmt.Errorf("decode a link survey: %w", err)
 	}
 	if s.For == "" {
 		return json.Marshal(m.surveyed(s))

@@ -19,7 +19,7 @@ import (
 // goes on reading its link until that is claimed. Other releases compare it: it never changes.
 const HandingOver = "handing over: read until another leader claims it"
 
-var errBehind = errors.New("what the link said before could not be committed in time")
+var errBehind = errors.New("the link's earlier events could not be committed in time")
 
 // takeOver claims the link for this term and starts its epoch. Where a living
 // old leader still reads the switch, the monitors come up first. The switch is
@@ -32,7 +32,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	v := a.m.o.Replica.View()
 	sw, ok := v.Switch(a.sw)
 	if !ok {
-		return fmt.Errorf("switch %s is not provisioned any more", a.sw)
+		return fmt.Errorf("switch %s is no longer configured", a.sw)
 	}
 	reader := ""             // the node that may read the old epoch's connection
 	all := a.leader.complete // that the old epoch's connection was read until the claim, or its end

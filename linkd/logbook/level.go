@@ -38,7 +38,7 @@ func (l *Level) File(level string) {
 // Check says what is wrong with a level's name.
 func Check(level string) error {
 	if to := hclog.LevelFromString(level); level != OfFile && (to < hclog.Trace || to > hclog.Error) {
-		return fmt.Errorf("there is no log level %q: use trace, debug, info, warn, error, or file for that of the node's file", level)
+		return fmt.Errorf("unknown log level %q: use trace, debug, info, warn, error, or file for the configured level", level)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (l *Level) over(set int) {
 	}
 	l.own, l.until = false, time.Time{}
 	l.log.SetLevel(l.file)
-	l.log.Info("the log level is the file's again", "log_level", l.file)
+	l.log.Info("log level restored to the configured level", "log_level", l.file)
 }
 
 // Now is the level, that of the file, and when it will be that again; zero: it stays.

@@ -39,19 +39,19 @@ type hashed struct {
 func (n *Node) answerHash(_ context.Context, _ string, index []byte) ([]byte, error) {
 	i, err := strconv.ParseUint(string(index), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("read the index: %w", err)
+		return nil, fmt.Errorf("decode the Raft index: %w", err)
 	}
 	hash, ok := n.Replica().HashAfter(i)
 	if !ok {
-		return nil, fmt.Errorf("no hash was taken here after entry %d, or long ago", i)
+		return nil, fmt.Errorf("this node has no state hash for entry %d", i)
 	}
 	return json.Marshal(hashed{Hash: hash, Version: n.o.Self.GetVersion(), Commit: release.Commit(), Doubted: n.Replica().Doubt() != nil})
 }
 
 // What the others' hashes can say against a node's state, and what to do about it.
 var (
-	errOutvoted = errors.New("a majority has another state")
-	errDisputed = errors.New("states differ, and nobody can tell which one is right: start the nodes that are missing")
+	errOutvoted = errors.New("a majority has a different state hash")
+	errDisputed = errors.New("state hashes differ, and there is no majority for any of them: start the missing nodes")
 )
 
 // judge tells what the answers of other voters say of this one's hash.
@@ -72,7 +72,7 @@ func judge(own uint64, others map[string]hashed, voters int) error {
 			return fmt.Errorf("%w (%s)", errOutvoted, strings.Join(differ, ", "))
 		}
 	}
-	return fmt.Errorf("%w (not as here: %s)", errDisputed, strings.Join(differ, ", "))
+	return fmt.Errorf("%w (nodes that differ from this one: %s)", errDisputed, strings.Join(differ, ", "))
 }
 
 // compare asks the others for their hashes again and again, until ctx ends. A leader
@@ -93,9 +93,9 @@ func (n *Node) compare(ctx context.Context) {
 		now := n.Doubt()
 		switch {
 		case now == nil && before != nil:
-			n.log.Info("this node's state is as the others' again", "index", own.Index)
+			n.log.Info("state hash matches the other nodes again", "index", own.Index)
 		case now != nil && (before == nil || now.Error() != before.Error()):
-			n.log.Error("this node's state is in doubt", "reason", now, "index", own.Index)
+			n.log.Error("state hash mismatch on this node", "reason", now, "index", own.Index)
 		}
 		before = now
 		if now != nil && !errors.Is(now, errDisputed) && n.Raft().State() == raft.Leader {
@@ -110,7 +110,7 @@ func (n *Node) Doubt() error { return n.Replica().Doubt() }
 // StateStats says how this node's state compares with the others'.
 type StateStats struct {
 	Compared uint64 `help:"Times that this node's state was compared with other nodes'."`
-	Doubtful int    `help:"1 if something speaks against this node's state."`
+	Doubtful int    `help:"1 if this node has a state hash mismatch."`
 }
 
 // StateStats are as of now.
@@ -163,6 +163,6 @@ func (n *Node) yield(ctx context.Context, others map[string]hashed) {
 		return
 	}
 	if err := n.Transfer(ctx, ids...); err != nil {
-		n.log.Warn("leading on with a state in doubt", "to", strings.Join(ids, ","), "error", err)
+		n.log.Warn("still leading despite a state hash mismatch: leadership transfer failed", "to", strings.Join(ids, ","), "error", err)
 	}
 }

@@ -77,9 +77,9 @@ func TestAMemberThatIsGoneIsToldOnce(t *testing.T) {
 	if err := c.open(victim).Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	log.wait(t, 1, from, leader+":", "member reached again", "member="+c.peers[victim].ID)
+	log.wait(t, 1, from, leader+":", "member reachable again", "member="+c.peers[victim].ID)
 	said := append(log.with(from, "[WARN]", " "+leader), log.with(from, "[ERROR]", " "+leader)...)
-	if len(said) != 1 || !strings.Contains(said[0], "member not reached: member="+c.peers[victim].ID) {
+	if len(said) != 1 || !strings.Contains(said[0], "member unreachable: member="+c.peers[victim].ID) {
 		t.Errorf("%d lines about one member that was gone:\n%s", len(said), strings.Join(said, ""))
 	}
 }

@@ -58,7 +58,7 @@ func (n *place) peers() (all []string) {
 	return all
 }
 
-var errOthersTurn = errors.New("is to form the cluster")
+var errOthersTurn = errors.New("is responsible for forming the cluster")
 
 // form finds the cluster of a node whose disk is empty. If there is one, the node asks to be
 // let in; if all peers are as empty, the first of them forms one. Until then Raft doesn't run
@@ -67,7 +67,7 @@ func (n *place) form(ctx context.Context) error {
 	if !n.o.Store.Blank() {
 		return nil
 	}
-	n.log.Info("empty disk: looking for the cluster", "peers", len(n.o.Peers))
+	n.log.Info("data directory is empty: looking for the cluster", "peers", len(n.o.Peers))
 	defer n.waits.Store(nil)
 	said := ""
 	for {
@@ -94,7 +94,7 @@ func (n *place) form(ctx context.Context) error {
 			if said = why; !errors.Is(err, errOthersTurn) {
 				n.waits.Store(&why)
 			}
-			n.log.Info("this node has no cluster yet", "reason", err)
+			n.log.Info("node has not joined a cluster yet", "reason", err)
 		}
 		clock.Sleep(ctx, 100*time.Millisecond)
 		if ctx.Err() != nil {
@@ -136,7 +136,7 @@ func (n *place) ask(ctx context.Context) (all map[string]standing, err error) {
 				failed = json.Unmarshal(data, &s)
 			}
 			if failed != nil {
-				failures[i] = fmt.Errorf("ask node %s at %s: %w", p.ID, n.whereIs(p), failed)
+				failures[i] = fmt.Errorf("query node %s at %s: %w", p.ID, n.whereIs(p), failed)
 				return
 			}
 			mu.Lock()
@@ -172,7 +172,7 @@ func (n *place) survey(ctx context.Context) ([]raft.Server, error) {
 		}
 	}
 	if err == nil && starting != "" {
-		err = fmt.Errorf("node %s has a cluster, and is starting", starting)
+		err = fmt.Errorf("node %s belongs to a cluster and is still starting", starting)
 	}
 	return nil, err
 }
@@ -184,10 +184,10 @@ func (n *place) founders(ctx context.Context) (members []raft.Server, err error)
 		return nil, err
 	}
 	if !slices.ContainsFunc(n.o.Peers, func(p Peer) bool { return p.ID == n.o.ID }) {
-		return nil, errors.New("this node is not among the peers: it joins once they have formed the cluster")
+		return nil, errors.New("this node has no peer block: it joins once the peers have formed the cluster")
 	}
 	if len(n.o.Peers)%2 == 0 {
-		return nil, fmt.Errorf("%d peers survive no more failures than %d: a cluster is formed of 1, 3, 5 or 7", len(n.o.Peers), len(n.o.Peers)-1)
+		return nil, fmt.Errorf("%d peers tolerate no more failures than %d: a new cluster needs 1, 3, 5 or 7", len(n.o.Peers), len(n.o.Peers)-1)
 	}
 	for _, p := range n.o.Peers {
 		s := all[p.ID]
@@ -195,10 +195,10 @@ func (n *place) founders(ctx context.Context) (members []raft.Server, err error)
 			return nil, fmt.Errorf("node %s is forming the cluster", p.ID)
 		}
 		if s.Joins {
-			return nil, fmt.Errorf("node %s had data, which were set aside: it joins a cluster, and forms none", p.ID)
+			return nil, fmt.Errorf("node %s has set its data aside: it can join an existing cluster, but not form a new one", p.ID)
 		}
 		if !slices.Equal(s.Peers, n.peers()) {
-			return nil, fmt.Errorf("node %s has other peers in its file (%s) than this one (%s): make them equal", p.ID, strings.Join(s.Peers, ", "), strings.Join(n.peers(), ", "))
+			return nil, fmt.Errorf("node %s has different peers in its configuration file (%s) from this node (%s): make them identical", p.ID, strings.Join(s.Peers, ", "), strings.Join(n.peers(), ", "))
 		}
 		members = append(members, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(raftnet.JoinDisk(p.Address, s.Disk)), Suffrage: raft.Voter})
 	}
@@ -219,7 +219,7 @@ func (n *place) inaugurate(ctx context.Context) {
 		}
 		if 2*there > len(members) {
 			if err := n.transport.Elect(ctx); err != nil && ctx.Err() == nil {
-				n.log.Warn("standing for the first election", "error", err)
+				n.log.Warn("cannot start the first election", "error", err)
 			}
 			return // if it is lost, heartbeats decide
 		}

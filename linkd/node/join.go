@@ -65,7 +65,7 @@ func (n *place) apply(ctx context.Context, leaves bool) error {
 				}
 			}
 			if err != nil {
-				err = fmt.Errorf("ask the node at %s: %w", at, err)
+				err = fmt.Errorf("query the node at %s: %w", at, err)
 			}
 			answers <- err
 		})
@@ -119,17 +119,17 @@ const (
 )
 
 var (
-	errOut = errors.New("its data are no longer part of this cluster: it was removed, another disk took its place, or the cluster was recovered without it")
+	errOut = errors.New("its data no longer belongs to this cluster: the node was removed or replaced, or the cluster was recovered without it")
 	// errOlder: a node of an older release lets everybody go on that is a member.
-	errOlder = errors.New("it runs an older release, which knows nothing of disks")
-	errCopy  = errors.New("its disk is a copy of one that went on since")
+	errOlder = errors.New("it runs an older release without disk IDs")
+	errCopy  = errors.New("its data directory is an outdated copy, such as a restored or cloned image")
 )
 
 // answerJoin takes an application, on any node.
 func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, error) {
 	var a applicant
 	if err := json.Unmarshal(data, &a); err != nil {
-		return nil, fmt.Errorf("read the application: %w", err)
+		return nil, fmt.Errorf("decode the join request: %w", err)
 	}
 	if n.isCopy(a) && !a.Leaves {
 		return nil, &raftnet.Error{Code: codeCopy, Text: fmt.Sprintf("node %s: %v", a.ID, errCopy)}
@@ -155,7 +155,7 @@ func (n *place) answerJoin(ctx context.Context, _ string, data []byte) ([]byte, 
 	}
 	leader, _ := n.Late().LeaderWithID()
 	if leader == "" || a.Passed {
-		return nil, fmt.Errorf("node %s hears no leader", n.o.ID)
+		return nil, fmt.Errorf("node %s has no contact with a leader", n.o.ID)
 	}
 	a.Passed = true
 	data, err := json.Marshal(a)
@@ -227,5 +227,5 @@ func (n *Node) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 		}
 		return m.Address, nil
 	}
-	return "", fmt.Errorf("node %s is no member", id)
+	return "", fmt.Errorf("node %s is not a member", id)
 }

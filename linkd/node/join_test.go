@@ -96,7 +96,7 @@ func TestEmptyDiskIsNotTheOneBefore(t *testing.T) {
 		v.kill(id)
 		v.wipe(id)
 		n := v.open(id)
-		if _, err := lead.port.Raft().Dial(raft.ServerAddress(lost), time.Second); err == nil || !strings.Contains(err.Error(), "another disk") {
+		if _, err := lead.port.Raft().Dial(raft.ServerAddress(lost), time.Second); err == nil || !strings.Contains(err.Error(), "earlier data directory") {
 			t.Errorf("a Raft stream for the lost disk: %v", err)
 		}
 		v.start(n)
@@ -304,7 +304,7 @@ func TestRemovedNodeStaysOut(t *testing.T) {
 		v.await(10*time.Second, "it leaves the state", func() bool { _, ok := lead.Replica().View().Node(id); return !ok })
 		v.await(time.Minute, "it knows", func() bool { return v.nodes[id].Outside() != "" })
 		v.kill(id)
-		v.staysOut(id, "it was removed")
+		v.staysOut(id, "the node was removed")
 		if len(v.votes()) != 2 {
 			t.Errorf("voters are %v", v.votes())
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/transport/raftnet"
 )
 
-const howToRejoin = "linkd rejoin, on its host, sets its data aside and has it join anew"
+const howToRejoin = "run linkd rejoin on its host to set its data aside and rejoin"
 
 // Members are changed by the leader, one after the other: it lets nodes in and out, and says
 // who of them votes.
@@ -66,7 +66,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 			if err := n.double(ctx, members[i], a); err != nil && !errors.Is(err, errUnanswered) {
 				return err
 			}
-			n.log.Info("a member has moved", "member", a.ID, "from", members[i].Address, "to", address)
+			n.log.Info("member address changed", "member", a.ID, "from", members[i].Address, "to", address)
 			if members[i].Suffrage == raft.Voter {
 				return n.Raft().AddVoter(id, address, index, settle).Error()
 			}
@@ -76,28 +76,28 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 	if !a.Blank {
 		// What this node believes of the members may not be committed yet, and never be.
 		if err := n.Raft().Barrier(settle).Error(); err != nil {
-			return fmt.Errorf("find out whether node %s is a member: %w", a.ID, err)
+			return fmt.Errorf("check whether node %s is a member: %w", a.ID, err)
 		}
 		return fmt.Errorf("node %s: %w; %s", a.ID, errOut, howToRejoin)
 	}
 	if old := n.olderNodes(members, a.ID); len(old) > 0 {
-		return fmt.Errorf("node %s runs an older release, which new members can't be explained to: upgrade it first", old[0])
+		return fmt.Errorf("node %s runs an older release that does not support adding members: upgrade it first", old[0])
 	}
 	if a.Edge {
 		if err := n.checkEdge(a, members); err != nil {
 			return err
 		}
 	} else if (i < 0 || n.isEdge(id)) && n.o.TLS != nil && !slices.ContainsFunc(n.o.Peers, func(p Peer) bool { return p.ID == a.ID }) {
-		return fmt.Errorf("node %s is named by no peer block in the file of %s, which leads: an authority may sign certificates for others than nodes, so name it there, and restart linkd", a.ID, n.o.ID)
+		return fmt.Errorf("node %s has no peer block in the configuration file of the leader, %s, and a certificate alone does not admit a node: add the block and restart linkd there", a.ID, n.o.ID)
 	}
 	if i >= 0 {
 		if err := n.replaceable(ctx, members[i], a); err != nil {
 			return err
 		}
-		n.log.Warn("a member came back with an empty disk: it joins anew", "member", a.ID)
+		n.log.Warn("member restarted with an empty data directory: it rejoins", "member", a.ID)
 		removed := n.Raft().RemoveServer(id, index, settle)
 		if err := removed.Error(); err != nil {
-			return fmt.Errorf("take the lost disk of node %s out: %w", a.ID, err)
+			return fmt.Errorf("remove the previous membership of node %s: %w", a.ID, err)
 		}
 		index = removed.Index()
 	}
@@ -113,7 +113,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 		n.log.Info("edge added", "member", a.ID, "address", address)
 		return nil
 	}
-	n.log.Info("member added; it votes once it has caught up and is needed", "member", a.ID, "address", address)
+	n.log.Info("member added as a non-voter; it is promoted once it has caught up and a voter is needed", "member", a.ID, "address", address)
 	return nil
 }
 
@@ -135,7 +135,7 @@ func (n *Members) olderNodes(members []raft.Server, but string) (ids []string) {
 	return ids
 }
 
-var errUnanswered = errors.New("nobody answers")
+var errUnanswered = errors.New("no node responds")
 
 // double fails if the process lives that a member's name belongs to, or with errUnanswered if
 // nothing can be heard where it was.
@@ -148,7 +148,7 @@ func (n *Members) double(ctx context.Context, m raft.Server, a applicant) error 
 	case ctx.Err() != nil: // who asked has left: that says nothing of the other one
 		return context.Cause(ctx)
 	case a.ID == n.o.ID && a.Boot != n.port.BootID(), err == nil && id == a.ID && boot != a.Boot:
-		return fmt.Errorf("a node %s runs at %s: give this one another ID", a.ID, at)
+		return fmt.Errorf("a node %s is already running at %s: give this node a different ID", a.ID, at)
 	case err == nil:
 		return nil
 	}
@@ -171,7 +171,7 @@ func (n *Members) replaceable(ctx context.Context, m raft.Server, a applicant) e
 		n.silent[a.ID] = since
 	}
 	if time.Since(since) < silence {
-		return fmt.Errorf("%w: if that lasts for %s, this one takes its place", err, silence)
+		return fmt.Errorf("%w: if that lasts for %s, this node replaces it", err, silence)
 	}
 	delete(n.silent, a.ID)
 	return nil
@@ -186,10 +186,10 @@ func (n *Members) Remove(ctx context.Context, id string, force bool) error {
 	}
 	defer end()
 	if id == n.o.ID {
-		return fmt.Errorf("%s leads: hand over first, with linkctl leader transfer", id)
+		return fmt.Errorf("%s is the leader: run linkctl leader transfer first", id)
 	}
 	if votes, answer := n.answering(ctx, members, id); 2*answer <= votes && !force {
-		return fmt.Errorf("without %s %d of %d voters answer, which is no majority: start the others first", id, answer, votes)
+		return fmt.Errorf("without %s, only %d of %d voters respond, which is not a quorum: start the others first", id, answer, votes)
 	}
 	if err := n.Raft().RemoveServer(raft.ServerID(id), index, settle).Error(); err != nil {
 		return fmt.Errorf("remove node %s: %w", id, err)
@@ -220,7 +220,7 @@ func (n *Members) letGo(ctx context.Context, members []raft.Server, i int, index
 		votes++ // it counts until it is out
 	}
 	if 2*answer <= votes {
-		return fmt.Errorf("without %s %d of %d voters answer, which is no majority", a.ID, answer, votes)
+		return fmt.Errorf("without %s, only %d of %d voters respond, which is not a quorum", a.ID, answer, votes)
 	}
 	if i < 0 {
 		return nil
@@ -229,9 +229,9 @@ func (n *Members) letGo(ctx context.Context, members []raft.Server, i int, index
 		return err
 	}
 	if err := n.Raft().RemoveServer(members[i].ID, index, settle).Error(); err != nil {
-		return fmt.Errorf("let node %s go: %w", a.ID, err)
+		return fmt.Errorf("remove node %s for its rejoin: %w", a.ID, err)
 	}
-	n.log.Warn("a member sets its data aside: it joins anew", "member", a.ID)
+	n.log.Warn("member is setting its data aside to rejoin", "member", a.ID)
 	return nil
 }
 

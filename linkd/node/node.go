@@ -111,7 +111,7 @@ func New(o Options) (*Node, error) {
 		o.Unfit = func() string { return "" }
 	}
 	if o.Renounce == nil {
-		o.Renounce = func(string, func() error) error { return errors.New("this node keeps them") }
+		o.Renounce = func(string, func() error) error { return errors.New("this node cannot set its data aside") }
 	}
 	n := &Node{o: o, log: o.Logger, asking: make(chan struct{}, 1)}
 	n.members, n.place = newMembers(n), &place{n}

@@ -36,7 +36,7 @@ func (n *Node) tellReached(ctx context.Context, term uint64) error {
 			continue
 		}
 		if _, err := n.Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_NodesReached{NodesReached: c}}); err != nil && ctx.Err() == nil {
-			n.log.Warn("the cluster isn't told which nodes are reached", "lost", c.Lost, "back", c.Back, "error", err)
+			n.log.Warn("node reachability change not committed", "lost", c.Lost, "back", c.Back, "error", err)
 		}
 	}
 	return nil

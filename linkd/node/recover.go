@@ -53,7 +53,7 @@ func ReadRemains(s *store.Store) (_ *Remains, err error) {
 	}
 	end, err := s.Logs.LastIndex()
 	if err != nil {
-		return nil, fmt.Errorf("read the log: %w", err)
+		return nil, fmt.Errorf("read the Raft log: %w", err)
 	}
 	for r.last.Index < end {
 		l := new(raft.Log)
@@ -67,7 +67,7 @@ func ReadRemains(s *store.Store) (_ *Remains, err error) {
 		return nil, wrong
 	}
 	if r.last.Index == 0 {
-		return nil, errors.New("there is nothing on this disk")
+		return nil, errors.New("the data directory is empty")
 	}
 	r.State, r.Members = state.View(), state.Configuration().Servers
 	return r, nil
@@ -120,21 +120,21 @@ func (n *Node) Lost(ctx context.Context, r *Remains) (others []string, err error
 		case id == n.o.ID:
 			well += vote
 		case !answers:
-			others = append(others, fmt.Sprintf("%s at %s doesn't answer", id, address))
+			others = append(others, fmt.Sprintf("%s at %s does not respond", id, address))
 		case at.Leader != "":
-			return nil, fmt.Errorf("the cluster lives: node %s hears the leader %s; start linkd here", id, at.Leader)
+			return nil, fmt.Errorf("the cluster is running: node %s is in contact with the leader %s; start linkd on this host", id, at.Leader)
 		case at.Disk != disk || at.Blank:
-			others = append(others, id+" has another disk, without data")
+			others = append(others, id+" has a new, empty data directory")
 		default:
 			well += vote
-			others = append(others, fmt.Sprintf("%s answers, and has the log up to entry %d", id, at.Last))
+			others = append(others, fmt.Sprintf("%s responds, and its Raft log ends at entry %d", id, at.Last))
 			if at.Last > r.last.Index {
-				err = fmt.Errorf("node %s has more of the log, up to entry %d; here it ends with %d: recover the cluster there", id, at.Last, r.last.Index)
+				err = fmt.Errorf("node %s has a longer Raft log (to entry %d; this node's ends at %d): run linkd recover there", id, at.Last, r.last.Index)
 			}
 		}
 	}
 	if 2*well > voters {
-		return nil, fmt.Errorf("no majority is lost: %d of %d voters have their data; start linkd here", well, voters)
+		return nil, fmt.Errorf("quorum is not lost: %d of %d voters have their data; start linkd on this host", well, voters)
 	}
 	return others, err
 }
@@ -148,7 +148,7 @@ func (n *Members) findRival(ctx context.Context) {
 			continue
 		}
 		if before := n.rival.Swap(&id); before == nil {
-			n.log.Error("another cluster serves, too", "led_by", id)
+			n.log.Error("split brain: another cluster is also serving", "led_by", id)
 		}
 		return
 	}

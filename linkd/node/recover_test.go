@@ -74,7 +74,7 @@ func TestRecoverWithOneOfThree(t *testing.T) {
 			t.Errorf("it has %v", has.Members)
 		}
 		others, err := n.Lost(t.Context(), has)
-		if err != nil || len(others) != 2 || !strings.Contains(others[0], "doesn't answer") {
+		if err != nil || len(others) != 2 || !strings.Contains(others[0], "does not respond") {
 			t.Errorf("the others: %q, %v", others, err)
 		}
 		if err := n.Recover(has); err != nil {
@@ -130,7 +130,7 @@ func TestRecoverIsRefused(t *testing.T) {
 		}
 		v.kill("n1")
 		v.settle() // it may have led
-		refused("the cluster lives")
+		refused("the cluster is running")
 		v.kill("n1")
 		v.kill("n2")
 		v.await(time.Minute, "n3 hears nobody", func() bool { return !v.nodes["n3"].Role().LeaderKnown() })
@@ -149,7 +149,7 @@ func TestDataAreKeptUntilOthersAreWell(t *testing.T) {
 		v.kill("n1")
 		v.kill("n2")
 		v.unfit["n1"] = "its log can't be read"
-		v.staysOut("n1", "once the others can do without them")
+		v.staysOut("n1", "once the other nodes have a quorum without it")
 		if len(v.ceded["n1"]) > 0 {
 			t.Error("n1 sets its data aside, though one of three is well")
 		}
@@ -197,7 +197,7 @@ func TestCopiedDisk(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		stopped := make(chan error, 1)
 		go func() { stopped <- n.Start(ctx) }()
-		if why := <-v.ceded[id]; !strings.Contains(why, "a copy") {
+		if why := <-v.ceded[id]; !strings.Contains(why, "outdated copy") {
 			t.Errorf("it is set aside as %q", why)
 		}
 		cancel()

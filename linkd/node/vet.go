@@ -19,7 +19,7 @@ func (n *place) vet(ctx context.Context) error {
 	}
 	for !n.belongs(ctx) {
 		if clock.Sleep(ctx, lookAgain); ctx.Err() != nil {
-			return fmt.Errorf("wait outside of the cluster: %w", context.Cause(ctx))
+			return fmt.Errorf("wait for readmission to the cluster: %w", context.Cause(ctx))
 		}
 	}
 	return nil
@@ -55,7 +55,7 @@ func (n *place) belongs(ctx context.Context) bool {
 	defer cancel()
 	if unfit := n.unfit(); unfit != "" {
 		if err := n.renounce(asked, unfit); err != nil && ctx.Err() == nil {
-			n.tellOutside(fmt.Sprintf("%s; its data are set aside, and it joins anew, once the others can do without them: %v", unfit, err))
+			n.tellOutside(fmt.Sprintf("%s; it will set its data aside and rejoin once the other nodes have a quorum without it: %v", unfit, err))
 		}
 		return false
 	}
@@ -82,7 +82,7 @@ func (n *place) belongs(ctx context.Context) bool {
 	case errors.Is(err, errOlder):
 		n.vetted.Store(true)
 	case n.isBarred() && n.Outside() == "":
-		n.tellOutside("a leader has said that the cluster goes on without its data, and none answers now; " + howToRejoin)
+		n.tellOutside("a leader rejected this node's data earlier, and no leader is reachable now; " + howToRejoin)
 	}
 	return !n.isBarred()
 }
@@ -116,7 +116,7 @@ func (n *place) judge(verdict string) {
 		return
 	}
 	if err := n.o.Store.Judge(verdict); err != nil {
-		n.log.Error("note what the cluster says of this node's data", "error", err)
+		n.log.Error("cannot record the leader's verdict on this node's data", "error", err)
 	}
 	n.verdict.Store(&verdict)
 }
@@ -124,7 +124,7 @@ func (n *place) judge(verdict string) {
 func (n *place) tellOutside(why string) {
 	why = strings.ReplaceAll(why, "\n", "; ")
 	if before := n.outside.Swap(&why); before == nil || *before != why {
-		n.log.Error("the cluster does without this node", "reason", why)
+		n.log.Error("node excluded from the cluster", "reason", why)
 	}
 }
 
@@ -137,13 +137,13 @@ func (n *place) unfit() string {
 	case isCopied:
 		return errCopy.Error()
 	case isStray:
-		return "its data are of no cluster: the leader that let it in lost its office"
+		return "its data belongs to no cluster: the leader that admitted it lost leadership"
 	}
 	if n.gone {
-		return "its log lacks what it had"
+		return "its Raft log has lost entries"
 	}
 	if errors.Is(n.Doubt(), errOutvoted) && n.Late().State() != raft.Leader {
-		return "its state is not what a majority has"
+		return "its state hash differs from the majority's"
 	}
 	return ""
 }

@@ -42,7 +42,7 @@ func (n *Members) voters(ctx context.Context, _ uint64) error {
 			said = ""
 		case ctx.Err() == nil && err.Error() != said:
 			said = err.Error()
-			n.log.Warn("the members are not as they should be yet", "error", err)
+			n.log.Warn("membership change failed: retrying", "error", err)
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func (n *Members) attend(ctx context.Context, w *watched) error {
 	for node := range n.Replica().View().Nodes() {
 		if !slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == node.Id }) {
 			if _, err := n.Log().Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_DeleteNode{DeleteNode: &fsmpb.DeleteNode{Id: node.Id}}}); err != nil {
-				return fmt.Errorf("forget node %s, which left: %w", node.Id, err)
+				return fmt.Errorf("delete the record of removed node %s: %w", node.Id, err)
 			}
 		}
 	}
@@ -122,9 +122,9 @@ func (n *Members) attend(ctx context.Context, w *watched) error {
 		return nil
 	}
 	if err := n.Raft().AddVoter(ready.ID, ready.Address, index, settle).Error(); err != nil {
-		return fmt.Errorf("give node %s a vote: %w", ready.ID, err)
+		return fmt.Errorf("promote node %s to voter: %w", ready.ID, err)
 	}
-	n.log.Info("member votes", "member", ready.ID)
+	n.log.Info("member promoted to voter", "member", ready.ID)
 	delete(w.kept, ready.ID)
 	return nil
 }
@@ -149,7 +149,7 @@ func (n *Members) retire(ctx context.Context, w *watched, members []raft.Server)
 	}
 	if err := n.Transfer(ctx, ids...); err != nil && ctx.Err() == nil && !w.warned {
 		w.warned = true
-		n.log.Warn("leading on, though drained", "to", strings.Join(ids, ","), "error", err)
+		n.log.Warn("still leading although drained: leadership transfer failed", "to", strings.Join(ids, ","), "error", err)
 	}
 }
 
@@ -161,9 +161,9 @@ func (n *Members) relieve(ctx context.Context, w *watched, members []raft.Server
 			continue
 		}
 		if err := n.Raft().DemoteVoter(m.ID, index, settle).Error(); err != nil {
-			return fmt.Errorf("take the vote of node %s, which is gone: %w", m.ID, err)
+			return fmt.Errorf("demote unreachable node %s: %w", m.ID, err)
 		}
-		n.log.Warn("a voter is gone for long: a spare steps in", "member", m.ID, "for", time.Since(since).Round(time.Second))
+		n.log.Warn("voter unreachable for too long: a spare replaces it", "member", m.ID, "for", time.Since(since).Round(time.Second))
 		return nil
 	}
 	return nil
@@ -203,10 +203,10 @@ func (n *Members) ask(ctx context.Context, m raft.Server) (*progress, error) {
 	}
 	p := new(progress)
 	if err := json.Unmarshal(answer, p); err != nil {
-		return nil, fmt.Errorf("read how far node %s is: %w", m.ID, err)
+		return nil, fmt.Errorf("read the replication progress of node %s: %w", m.ID, err)
 	}
 	if _, disk := raftnet.SplitDisk(string(m.Address)); p.Disk != disk {
-		return nil, fmt.Errorf("node %s has another disk now", m.ID)
+		return nil, fmt.Errorf("node %s has a new data directory", m.ID)
 	}
 	n.clocks.Store(string(m.ID), offClock{now: time.Now(), by: p.Now.Sub(asked)})
 	return p, nil

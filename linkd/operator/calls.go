@@ -69,11 +69,11 @@ func gone(v *fsm.State, id uint64) string {
 	t, ok := v.Tombstone(id)
 	switch {
 	case !ok:
-		return "there is no such call"
+		return "no such call"
 	case t.Into != 0:
-		return fmt.Sprintf("it became call %d", t.Into)
+		return fmt.Sprintf("it was merged into call %d", t.Into)
 	default:
-		return fmt.Sprintf("it is over: linkctl calls history %d tells how it went", id)
+		return fmt.Sprintf("it has ended: see linkctl calls history %d", id)
 	}
 }
 

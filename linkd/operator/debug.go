@@ -14,6 +14,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/api"
@@ -157,7 +158,7 @@ func (s *Service) audit(v *fsm.State, numbers bool) []byte {
 	var b strings.Builder
 	mask := s.maskAny(v, numbers)
 	for a := range v.ActionsAfter(0) {
-		fmt.Fprintf(&b, "%s %s from %s on %s: %s: %s\n", time.UnixMilli(a.TimeMs).UTC().Format(logbook.TimeFormat), a.Who, a.From, a.Node, hideNumbers(a.What, mask), hideNumbers(a.Outcome, mask))
+		fmt.Fprintf(&b, "%s %s from %s on %s: %s: %s\n", time.UnixMilli(a.TimeMs).UTC().Format(logbook.TimeFormat), a.Who, a.From, a.Node, hideNumbers(a.What, mask), hideNumbers(stored.Text(a.Outcome), mask))
 	}
 	return []byte(b.String())
 }

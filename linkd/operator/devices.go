@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/provision"
 	"github.com/holdline/holdline/transport/api/apipb"
@@ -26,7 +27,7 @@ func (s *Service) devices(v *fsm.State, q *apipb.DevicesRequest) (*apipb.Devices
 	info := func(d *fsm.Device) *apipb.DeviceInfo {
 		i := deviceInfo(v, d)
 		if s.cutOff() {
-			i.Service, i.OutBecause = word(services, fsmpb.ServiceState_SERVICE_OUT), "this node is cut off from the others"
+			i.Service, i.OutBecause = word(services, fsmpb.ServiceState_SERVICE_OUT), "this node is partitioned"
 		}
 		return i
 	}
@@ -40,7 +41,7 @@ func (s *Service) devices(v *fsm.State, q *apipb.DevicesRequest) (*apipb.Devices
 			}
 		}
 		if len(r.Devices) == 0 {
-			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("device %q is not known", id))
+			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown device %q", id))
 		}
 		return r, nil
 	}
@@ -67,13 +68,13 @@ func outBecause(v *fsm.State, d *fsm.Device) string {
 	case d.Service != fsmpb.ServiceState_SERVICE_OUT:
 		return ""
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH:
-		return "its switch says so"
+		return "the switch reports it out of service"
 	case d.SignedOnAt != "":
-		return "no node at " + d.SignedOnAt + " can be reached"
+		return "no node at " + d.SignedOnAt + " is reachable"
 	case d.ServiceFrom == fsmpb.ServiceFrom_FROM_REGISTER:
 		return "no phone is registered for it"
 	default:
-		return "no owner client monitors it, and no agent's channel is open"
+		return "no owner client monitors it, and no agent channel is open"
 	}
 }
 
@@ -113,7 +114,7 @@ func setup(i *apipb.DeviceInfo) (*fsmpb.DeviceSetup, error) {
 		return nil, err
 	}
 	if i.Id == "" {
-		return nil, errors.New("a device without a number")
+		return nil, errors.New("a device has no ID")
 	}
 	return &fsmpb.DeviceSetup{
 		Id: i.Id, Kind: fsmpb.DeviceKind(kind), Aliases: userid.Join(i.Aliases, i.UserId), ServiceFrom: fsmpb.ServiceFrom(from), OwnerClients: i.OwnerClients, Site: i.Site, DefaultRoute: i.DefaultRoute,
@@ -165,7 +166,7 @@ func (s *Service) PutDevices(ctx context.Context, req *connect.Request[apipb.Put
 		put.Devices = append(put.Devices, d)
 	}
 	if err := fsm.CheckDevices(v, put); err != nil {
-		refuseRows(v, put, r.Results, err)
+		refuseRows(v, put, r.Results, stored.Refusal(err))
 	}
 	count(r)
 	if r.Refused == 0 && r.Created+r.Changed > 0 {
@@ -199,7 +200,7 @@ func refuseRows(v *fsm.State, put *fsmpb.PutDevices, results []*apipb.DeviceResu
 	alone := make(map[string]error)
 	for _, d := range put.Devices {
 		if err := fsm.CheckDevices(v, &fsmpb.PutDevices{Switch: put.Switch, Devices: []*fsmpb.DeviceSetup{d}}); err != nil {
-			alone[d.Id] = err
+			alone[d.Id] = stored.Refusal(err)
 		}
 	}
 	for _, res := range results {

@@ -25,7 +25,7 @@ func (s *Service) DrainMember(ctx context.Context, req *connect.Request[apipb.Dr
 	}
 	s.draining.Lock()
 	defer s.draining.Unlock()
-	v, err := s.atLevel(ctx, fsm.LevelMembers, "knows nothing of drained ones")
+	v, err := s.atLevel(ctx, fsm.LevelMembers, "does not support draining")
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) 
 		}
 	}
 	if len(candidates) == 0 {
-		return api.Refused("no other voter could lead: undrain another one first, or add one")
+		return api.Refused("no other voter could lead: undrain another node first, or add one")
 	}
 	ctx, cancel := asking(ctx)
 	defer cancel()
@@ -80,5 +80,5 @@ func (s *Service) checkSuccessor(ctx context.Context, v *fsm.State, but string) 
 		return nil
 	}
 	slices.Sort(down)
-	return api.Refused("no other voter could lead (down or not ready: %s): start one, or undrain another one first", strings.Join(down, ", "))
+	return api.Refused("no other voter could lead (down or not ready: %s): start one, or undrain another node first", strings.Join(down, ", "))
 }

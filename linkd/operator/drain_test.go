@@ -29,7 +29,7 @@ func TestDrainNeedsALiveSuccessor(t *testing.T) {
 	for _, tc := range []struct {
 		n3, drain string
 		refused   bool
-	}{{"follows", "n1", false}, {"is dead", "n1", true}, {"hears no leader", "n1", true}, {"is dead", "n3", false}} {
+	}{{"follows", "n1", false}, {"is dead", "n1", true}, {"has no contact with a leader", "n1", true}, {"is dead", "n3", false}} {
 		m, apply := newMachine(t, 1)
 		apply(&fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c"}}})
 		var members []raft.Server
@@ -44,7 +44,7 @@ func TestDrainNeedsALiveSuccessor(t *testing.T) {
 			view := &fakeRaft{self: id, leader: "n1"}
 			if id == "n3" && tc.n3 == "is dead" {
 				continue
-			} else if id == "n3" && tc.n3 == "hears no leader" {
+			} else if id == "n3" && tc.n3 == "has no contact with a leader" {
 				view.leader = ""
 			}
 			l, err := net.Listen("tcp", address)

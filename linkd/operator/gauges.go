@@ -19,19 +19,19 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	leadingDesc  = desc("leading", "1 if this node leads.")
-	hearsDesc    = desc("hears_leader", "1 if this node leads or hears from a leader.")
-	appliedDesc  = desc("applied_index", "Last log entry that this node has applied.")
-	sessionsDesc = desc("sessions", "Clients' sessions, those included that are away.", "switch")
-	callsDesc    = desc("calls", "Live calls.", "switch")
-	statusDesc   = desc("switch_status", "1 for the system status that the switch has now.", "switch", "status")
-	doubtDesc    = desc("switch_unverified", "Devices that were not compared with the switch since the last takeover.", "switch")
-	dnsDesc      = desc("site_dns", "DNs that are at the site now.", "site")
-	outDesc      = desc("site_dns_out_of_service", "Those of them that are out of service.", "site")
-	cutOffDesc   = desc("site_cut_off", "1 if none of the site's nodes can be reached.", "site")
-	alarmDesc    = desc("alarm", "1 for each alarm that is raised; only the leader shows them, and of no_leader the node that it is about.", "name", "object", "health")
-	raisedDesc   = desc("alarms_raised_total", "Alarms that were ever raised in the cluster.")
-	untoldDesc   = desc("alarms_untold_total", "Alarms that were over and forgotten before the syslog server could be told all of them.")
+	leadingDesc  = desc("leading", "1 if this node is the leader.")
+	hearsDesc    = desc("hears_leader", "1 if this node is the leader or is in contact with one.")
+	appliedDesc  = desc("applied_index", "Last Raft log entry that this node has applied.")
+	sessionsDesc = desc("sessions", "Client sessions, including disconnected ones.", "switch")
+	callsDesc    = desc("calls", "Active calls.", "switch")
+	statusDesc   = desc("switch_status", "1 for the switch's current system status.", "switch", "status")
+	doubtDesc    = desc("switch_unverified", "Devices that have not been resynced since the last failover.", "switch")
+	dnsDesc      = desc("site_dns", "DNs currently at the site.", "site")
+	outDesc      = desc("site_dns_out_of_service", "DNs at the site that are out of service.", "site")
+	cutOffDesc   = desc("site_cut_off", "1 if none of the site's nodes is reachable.", "site")
+	alarmDesc    = desc("alarm", "1 for each active alarm. Only the leader exports them, except no_leader, which the affected node exports.", "name", "object", "health")
+	raisedDesc   = desc("alarms_raised_total", "Alarms raised in the cluster.")
+	untoldDesc   = desc("alarms_untold_total", "Alarms that were cleared and discarded before they were fully sent to the syslog server.")
 )
 
 // Describe implements prometheus.Collector.

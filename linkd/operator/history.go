@@ -146,9 +146,9 @@ const mostEnded = 1000 // calls, if nobody says how many
 
 func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 	if _, ok := v.Call(id); ok {
-		return fmt.Errorf("call %d isn't over: see `linkctl calls %d`", id, id)
+		return fmt.Errorf("call %d is still active: see `linkctl calls %d`", id, id)
 	}
-	return fmt.Errorf("nothing is known of a call %d: the feed reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
+	return fmt.Errorf("unknown call %d: the feed reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
 }
 
 // endedCall is put together from a call's records.
@@ -186,14 +186,14 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 	e.answered = e.answered || c.Type == fsmpb.EventType_ESTABLISHED
 	switch {
 	case c.ResultCall != 0 && c.ResultCall != e.Id:
-		e.Into, e.How = c.ResultCall, fmt.Sprintf("%s: it went on as call %d", standard(c.Type), c.ResultCall)
+		e.Into, e.How = c.ResultCall, fmt.Sprintf("%s: continued as call %d", standard(c.Type), c.ResultCall)
 	case left > 1:
 		e.How = ""
 	case e.How != "": // the last one leaves because of the one before
 	case c.Reconstructed && c.Cause == "switchingFunctionTerminated":
-		e.How = "the switch didn't have it any more"
+		e.How = "no longer on the switch at a resync"
 	case c.Reconstructed:
-		e.How = "nobody was left of whom the switch tells"
+		e.How = "no monitored party remained"
 	case c.Type == fsmpb.EventType_CONNECTION_CLEARED, c.Type == fsmpb.EventType_FAILED:
 		e.How = mask.Device(c.Device) + " left"
 		if c.Type == fsmpb.EventType_FAILED {

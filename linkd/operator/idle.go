@@ -60,3 +60,22 @@ func switchIdle(v *fsm.State, s *fsm.Switch, device string) string {
 	}
 	return fmt.Sprintf("switch %s has no provisioned DN, and no client monitors one: add DNs with linkctl dn import, and set monitor_all = true", s.Name)
 }
+
+// whyNoRecords explains why a watch of a device may stay empty: records name a DN by its ID, and
+// only external parties by anything else. It returns "" if device is empty or the ID of a DN.
+func whyNoRecords(v *fsm.State, sw, device string) string {
+	if device == "" {
+		return ""
+	}
+	why := fmt.Sprintf("%s is not a known DN: see linkctl dn list", device)
+	for s := range v.Switches() {
+		switch d, ok := v.Device(s.Name, device); {
+		case !ok || sw != "" && s.Name != sw:
+		case d.Id == device:
+			return ""
+		default:
+			why = fmt.Sprintf("%s is an alias: watch DN %s instead", device, d.Id)
+		}
+	}
+	return why
+}

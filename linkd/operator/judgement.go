@@ -43,7 +43,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	}
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
 	if r.Leader == "" {
-		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or mend the network between them", "nobody leads: changes wait until a majority of the voters is up"))
+		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them", "no leader: changes are blocked until a quorum of voters is up"))
 		r.Health = leaderless
 	}
 	rank := []string{Unhealthy, Degraded, OK} // first what somebody is to do now
@@ -56,8 +56,8 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 func (j *judgement) sites(v *fsm.State) {
 	for _, i := range sitesOf(v, false) {
 		if i.CutOff && i.OutOfService > 0 {
-			j.say("", SiteCutOff.Finding(Degraded, i.Name, "start its nodes, or mend the network to them: linkctl sites",
-				"site %s is cut off: %d of its DNs are out of service", i.Name, i.OutOfService))
+			j.say("", SiteCutOff.Finding(Degraded, i.Name, "start the site's nodes or restore the network to them; see linkctl sites",
+				"site %s is partitioned: %d of its DNs are out of service", i.Name, i.OutOfService))
 		}
 	}
 }
@@ -78,13 +78,13 @@ func (j *judgement) preferredSite(v *fsm.State, site string) {
 
 // limits are those that keep clients out.
 func (j *judgement) limits(v *fsm.State) {
-	const more = "linkctl export > f, raise %s in limits in f, linkctl apply f"
+	const more = "raise %s in the limits block: linkctl export FILE, edit it, then linkctl apply FILE"
 	sessions := uint32(0)
 	for range v.Sessions() {
 		sessions++
 	}
 	if most := v.Settings().Sessions; sessions >= most {
-		j.say("", LimitReached.Finding(Degraded, "sessions", fmt.Sprintf(more, "sessions"), "there are as many sessions as may be, %d: further clients are refused", most))
+		j.say("", LimitReached.Finding(Degraded, "sessions", fmt.Sprintf(more, "sessions"), "the limit of %d sessions is reached: further clients are refused", most))
 	}
 	most, all := v.MaxMonitors(), make(map[string]uint32) // by client
 	for s := range v.Sessions() {
@@ -92,7 +92,7 @@ func (j *judgement) limits(v *fsm.State) {
 		has, before := v.MonitorsOf(s.Id), all[client]
 		all[client] += has
 		if together := fsm.SessionsFull * most; has >= most || before < together && all[client] >= together {
-			j.say("", LimitReached.Finding(Degraded, s.Name, fmt.Sprintf(more, "monitors_per_session"), "client %s has as many monitors as it may, %d: it hears nothing of further devices", s.Name, all[client]))
+			j.say("", LimitReached.Finding(Degraded, s.Name, fmt.Sprintf(more, "monitors_per_session"), "client %s has reached its limit of %d monitors: further monitors are refused", s.Name, all[client]))
 		}
 	}
 }
@@ -124,8 +124,8 @@ func (j *judgement) unformed() {
 	}
 	for _, m := range j.Members {
 		for _, u := range m.Unreached {
-			j.say(u.Id, NotFormed.Finding(Unhealthy, u.Id, remedy(u.Error, "see that linkd runs there, with that node.id, and that the peers are the same in every node's file"),
-				"is missing: the cluster forms once every peer is up, and %s can't reach it at %s%s", m.Id, u.Address, because(u.Error)))
+			j.say(u.Id, NotFormed.Finding(Unhealthy, u.Id, remedy(u.Error, "check that linkd is running there with that node.id, and that every node's configuration file lists the same peers"),
+				"is missing: the cluster forms once every peer is up, and %s cannot reach it at %s%s", m.Id, u.Address, because(u.Error)))
 		}
 	}
 	for _, m := range j.Members {
@@ -150,21 +150,21 @@ func (j *judgement) members() {
 			lost++
 		}
 		if text := j.contact(m); text != "" {
-			j.say(m.Id, NodeUnreachable.Finding(Degraded, m.Id, remedy(text, "see that linkd runs there, and that the nodes reach each other's Raft and API ports"), "%s", text))
+			j.say(m.Id, NodeUnreachable.Finding(Degraded, m.Id, remedy(text, "check that linkd is running there, and that the nodes can reach each other's Raft and API ports"), "%s", text))
 		}
 		for _, f := range m.Findings {
 			j.say(m.Id, &apipb.Finding{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo})
 			doubted = doubted || f.Name == kinds[StatesDiffer].name
 		}
 		if m.Error == "" && m.Behind >= farBehind {
-			j.say(m.Id, NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it catches up", "is %d entries behind", m.Behind))
+			j.say(m.Id, NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it is catching up", "is %d entries behind", m.Behind))
 		}
 	}
 	if lost*2 >= voters && voters > 0 {
-		j.say("", NoMajority.Finding(Unhealthy, "", "", "%d of %d voters can't be asked: there may be no majority", lost, voters))
+		j.say("", NoMajority.Finding(Unhealthy, "", "", "%d of %d voters are unreachable: quorum may be lost", lost, voters))
 	}
 	if differ := j.diverged(); differ != "" && !doubted {
-		j.say("", StatesDiffer.Finding(Unhealthy, "", "", "members hold different states: %s", differ))
+		j.say("", StatesDiffer.Finding(Unhealthy, "", "", "state hash mismatch: %s", differ))
 	}
 }
 
@@ -174,8 +174,8 @@ func (j *judgement) settings() {
 		name, harm string
 		of         func(*apipb.Member) string
 	}{
-		{"timing", "a node with a shorter one can depose a healthy leader", (*apipb.Member).GetTiming},
-		{"placement", "whether leadership moves depends on the leader", (*apipb.Member).GetPlacement},
+		{"timing", "a node with shorter timeouts can depose a healthy leader", (*apipb.Member).GetTiming},
+		{"placement", "leader placement depends on which node leads", (*apipb.Member).GetPlacement},
 		{"preferred_site", "leadership can move back and forth", (*apipb.Member).GetPreferredSite},
 	} {
 		var each []string
@@ -201,10 +201,10 @@ func (j *judgement) contact(m *apipb.Member) string {
 	var parts []string
 	switch {
 	case m.Error != "":
-		parts = append(parts, "can't be asked: "+m.Error)
+		parts = append(parts, "is unreachable: "+m.Error)
 	case j.Leader == "" || m.Leader == j.Leader || m.Term == 0: // an older release says neither
 	case m.Leader == "":
-		parts = append(parts, "hears no leader")
+		parts = append(parts, "has no contact with a leader")
 	default:
 		parts = append(parts, "follows "+m.Leader+", not "+j.Leader)
 	}
@@ -222,9 +222,9 @@ func (j *judgement) contact(m *apipb.Member) string {
 	}
 	if len(from) > 0 {
 		if len(parts) == 0 {
-			parts = append(parts, "answers")
+			parts = append(parts, "responds")
 		}
-		parts = append(parts, fmt.Sprintf("%s can't reach it at %s%s", strings.Join(from, " and "), why.Address, because(why.Error)))
+		parts = append(parts, fmt.Sprintf("%s cannot reach it at %s%s", strings.Join(from, " and "), why.Address, because(why.Error)))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -232,7 +232,7 @@ func (j *judgement) contact(m *apipb.Member) string {
 // remedy is what helps if two nodes don't understand each other, or otherwise.
 func remedy(why, otherwise string) string {
 	if strings.Contains(why, "secret") {
-		return "compare the nodes' secrets, as with sha256sum on the files"
+		return "compare the nodes' secrets, for example with sha256sum on the secret files"
 	}
 	return otherwise
 }
@@ -270,14 +270,14 @@ func (j *judgement) switches() {
 		}
 		if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool { return l.Switch == s.Name && leadsElsewhere(l) }); i >= 0 {
 			j.say("", ServersDiffer.Finding(Degraded, s.Name, "configure each server as its own switch",
-				"switch %s has %s; a change between them clears all calls", s.Name, j.Links[i].LastError))
+				"switch %s has %s; a link change between them clears all calls", s.Name, j.Links[i].LastError))
 		}
 		if len(s.Unheard) > 0 {
-			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl dn show "+s.Unheard[0], "switch %s doesn't report on %s: nobody knows what became of calls there", s.Name, strings.Join(s.Unheard, ", ")))
+			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl dn show "+s.Unheard[0], "switch %s does not report on %s: the state of calls there is unknown", s.Name, strings.Join(s.Unheard, ", ")))
 		} else if i := slices.IndexFunc(j.Links, func(l *apipb.LinkInfo) bool {
 			return l.Switch == s.Name && l.State == "active" && l.LastError != "" && !leadsElsewhere(l)
 		}); i >= 0 {
-			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl links restart "+j.Links[i].Name, "switch %s doesn't report all%s", s.Name, because(j.Links[i].LastError)))
+			j.say("", DevicesUnheard.Finding(Degraded, s.Name, "linkctl links restart "+j.Links[i].Name, "switch %s does not report all events%s", s.Name, because(j.Links[i].LastError)))
 		}
 	}
 }
@@ -313,7 +313,7 @@ func (j *judgement) links() {
 	})
 	for i, l := range links {
 		if l.SilentMs > 0 {
-			f := LinkSilent.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no answer for %s", l.Name, l.Switch, l.Node, (time.Duration(l.SilentMs) * time.Millisecond).Truncate(100*time.Millisecond))
+			f := LinkSilent.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is silent: no response for %s", l.Name, l.Switch, l.Node, (time.Duration(l.SilentMs) * time.Millisecond).Truncate(100*time.Millisecond))
 			f.Node = l.Node
 			j.say("", f)
 		}
@@ -365,7 +365,7 @@ func (j *judgement) spares() {
 			}
 		}
 		if len(links) > 1 && left < 2 {
-			j.say("", NoSpareLink.Finding(Degraded, s.Name, "linkctl links", "%d of %d links of switch %s work: no spare is left", left, len(links), s.Name))
+			j.say("", NoSpareLink.Finding(Degraded, s.Name, "linkctl links", "%d of %d links of switch %s are working: no spare is left", left, len(links), s.Name))
 		}
 	}
 }
@@ -375,7 +375,7 @@ func (j *judgement) tokens(r Replica, secrets access.Secrets) {
 	now := r.NowMS()
 	for t := range r.View().Tokens() {
 		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
-			j.say("", TokenEnds.Finding(Degraded, t.Name, fmt.Sprintf("make another one for those who use it: linkctl token create --role %s NAME", word(roles, t.Role)), "token %s ends on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
+			j.say("", TokenEnds.Finding(Degraded, t.Name, fmt.Sprintf("create a replacement for its users: linkctl token create --role %s NAME", word(roles, t.Role)), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
 		}
 	}
 }
@@ -387,7 +387,7 @@ func (j *judgement) plan(v *fsm.State) {
 		for range v.Steps() {
 			left++
 		}
-		j.say("", ChangeGoesOn.Finding(OK, "", "linkctl apply --dry-run shows what is left", "a change of the configuration goes on: %d of %d steps are left", left, p.Steps))
+		j.say("", ChangeGoesOn.Finding(OK, "", "linkctl apply --dry-run shows the remaining changes", "a configuration change is in progress: %d of %d steps remain", left, p.Steps))
 	}
 }
 

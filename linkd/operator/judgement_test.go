@@ -69,8 +69,8 @@ func TestJudgement(t *testing.T) {
 			r.Members[0].Timing, r.Members[0].Placement = "wan", "stay"
 			r.Members[2].Timing, r.Members[2].Placement = "lan", "nearest" // n2 runs an older release
 		}, "degraded", []string{
-			`settings_differ timing: timing differs between nodes (n1 has "wan", n3 has "lan"): a node with a shorter one can depose a healthy leader`,
-			`settings_differ placement: placement differs between nodes (n1 has "stay", n3 has "nearest"): whether leadership moves depends on the leader`,
+			`settings_differ timing: timing differs between nodes (n1 has "wan", n3 has "lan"): a node with shorter timeouts can depose a healthy leader`,
+			`settings_differ placement: placement differs between nodes (n1 has "stay", n3 has "nearest"): leader placement depends on which node leads`,
 		}},
 		"two timings with the same lease": {func(r *apipb.StatusResponse) {
 			r.Members[0].Timing, r.Members[1].Timing = "standard", "metro"
@@ -85,17 +85,17 @@ func TestJudgement(t *testing.T) {
 		"a standby's second attempt": {func(r *apipb.StatusResponse) { r.Links[1].State, r.Links[1].LastError = "connecting", "i/o timeout" }, "degraded",
 			[]string{"link_lost a: link a of switch pbx on n2 is connecting: i/o timeout"}},
 		"a member is down": {func(r *apipb.StatusResponse) { lost(r, 2) }, "degraded",
-			[]string{"node_unreachable n3: n3 can't be asked: connection refused"}},
+			[]string{"node_unreachable n3: n3 is unreachable: connection refused"}},
 		"two are down": {func(r *apipb.StatusResponse) { lost(r, 2); lost(r, 1) }, "unhealthy",
-			[]string{"no_majority : 2 of 3 voters can't be asked: there may be no majority", "node_unreachable n2: n2 can't be asked: connection refused", "node_unreachable n3: n3 can't be asked: connection refused"}},
+			[]string{"no_majority : 2 of 3 voters are unreachable: quorum may be lost", "node_unreachable n2: n2 is unreachable: connection refused", "node_unreachable n3: n3 is unreachable: connection refused"}},
 		"a non-voter is down": {func(r *apipb.StatusResponse) { r.Members[2].Voter = false; lost(r, 2) }, "degraded",
-			[]string{"node_unreachable n3: n3 can't be asked: connection refused"}},
+			[]string{"node_unreachable n3: n3 is unreachable: connection refused"}},
 		"a member is cut off": {func(r *apipb.StatusResponse) { cutOff(r, 2) }, "degraded",
-			[]string{"node_unreachable n3: n3 hears no leader; n1 and n2 can't reach it at n3:7400: no route to host", "node_behind n3: n3 is 1630 entries behind"}},
+			[]string{"node_unreachable n3: n3 has no contact with a leader; n1 and n2 cannot reach it at n3:7400: no route to host", "node_behind n3: n3 is 1630 entries behind"}},
 		"one way is cut": {func(r *apipb.StatusResponse) {
-			r.Members[1].Unreached = []*apipb.Unreached{{Id: "n3", Address: "n3:7400", Error: "no answer in time"}}
+			r.Members[1].Unreached = []*apipb.Unreached{{Id: "n3", Address: "n3:7400", Error: "no response in time"}}
 		}, "degraded",
-			[]string{"node_unreachable n3: n3 answers; n2 can't reach it at n3:7400: no answer in time"}},
+			[]string{"node_unreachable n3: n3 responds; n2 cannot reach it at n3:7400: no response in time"}},
 		"two leaders": {func(r *apipb.StatusResponse) { r.Members[2].Leader = "n3" }, "degraded",
 			[]string{"node_unreachable n3: n3 follows n3, not n1"}},
 		"an older release says less": {func(r *apipb.StatusResponse) { r.Members[2].Leader, r.Members[2].Term = "", 0 }, "ok", nil},
@@ -105,38 +105,38 @@ func TestJudgement(t *testing.T) {
 				m.Leader = ""
 			}
 		}, "no_leader",
-			[]string{"no_leader : nobody leads: changes wait until a majority of the voters is up"}},
+			[]string{"no_leader : no leader: changes are blocked until a quorum of voters is up"}},
 		"not formed yet": {func(r *apipb.StatusResponse) {
 			r.Applied.ClusterId, r.Leader = "", ""
 			r.Members[0].Unreached = []*apipb.Unreached{{Id: "n3", Address: "n3:7400", Error: "connection refused"}}
 		}, "no_leader",
-			[]string{"not_formed n3: n3 is missing: the cluster forms once every peer is up, and n1 can't reach it at n3:7400: connection refused"}},
+			[]string{"not_formed n3: n3 is missing: the cluster forms once every peer is up, and n1 cannot reach it at n3:7400: connection refused"}},
 		"not formed, and all are there": {func(r *apipb.StatusResponse) {
 			r.Applied.ClusterId, r.Leader = "", ""
-			r.Members[1].Findings = []*apipb.Finding{NodeNotReady.Finding(Degraded, "n2", "", "is starting"), NotFormed.Finding(Degraded, "n2", "", "has no cluster yet: n3 has other peers in its file")}
+			r.Members[1].Findings = []*apipb.Finding{NodeNotReady.Finding(Degraded, "n2", "", "is starting"), NotFormed.Finding(Degraded, "n2", "", "has not joined a cluster yet: n3 has other peers in its file")}
 		}, "no_leader",
-			[]string{"not_formed n2: n2 has no cluster yet: n3 has other peers in its file"}},
+			[]string{"not_formed n2: n2 has not joined a cluster yet: n3 has other peers in its file"}},
 		"states differ": {func(r *apipb.StatusResponse) { r.Members[2].Hash = "0000" }, "unhealthy",
-			[]string{"states_differ : members hold different states: n1 and n3 after entry 1024"}},
+			[]string{"states_differ : state hash mismatch: n1 and n3 after entry 1024"}},
 		"states differ, and one knows that it is the odd one": {func(r *apipb.StatusResponse) {
 			r.Members[2].Hash = "0000"
-			r.Members[2].Findings = []*apipb.Finding{StatesDiffer.Finding(Degraded, "", "", "holds a state that is in doubt")}
+			r.Members[2].Findings = []*apipb.Finding{StatesDiffer.Finding(Degraded, "", "", "has a state hash mismatch")}
 		}, "degraded",
-			[]string{"states_differ : n3 holds a state that is in doubt"}},
+			[]string{"states_differ : n3 has a state hash mismatch"}},
 		"no common checkpoint": {func(r *apipb.StatusResponse) {
 			r.Members[2].Hash, r.Members[2].HashIndex = "0000", 1026
 			for _, m := range r.Members {
 				m.Applied = 1100
 			}
-		}, "unhealthy", []string{"states_differ : members hold different states: n1 and n3 have no common checkpoint (entries 1024 and 1026)"}},
+		}, "unhealthy", []string{"states_differ : state hash mismatch: n1 and n3 have no common checkpoint (entries 1024 and 1026)"}},
 		"hashes of different releases": {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].Version = "0000", "older" }, "ok", nil},
 		"hashes of different entries":  {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].HashIndex = "0000", 9 }, "ok", nil},
 		"a device isn't heard": {func(r *apipb.StatusResponse) { r.Switches[0].Unheard = []string{"1005", "1006"} }, "degraded",
-			[]string{"devices_unheard pbx: switch pbx doesn't report on 1005, 1006: nobody knows what became of calls there"}},
+			[]string{"devices_unheard pbx: switch pbx does not report on 1005, 1006: the state of calls there is unknown"}},
 		"links to different servers": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "different servers behind links a and b" }, "degraded",
-			[]string{"servers_differ pbx: switch pbx has different servers behind links a and b; a change between them clears all calls"}},
+			[]string{"servers_differ pbx: switch pbx has different servers behind links a and b; a link change between them clears all calls"}},
 		"the active link doesn't bring all": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "nothing of queues" }, "degraded",
-			[]string{"devices_unheard pbx: switch pbx doesn't report all: nothing of queues"}},
+			[]string{"devices_unheard pbx: switch pbx does not report all events: nothing of queues"}},
 		"a node knows something": {func(r *apipb.StatusResponse) {
 			r.Members[1].Findings = []*apipb.Finding{DiskNearlyFull.Finding(Unhealthy, "n2", "make room", "has 5 MiB left")}
 		}, "unhealthy",
@@ -152,25 +152,25 @@ func TestJudgement(t *testing.T) {
 		}, "unhealthy",
 			[]string{"switch_out_of_service pbx: switch pbx is disabled: all links are down"}},
 		"a link is silent": {func(r *apipb.StatusResponse) { r.Links[0].SilentMs = 12_345 }, "degraded",
-			[]string{"link_silent a: link a of switch pbx on n1 is silent: no answer for 12.3s"}},
+			[]string{"link_silent a: link a of switch pbx on n1 is silent: no response for 12.3s"}},
 		"a link is down on one node": {func(r *apipb.StatusResponse) {
 			r.Links[3].State, r.Links[3].LastError = "down", "no route to host"
 		}, "degraded",
 			[]string{"link_lost b: link b of switch pbx on n2 is down: no route to host"}},
 		"a link is down": {func(r *apipb.StatusResponse) { down(r, "b") }, "degraded",
-			[]string{"link_lost b: link b of switch pbx on n1 and n2 is down: no route to host", "no_spare_link pbx: 1 of 2 links of switch pbx work: no spare is left"}},
+			[]string{"link_lost b: link b of switch pbx on n1 and n2 is down: no route to host", "no_spare_link pbx: 1 of 2 links of switch pbx are working: no spare is left"}},
 		"a link is down where it is needed": {func(r *apipb.StatusResponse) {
 			down(r, "b")
 			r.Links[3].State = "idle"
 		}, "degraded",
-			[]string{"link_lost b: link b of switch pbx on n1 is down: no route to host", "no_spare_link pbx: 1 of 2 links of switch pbx work: no spare is left"}},
+			[]string{"link_lost b: link b of switch pbx on n1 is down: no route to host", "no_spare_link pbx: 1 of 2 links of switch pbx are working: no spare is left"}},
 		"a spare that nobody needs yet": {func(r *apipb.StatusResponse) { r.Links[2].State, r.Links[3].State = "idle", "idle" }, "ok", nil},
 		"the only link that there is":   {func(r *apipb.StatusResponse) { r.Links = r.Links[:2] }, "ok", nil},
 		"all links are disabled": {func(r *apipb.StatusResponse) {
 			r.Switches[0].Status, r.Links = "disabled", r.Links[4:]
 		}, "unhealthy", []string{"switch_out_of_service pbx: switch pbx is disabled (linkctl links enable c)"}},
 		"the worst of several": {func(r *apipb.StatusResponse) { r.Switches[0].Status = "disabled"; lost(r, 2) }, "unhealthy",
-			[]string{"switch_out_of_service pbx: switch pbx is disabled", "node_unreachable n3: n3 can't be asked: connection refused"}},
+			[]string{"switch_out_of_service pbx: switch pbx is disabled", "node_unreachable n3: n3 is unreachable: connection refused"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := well()
@@ -243,7 +243,7 @@ func TestChangeGoesOn(t *testing.T) {
 		}
 		j := &judgement{&apipb.StatusResponse{Health: OK}}
 		j.plan(m.View())
-		want := []string{"", "2 of 2 steps are left", "1 of 2 steps are left", ""}[i]
+		want := []string{"", "2 of 2 steps remain", "1 of 2 steps remain", ""}[i]
 		if got := fmt.Sprint(j.Findings); (want == "") != (len(j.Findings) == 0) || !strings.Contains(got, want) || j.Health != OK {
 			t.Errorf("after %v: %s, want %q", c, got, want)
 		}
@@ -284,7 +284,7 @@ func TestWhatIsLost(t *testing.T) {
 		{Kind: &fsmpb.Command_AttachSession{AttachSession: &fsmpb.AttachSession{Session: 1, Node: "n1", Nonce: "x"}}}}}); err != nil {
 		t.Fatal(err)
 	}
-	if got := loses(m.View(), remove); got != "it has 0 calls now, and 1 clients, which lose it" {
+	if got := loses(m.View(), remove); got != "it has 0 active calls and 1 clients, which lose service" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -38,7 +38,7 @@ func (s *Service) TransferLeader(ctx context.Context, req *connect.Request[apipb
 		transfer = s.o.Raft().LeadershipTransferToServer(raft.ServerID(to), address)
 	}
 	if err := transfer.Error(); err != nil {
-		return nil, connect.NewError(connect.CodeAborted, fmt.Errorf("hand leadership over: %w; try again", err))
+		return nil, connect.NewError(connect.CodeAborted, fmt.Errorf("transfer leadership: %w; try again", err))
 	}
 	id, err := s.waitForOther(ctx)
 	if err != nil {
@@ -53,7 +53,7 @@ func (s *Service) voter(id string) (raft.ServerAddress, error) {
 			return server.Address, nil
 		}
 	}
-	return "", connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("node %q is no voter of this cluster: see `linkctl members`", id))
+	return "", connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("node %q is not a voter of this cluster: see `linkctl members`", id))
 }
 
 func (s *Service) waitForOther(ctx context.Context) (string, error) {
@@ -68,7 +68,7 @@ func (s *Service) waitForOther(ctx context.Context) (string, error) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return "", connect.NewError(connect.CodeDeadlineExceeded, errors.New("leadership left this node, and no new leader is known here yet: look with `linkctl status`"))
+			return "", connect.NewError(connect.CodeDeadlineExceeded, errors.New("this node gave up leadership, but no new leader is known yet: see `linkctl status`"))
 		}
 	}
 }

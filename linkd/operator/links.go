@@ -54,12 +54,12 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 	q := req.Msg
 	l, ok := s.o.Replica.View().Link(q.Link)
 	if !ok {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no link %q: see `linkctl links`", q.Link))
+		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown link %q: see `linkctl links`", q.Link))
 	}
 	if q.Action == apipb.ChangeLinkRequest_RESTART && q.Node != "" && q.Node != s.o.NodeID {
 		n, ok := s.o.Replica.View().Node(q.Node)
 		if !ok || n.ApiAddress == "" {
-			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no node %q: see `linkctl members`", q.Node))
+			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown node %q: see `linkctl members`", q.Node))
 		}
 		return s.o.Dial(n).ChangeLink(ctx, connect.NewRequest(q))
 	}
@@ -72,7 +72,7 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 		}
 	}
 	if q.Action == apipb.ChangeLinkRequest_DISABLE && !q.Force && s.lastLink(l) {
-		return nil, api.Refused("%s is the only link of switch %s that works: its clients would lose the switch. linkctl links disable --force %[1]s does it all the same", l.Name, l.Switch)
+		return nil, api.Refused("%s is the only working link of switch %s, so its clients would lose service: to disable it anyway, run linkctl links disable --force %[1]s", l.Name, l.Switch)
 	}
 	r := &apipb.ChangeLinkResponse{Link: l.Name, Switch: l.Switch, Node: s.o.NodeID}
 	var err error
@@ -86,7 +86,7 @@ func (s *Service) ChangeLink(ctx context.Context, req *connect.Request[apipb.Cha
 			err = connect.NewError(connect.CodeFailedPrecondition, err)
 		}
 	default:
-		err = connect.NewError(connect.CodeInvalidArgument, errors.New("name an action: enable, disable, switch or restart"))
+		err = connect.NewError(connect.CodeInvalidArgument, errors.New("specify an action: enable, disable, switch or restart"))
 	}
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (s *Service) enableLink(ctx context.Context, l *fsm.Link, on bool, r *apipb
 	return s.await(ctx, func(v *fsm.State) bool {
 		sw, ok := v.Switch(l.Switch)
 		return !ok || sw.Link != l.Name || !sw.LinkUp
-	}, fmt.Errorf("link %s is disabled, and still driven: look with `linkctl links`", l.Name))
+	}, fmt.Errorf("link %s is disabled but still active: see `linkctl links`", l.Name))
 }
 
 func (s *Service) switchLink(ctx context.Context, l *fsm.Link, r *apipb.ChangeLinkResponse) error {
@@ -136,7 +136,7 @@ func (s *Service) switchLink(ctx context.Context, l *fsm.Link, r *apipb.ChangeLi
 	return s.await(ctx, func(v *fsm.State) bool {
 		sw, ok := v.Switch(l.Switch)
 		return !ok || sw.Link == l.Name && sw.LinkUp
-	}, fmt.Errorf("link %s can't take over yet: it is driven as soon as it works and hears what is said; look with `linkctl links`", l.Name))
+	}, fmt.Errorf("link %s cannot take over yet: it becomes active as soon as it is up and receives the switch's events; see `linkctl links`", l.Name))
 }
 
 // changing is how long the change of a link is waited for.

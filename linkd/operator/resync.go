@@ -123,7 +123,7 @@ func (r *resync) progress(v *fsm.State) *apipb.ResyncProgress {
 		Unheard: unheard(v, r.sw, func(d string) bool { return r.about(v, d) }),
 	}
 	if sw, ok := v.Switch(r.sw); ok && !sw.LinkUp {
-		p.Error = "no link to the switch is up: it goes on when one is"
+		p.Error = "no link to the switch is up: the resync continues when one is"
 	}
 	return p
 }

@@ -26,7 +26,7 @@ const (
 // sentWithin is how long a trace of the past may keep others waiting.
 const sentWithin = time.Minute
 
-var errUnread = connect.NewError(connect.CodeDeadlineExceeded, fmt.Errorf("the trace wasn't read within %v: ask for less of it", sentWithin))
+var errUnread = connect.NewError(connect.CodeDeadlineExceeded, fmt.Errorf("the trace was not read within %v: request fewer messages", sentWithin))
 
 // room is for so many questions of a kind at once. Others wait for their turn, or are refused.
 type room struct {

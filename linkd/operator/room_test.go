@@ -92,7 +92,7 @@ func TestNobodyTakesAllRoom(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newAskers(t)
 				defer c.leave()
-				if refused, why := c.ask(x.each+3, from(1), x.ask); refused != 3 || !strings.Contains(why, "10.0.0.1 has") || !strings.Contains(why, "end one") {
+				if refused, why := c.ask(x.each+3, from(1), x.ask); refused != 3 || !strings.Contains(why, "10.0.0.1 already has") || !strings.Contains(why, "close one") {
 					t.Errorf("%d of %d are refused to one: %s", refused, x.each+3, why)
 				}
 				for i := 2; i <= x.most/x.each; i++ {
@@ -100,7 +100,7 @@ func TestNobodyTakesAllRoom(t *testing.T) {
 						t.Fatalf("%d are refused to asker %d: %s", refused, i, why)
 					}
 				}
-				if refused, why := c.ask(1, from(100), x.ask); refused != 1 || !strings.Contains(why, "ask another") {
+				if refused, why := c.ask(1, from(100), x.ask); refused != 1 || !strings.Contains(why, "use another") {
 					t.Errorf("one more than there is room for: %d refused, %s", refused, why)
 				}
 				if refused, why := c.ask(x.each+1, api.Caller{Host: true, User: "root"}, x.ask); refused > 0 {
@@ -127,7 +127,7 @@ func TestTracesOfThePastWait(t *testing.T) {
 		if refused, why := c.ask(20, from(1), looksBack); refused > 0 {
 			t.Errorf("%d of 20 are refused: %s", refused, why)
 		}
-		if refused, why := c.ask(100, from(1), looksBack); refused != 100+20-tracesEach-waitingEach || !strings.Contains(why, "10.0.0.1 has") {
+		if refused, why := c.ask(100, from(1), looksBack); refused != 100+20-tracesEach-waitingEach || !strings.Contains(why, "10.0.0.1 already has") {
 			t.Errorf("%d of 120 are refused: %s", refused, why)
 		}
 		gone := len(c.ends)

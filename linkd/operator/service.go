@@ -119,11 +119,11 @@ func New(o Options) *Service {
 		started: time.Now(),
 
 		o: o, setup: provision.Setup{Log: o.Log, Replica: o.Replica}, traceTurn: make(chan struct{}, 1), feedTurn: make(chan struct{}, 1), fileTurn: make(chan struct{}, 1),
-		watches: room{in: access.Shares{What: "open streams of the feed", Most: watchesMax, Each: watchesEach}},
-		follows: room{in: access.Shares{What: "traces that go on", Most: followsMax, Each: followsEach}},
+		watches: room{in: access.Shares{What: "open feed streams", Most: watchesMax, Each: watchesEach}},
+		follows: room{in: access.Shares{What: "live traces", Most: followsMax, Each: followsEach}},
 		traces: room{
 			in:    access.Shares{Most: tracesMax, Each: tracesEach},
-			queue: access.Shares{What: "traces that wait", Most: waitingMax, Each: waitingEach},
+			queue: access.Shares{What: "queued traces", Most: waitingMax, Each: waitingEach},
 		},
 	}
 }
@@ -141,7 +141,7 @@ func (s *Service) leader() (apipbconnect.OperatorClient, error) {
 	}
 	n, ok := s.o.Replica.View().Node(string(id))
 	if !ok || n.ApiAddress == "" {
-		return nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("node %s leads, but its API address is not known here yet: try again", id))
+		return nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("node %s is the leader, but its API address is not known yet: try again", id))
 	}
 	return s.o.Dial(n), nil
 }

@@ -19,7 +19,7 @@ import (
 // Apply implements the call of this name.
 func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyRequest]) (*connect.Response[apipb.ApplyResponse], error) {
 	q := req.Msg
-	v, err := s.atLevel(ctx, fsm.LevelOperators, "can't change a configuration")
+	v, err := s.atLevel(ctx, fsm.LevelOperators, "does not support configuration changes")
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func (s *Service) Apply(ctx context.Context, req *connect.Request[apipb.ApplyReq
 			v = late
 		}
 		if made != seen(v) {
-			return nil, api.Refused("nothing was changed: the configuration has changed since you looked: look again")
+			return nil, api.Refused("nothing was changed: the configuration changed after the differences were computed: review them and try again")
 		}
 	}
 	r := &apipb.ApplyResponse{Applied: s.applied(v), MadeFor: seen(v)}
@@ -115,7 +115,7 @@ func loses(v *fsm.State, c config.Change) string {
 			}
 		}
 		if calls+clients > 0 {
-			return fmt.Sprintf("it has %d calls now, and %d clients, which lose it", calls, clients)
+			return fmt.Sprintf("it has %d active calls and %d clients, which lose service", calls, clients)
 		}
 	}
 	for s := range v.Sessions() {
@@ -126,7 +126,7 @@ func loses(v *fsm.State, c config.Change) string {
 					n++
 				}
 			}
-			return fmt.Sprintf("it is connected now, with %d monitors", n)
+			return fmt.Sprintf("it is connected, with %d monitors", n)
 		}
 	}
 	return ""

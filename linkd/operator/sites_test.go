@@ -47,7 +47,7 @@ func TestDNsOfASite(t *testing.T) {
 	}
 	got := ask("")
 	for dn, why := range map[string]string{
-		"1": "", "2": "no node at west can be reached", "3": "no phone is registered for it", "4": "no owner client monitors it, and no agent's channel is open", "5": "",
+		"1": "", "2": "no node at west is reachable", "3": "no phone is registered for it", "4": "no owner client monitors it, and no agent channel is open", "5": "",
 	} {
 		if got[dn] != why {
 			t.Errorf("DN %s is out of service because %q, want %q", dn, got[dn], why)

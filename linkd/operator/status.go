@@ -14,6 +14,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/raftnet"
@@ -53,7 +54,7 @@ func (s *Service) Status(ctx context.Context, req *connect.Request[apipb.StatusR
 			foremost = max(foremost, own.Applied)
 			continue
 		}
-		m.State, m.Error = "unreachable", "it is not known here yet"
+		m.State, m.Error = "unreachable", "its address is not known yet"
 		if err := failed[m.Id]; err != nil {
 			m.Error = api.Attempt{Err: err}.Reason()
 		}
@@ -160,7 +161,7 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	r.Ready = len(r.NotReady) == 0
 	if s.cutOff() {
 		for _, sw := range r.Switches {
-			sw.Status, sw.Reason = fsm.StatusDisabled, "node "+s.o.NodeID+" is cut off from the others"
+			sw.Status, sw.Reason = fsm.StatusDisabled, "node "+s.o.NodeID+" is partitioned"
 		}
 	}
 	for range v.Sessions() {
@@ -230,7 +231,7 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 			}
 			why := api.Attempt{Err: err}.Reason()
 			if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-				why = "it closes the connection"
+				why = "it closed the connection"
 			}
 			out = append(out, &apipb.Unreached{Id: string(m.ID), Address: address(m), Error: why})
 		}
@@ -242,7 +243,7 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 func switches(v *fsm.State) []*apipb.SwitchStatus {
 	var out []*apipb.SwitchStatus
 	for sw := range v.Switches() {
-		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: sw.DownReason, SinceMs: sw.SinceMs, PeripheralId: sw.PeripheralId}
+		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: stored.Text(sw.DownReason), SinceMs: sw.SinceMs, PeripheralId: sw.PeripheralId}
 		if l, ok := v.Link(sw.Link); ok {
 			st.Node = l.Node
 		}

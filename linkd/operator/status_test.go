@@ -114,7 +114,7 @@ func TestASilentMemberIsNamed(t *testing.T) {
 	})
 	// Each endpoint gets half, which ends before a node's own wait for another one would.
 	r := statusAt(t, 2*ask, silent.Addr().String(), l.Addr().String())
-	if m := member(r, "n2"); m.State != "unreachable" || m.Error != "no answer in time" {
+	if m := member(r, "n2"); m.State != "unreachable" || m.Error != "no response in time" {
 		t.Errorf("n2 is %s: %q", m.State, m.Error)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
@@ -59,7 +60,7 @@ func (s *Service) atLevel(ctx context.Context, level uint32, which string) (*fsm
 			return nil, api.Refused("node %s runs an older release, which %s: upgrade it first", n.Id, which)
 		}
 	}
-	return nil, api.Refused("this node is behind the others: ask again in a moment, or ask another one")
+	return nil, api.Refused("this node is behind the others: try again shortly, or use another node")
 }
 
 // CreateToken implements the call of this name.
@@ -70,9 +71,9 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 	if role == 0 && !application || q.Days == 0 || q.Days > most {
 		return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("a token needs a role (reader, operator, admin or application) and 1 to %d days", most))
 	}
-	v, err := s.atLevel(ctx, fsm.LevelOperators, "knows nothing of tokens")
+	v, err := s.atLevel(ctx, fsm.LevelOperators, "does not support tokens")
 	if err == nil && application {
-		v, err = s.atLevel(ctx, fsm.LevelApplicationRights, "has no application tokens")
+		v, err = s.atLevel(ctx, fsm.LevelApplicationRights, "does not support application tokens")
 	}
 	if err != nil {
 		return nil, err
@@ -101,7 +102,7 @@ func (s *Service) CreateToken(ctx context.Context, req *connect.Request[apipb.Cr
 // RevokeToken implements the call of this name.
 func (s *Service) RevokeToken(ctx context.Context, req *connect.Request[apipb.RevokeTokenRequest]) (*connect.Response[apipb.RevokeTokenResponse], error) {
 	if _, ok := s.o.Replica.View().Token(req.Msg.Name); !ok {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no token %q: see `linkctl token list`", req.Msg.Name))
+		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("unknown token %q: see `linkctl token list`", req.Msg.Name))
 	}
 	if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Name: req.Msg.Name}}}); err != nil {
 		return nil, connect.NewError(connect.CodeFailedPrecondition, err)
@@ -124,7 +125,7 @@ func (s *Service) Actions(ctx context.Context, req *connect.Request[apipb.Action
 			if at = max(at, a.Id); a.Outcome == "" {
 				open = append(open, a.Id)
 			}
-			if err := out.Send(&apipb.ActionInfo{Id: a.Id, TimeMs: a.TimeMs, Who: a.Who, From: a.From, Node: a.Node, What: a.What, Outcome: a.Outcome}); err != nil {
+			if err := out.Send(&apipb.ActionInfo{Id: a.Id, TimeMs: a.TimeMs, Who: a.Who, From: a.From, Node: a.Node, What: a.What, Outcome: stored.Text(a.Outcome)}); err != nil {
 				return err
 			}
 		}

@@ -270,7 +270,7 @@ func TestCallHistory(t *testing.T) {
 	if want := []string{"Delivered 1000", "Established 1000", "ConnectionCleared 1000", "ConnectionCleared " + outside}; !slices.Equal(told, want) {
 		t.Errorf("events %q, want %q", told, want)
 	}
-	for id, want := range map[uint64]string{2: "isn't over", 99: "nothing is known of a call 99"} {
+	for id, want := range map[uint64]string{2: "is still active", 99: "unknown call 99"} {
 		if _, err := c.CallHistory(t.Context(), &apipb.CallHistoryRequest{Id: id}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("call %d: %v, want %q", id, err, want)
 		}
@@ -297,8 +297,8 @@ func TestLogLevelOfOthers(t *testing.T) {
 		{&apipb.LogLevelRequest{Node: "n1", Level: "debug"}, "n1 debug true; "},
 		{&apipb.LogLevelRequest{}, "n1 debug true; n2 info false; n3 connection false; "},
 		{&apipb.LogLevelRequest{Level: "file"}, "n1 info false; n2 info false; n3 connection false; "},
-		{&apipb.LogLevelRequest{Node: "n1", Level: "loud"}, `no log level "loud"`},
-		{&apipb.LogLevelRequest{Node: "n9"}, `no node "n9"`},
+		{&apipb.LogLevelRequest{Node: "n1", Level: "loud"}, `unknown log level "loud"`},
+		{&apipb.LogLevelRequest{Node: "n9"}, `unknown node "n9"`},
 	} {
 		if got := ask(x.q); !strings.Contains(got, x.want) {
 			t.Errorf("%v: %s, want %s", x.q, got, x.want)

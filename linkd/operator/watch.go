@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/trace"
+	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"google.golang.org/protobuf/proto"
 )
@@ -27,6 +30,9 @@ func (s *Service) Watch(ctx context.Context, req *connect.Request[apipb.WatchReq
 }
 
 func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*apipb.WatchEvent) error) error {
+	if err := api.CheckWatchKinds(q.Kinds); err != nil {
+		return connect.NewError(connect.CodeInvalidArgument, err)
+	}
 	leave, err := s.watches.enter(ctx)
 	if err != nil {
 		return err
@@ -44,7 +50,7 @@ func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*a
 		}
 		at = p
 	}
-	if why := whyIdle(v, q.Switch, q.Device); why != "" {
+	if why := cmp.Or(whyIdle(v, q.Switch, q.Device), whyNoRecords(v, q.Switch, q.Device)); why != "" {
 		if err := tell(&apipb.WatchEvent{Position: at.String(), Text: why}); err != nil {
 			return err
 		}
@@ -92,7 +98,7 @@ func parsePosition(text string) (fsm.Position, error) {
 	i, err := strconv.ParseUint(index, 10, 64)
 	o, err2 := strconv.ParseUint(offset, 10, 32)
 	if !ok || err != nil || err2 != nil {
-		return fsm.Position{}, fmt.Errorf("position %q: write it as it was given, index.offset", text)
+		return fsm.Position{}, fmt.Errorf("invalid position %q: use the form INDEX.OFFSET, such as 184201.1", text)
 	}
 	return fsm.Position{Index: i, Offset: uint32(o)}, nil
 }
@@ -179,7 +185,7 @@ func watchEvent(r *fsm.Record) *apipb.WatchEvent {
 		e.Call, e.Event, e.Cause, e.Reconstructed = c.Call, standard(c.Type), c.Cause, c.Reconstructed
 		e.Text = word(connectionStates, c.State)
 		if c.ResultCall != 0 {
-			e.Text = fmt.Sprintf("goes on as call %d", c.ResultCall)
+			e.Text = fmt.Sprintf("continues as call %d", c.ResultCall)
 		}
 	case *fsmpb.Record_Agent:
 		e.Event, e.Cause, e.Reconstructed = standard(k.Agent.Type), k.Agent.Cause, k.Agent.Reconstructed
@@ -190,22 +196,22 @@ func watchEvent(r *fsm.Record) *apipb.WatchEvent {
 	case *fsmpb.Record_Private:
 		e.Event = "private"
 	case *fsmpb.Record_Status:
-		e.Event, e.Text = k.Status.Status, k.Status.Reason
+		e.Event, e.Text = k.Status.Status, stored.Text(k.Status.Reason)
 	case *fsmpb.Record_Link:
 		l := k.Link
 		e.Event = map[bool]string{true: "connected", false: "disconnected"}[l.Up]
 		e.Text = fmt.Sprintf("link %s with priority %d on node %s", l.Link, l.Priority, l.Node)
 		if l.Reason != "" {
-			e.Text += ": " + l.Reason
+			e.Text += ": " + stored.Text(l.Reason)
 		}
 	case *fsmpb.Record_Reply:
 		e.Event = "reply"
 		e.Text = fmt.Sprintf("session %d request %d %s", k.Reply.Session, k.Reply.Ordinal, strings.Trim(k.Reply.Category+"/"+k.Reply.Value, "/"))
 	case *fsmpb.Record_MonitorEnded:
-		e.Event, e.Text = "ended", fmt.Sprintf("monitor %d: %s", k.MonitorEnded.Xref, k.MonitorEnded.Reason)
+		e.Event, e.Text = "ended", fmt.Sprintf("monitor %d: %s", k.MonitorEnded.Xref, stored.Text(k.MonitorEnded.Reason))
 	case *fsmpb.Record_Session:
 		e.Event = strings.ToLower(k.Session.Kind.String())
-		e.Text = fmt.Sprintf("session %d on %s %s", k.Session.Session, k.Session.Node, k.Session.Reason)
+		e.Text = fmt.Sprintf("session %d on %s %s", k.Session.Session, k.Session.Node, stored.Text(k.Session.Reason))
 	case *fsmpb.Record_Route:
 		e.Event, e.Call = "asked", k.Route.GetRoute().GetCall()
 	case *fsmpb.Record_RouteOver:
@@ -217,10 +223,10 @@ func watchEvent(r *fsm.Record) *apipb.WatchEvent {
 		if u.Absent {
 			has = "absent"
 		}
-		e.Text = fmt.Sprintf("held %s, the switch has it %s", held, has)
+		e.Text = fmt.Sprintf("was %s in Holdline, %s on the switch", held, has)
 	case *fsmpb.Record_Renamed:
 		e.Event, e.Call = "renamed", k.Renamed.Call
-		e.Text = fmt.Sprintf("%s: %s is %s now", k.Renamed.Link, k.Renamed.From, k.Renamed.To)
+		e.Text = fmt.Sprintf("%s: the switch's call ID %s changed to %s", k.Renamed.Link, k.Renamed.From, k.Renamed.To)
 	}
 	return e
 }

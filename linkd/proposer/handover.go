@@ -13,7 +13,7 @@ import (
 
 var (
 	errNoLeader   = errors.New("no leader known")
-	errSuperseded = errors.New("another node leads now")
+	errSuperseded = errors.New("another node is now the leader")
 )
 
 // handOver gives a batch to the leader and returns its results.
@@ -32,11 +32,11 @@ func (p *Proposer) handOver(ctx context.Context, batch []*item) ([]fsm.Result, e
 	defer cancel()
 	data, err = p.o.Forward(ctx, string(addr), data)
 	if err != nil {
-		return nil, fmt.Errorf("hand %d commands to the leader at %s: %w", len(batch), addr, err)
+		return nil, fmt.Errorf("forward %d commands to the leader at %s: %w", len(batch), addr, err)
 	}
 	var answer fsmpb.ProposalResult
 	if err := proto.Unmarshal(data, &answer); err != nil {
-		return nil, fmt.Errorf("read the leader's answer: %w", err)
+		return nil, fmt.Errorf("read the leader's response: %w", err)
 	}
 	p.mu.Lock()
 	p.stats.Forwards++
@@ -70,14 +70,14 @@ func (p *Proposer) Hand(ctx context.Context, data []byte) ([]byte, error) {
 	}
 	var proposal fsmpb.Proposal
 	if err := proto.Unmarshal(data, &proposal); err != nil {
-		return nil, fmt.Errorf("read a proposal: %w", err)
+		return nil, fmt.Errorf("decode a forwarded proposal: %w", err)
 	}
 	for _, s := range proposal.Secrets {
 		p.secrets.Add(secretKey{s.Session, s.Attachment, s.Ordinal}, s.Value)
 	}
 	results, err := p.propose(ctx, proposal.Commands, true)
 	if err != nil {
-		return nil, fmt.Errorf("propose for another node: %w", err)
+		return nil, fmt.Errorf("propose forwarded commands: %w", err)
 	}
 	answers := &fsmpb.ProposalResult{Results: make([]*fsmpb.ProposalResult_Result, len(results))}
 	for i, result := range results {

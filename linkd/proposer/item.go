@@ -45,7 +45,7 @@ func (p *Proposer) newItem(c *fsmpb.Command, secret []byte) (*item, error) {
 		return nil, fmt.Errorf("encode a command: %w", err)
 	}
 	if len(data) > p.o.EntryBytes {
-		return nil, fmt.Errorf("a command of %d bytes: the limit of an entry is %d", len(data), p.o.EntryBytes)
+		return nil, fmt.Errorf("a command of %d bytes exceeds the Raft log entry limit of %d", len(data), p.o.EntryBytes)
 	}
 	it := &item{data: data, level: fsm.Needs(c), at: time.Now(), patient: patient(c), client: c.GetClient() != nil}
 	if k := c.GetClient(); k != nil && secret != nil {

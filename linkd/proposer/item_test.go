@@ -57,7 +57,7 @@ func TestItems_RefuseWhatCannotBeRead(t *testing.T) {
 	if _, err := p.newItem(event(1, "\xff"), nil); err == nil || !strings.Contains(err.Error(), "UTF-8") {
 		t.Errorf("a text that isn't UTF-8: %v", err)
 	}
-	if _, err := p.newItem(event(1, strings.Repeat("x", 100)), nil); err == nil || !strings.Contains(err.Error(), "the limit of an entry is 100") {
+	if _, err := p.newItem(event(1, strings.Repeat("x", 100)), nil); err == nil || !strings.Contains(err.Error(), "entry limit of 100") {
 		t.Errorf("a large command: %v", err)
 	}
 }

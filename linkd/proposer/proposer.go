@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
@@ -168,7 +169,7 @@ func (p *Proposer) await(ctx context.Context, items []*item, local bool) ([]fsm.
 			}
 			results[i] = a.result
 		case <-ctx.Done():
-			return nil, fmt.Errorf("propose to the log: outcome unknown: %w", context.Cause(ctx))
+			return nil, fmt.Errorf("propose to the Raft log: outcome unknown: %w", context.Cause(ctx))
 		}
 	}
 	return results, nil
@@ -303,7 +304,7 @@ func resultsOf(entry raft.ApplyFuture) ([]fsm.Result, error) {
 	case error:
 		return nil, r
 	default:
-		return nil, fmt.Errorf("unexpected answer %T of the state machine", r)
+		return nil, fmt.Errorf("unexpected state machine result of type %T", r)
 	}
 }
 
@@ -322,16 +323,18 @@ func (p *Proposer) land(ctx context.Context, batch []*item, results []fsm.Result
 		p.pauseLocked(ctx)
 	} else {
 		for i, it := range batch {
+			result := results[i]
+			result.Err = stored.Refusal(result.Err)
 			if it.stream != nil {
-				it.stream.landed(it.ordinal, results[i])
+				it.stream.landed(it.ordinal, result)
 			} else {
-				it.answer <- answer{result: results[i]}
+				it.answer <- answer{result: result}
 			}
 		}
 	}
 	p.mu.Unlock()
 	if err != nil && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errNoLeader) {
-		p.o.Logger.Debug("proposal failed, trying again", "commands", len(batch), "error", err)
+		p.o.Logger.Debug("proposal failed: retrying", "commands", len(batch), "error", err)
 	}
 	p.poke()
 }
@@ -416,9 +419,9 @@ func (p *Proposer) Oldest() time.Duration {
 type Stats struct {
 	Batches  uint64 `help:"Log entries proposed."`
 	Commands uint64 `help:"Commands in the log entries proposed."`
-	Forwards uint64 `help:"Batches handed to the leader."`
-	Failures uint64 `help:"Batches that were not committed, or perhaps not: they are proposed again."`
-	Waiting  int    `help:"Commands that wait for the log."`
+	Forwards uint64 `help:"Batches forwarded to the leader."`
+	Failures uint64 `help:"Batches whose commit failed or is unconfirmed; they are proposed again."`
+	Waiting  int    `help:"Commands waiting to be committed to the Raft log."`
 }
 
 // Stats are the counts since the start.

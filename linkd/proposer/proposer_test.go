@@ -90,7 +90,7 @@ func (r *fakeRaft) apply(data []byte) []fsm.Result {
 		}
 		switch last := r.applied[f.Epoch]; {
 		case f.Epoch == 99:
-			results[i].Err = &fsm.Refusal{Value: "stale", Text: "epoch 99 is over"}
+			results[i].Err = &fsm.Refusal{Value: "stale", Text: "epoch 99 has ended"}
 		case f.Ordinal <= last:
 			results[i].ID = last
 		case f.Ordinal > last+1:

@@ -117,7 +117,7 @@ func (s *stream) landed(ordinal uint64, r fsm.Result) {
 		s.applied(r.ID)
 		s.rewind(r.ID + 1)
 	default:
-		s.die(fmt.Errorf("%s: refused at %d: %w", s.name, ordinal, r.Err))
+		s.die(fmt.Errorf("%s: refused at sequence number %d: %w", s.name, ordinal, r.Err))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/stored"
 	"github.com/holdline/holdline/linkd/proposer"
 	"google.golang.org/protobuf/proto"
 )
@@ -24,7 +25,7 @@ type Replica interface {
 }
 
 // ErrGoesOn says that a plan is accepted and not finished yet. Nothing can stop it.
-var ErrGoesOn = errors.New("the change is accepted and goes on: linkctl status says so until it is done")
+var ErrGoesOn = errors.New("the change is accepted and still in progress: linkctl status reports it until it is complete")
 
 // Setup changes what operators have set up, whole or not at all.
 type Setup struct {
@@ -82,7 +83,7 @@ func (s *Setup) carry(ctx context.Context, v *fsm.State, steps []step) error {
 	refused := fsm.TryPlan(v, all)
 	s.trying.Unlock()
 	if refused != nil {
-		return fmt.Errorf("nothing was changed: %w", refused)
+		return fmt.Errorf("nothing was changed: %w", stored.Refusal(refused))
 	}
 	var plan uint64
 	for _, one := range all {
@@ -97,7 +98,7 @@ func (s *Setup) carry(ctx context.Context, v *fsm.State, steps []step) error {
 		if _, no := errors.AsType[*fsm.Refusal](err); no {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
-		return fmt.Errorf("linkctl apply --dry-run shows whether anything was changed: %w", err)
+		return fmt.Errorf("outcome unknown; linkctl apply --dry-run shows whether anything was changed: %w", err)
 	}
 	if due, ok := ctx.Deadline(); ok { // who asks is to hear that it goes on
 		soon, cancel := context.WithTimeout(ctx, time.Until(due)*3/4)
@@ -129,7 +130,7 @@ func CarryOut(ctx context.Context, log proposer.Log, r Replica, logger hclog.Log
 			}
 			if said != p.Id && ctx.Err() == nil {
 				said = p.Id
-				logger.Info("a change of the configuration waits", "reason", err)
+				logger.Info("configuration change is delayed", "reason", err)
 			}
 			changed = nil
 		}
@@ -157,7 +158,7 @@ func (c claims) next(ctx context.Context, log proposer.Log, v *fsm.State, p *fsm
 		}
 		r, err := log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_TakeStep{TakeStep: &fsmpb.TakeStep{Plan: p.Id, Step: s.N}}})
 		if err == nil && r.ID > 0 {
-			logger.Warn("a change of the configuration left something out: clients took a name that was to go elsewhere", "step", s.N, "left_out", r.ID, "advice", "linkctl apply --dry-run shows what is left")
+			logger.Warn("configuration change skipped some items: their names came into use in the meantime", "step", s.N, "left_out", r.ID, "advice", "linkctl apply --dry-run shows the remaining changes")
 		}
 		return err
 	}
@@ -172,7 +173,7 @@ const (
 	patience = 30 * time.Second
 )
 
-var errFresh = errors.New("a switch was taken over just now: its standby links need some seconds to hear the same")
+var errFresh = errors.New("a switch has just failed over: its standby links need a few seconds to catch up")
 
 // claims are when each switch's link was last claimed, as far as was seen.
 type claims map[string]*claim

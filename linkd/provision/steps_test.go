@@ -155,7 +155,7 @@ func TestApplyIsTriedFirst(t *testing.T) {
 	}
 	client := "client \"ts\" {\n  addresses = [\"10.0.0.1\"]\n"
 	for name, tc := range map[string]struct{ from, to, watched, want string }{
-		"a DN that clients watch becomes an alias": {pbxWith("", "  dn \"1000\" {}\n"), pbxWith("", "  dn \"2000\" { aliases = [\"1000\"] }\n"), "1000", "already leads to device 1000"},
+		"a DN that clients watch becomes an alias": {pbxWith("", "  dn \"1000\" {}\n"), pbxWith("", "  dn \"2000\" { aliases = [\"1000\"] }\n"), "1000", "already belongs to device 1000"},
 		"a client with too much":                   {pbxWith("", "") + client + "}\n", pbxWith("", "") + client + "  dns = [" + strings.Join(many, ", ") + "]\n}\n", "", "a list of 1001"},
 		"a switch gets another name":               {pbxWith("", thousands), strings.Replace(pbxWith("", thousands), "pbx", "new", 1), "", ""},
 	} {

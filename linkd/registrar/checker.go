@@ -81,7 +81,7 @@ func (c *Checker) Answers(ctx context.Context, who, uri string) (ok bool, why st
 	select {
 	case <-v.done:
 	case <-ctx.Done():
-		return false, "nobody waited for its answer"
+		return false, "the request was cancelled before the URI responded"
 	}
 	if v.err != nil {
 		return false, v.err.Error()
@@ -106,7 +106,7 @@ func (c *Checker) find(ctx context.Context, who, uri string) (*verdict, error) {
 		case slots <- struct{}{}:
 			defer func() { <-slots }()
 		case <-waiting.Done():
-			return nil, errors.New("too many other URIs are being asked: ask again later")
+			return nil, errors.New("too many URI checks are in progress: try again later")
 		}
 	}
 	v, mine := c.verdict(t, true)
@@ -161,9 +161,9 @@ func (c *Checker) verdict(t target, begin bool) (v *verdict, mine bool) {
 func (c *Checker) outcome(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded) || ctx.Err() != nil:
-		return fmt.Errorf("it doesn't answer within %s", c.o.TimeLimit)
+		return fmt.Errorf("no response within %s", c.o.TimeLimit)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return errors.New("nothing listens there")
+		return errors.New("connection refused")
 	default:
 		return err
 	}
@@ -174,7 +174,7 @@ func (c *Checker) target(ctx context.Context, uri string) (t target, u *sip.Uri,
 	u = new(sip.Uri)
 	bad := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`<>"`, r) }
 	if err := sip.ParseUri(uri, u); err != nil || u.Host == "" || u.Scheme != "sip" && u.Scheme != "sips" || strings.ContainsFunc(uri, bad) {
-		return t, nil, fmt.Errorf("%.100q is no SIP URI: write one like sip:1000@10.0.0.5", uri)
+		return t, nil, fmt.Errorf("%.100q is not a SIP URI: use the form sip:1000@10.0.0.5", uri)
 	}
 	t.user, _, _ = strings.Cut(u.User, ";")
 	text, _ := param(u, "transport")
@@ -184,7 +184,7 @@ func (c *Checker) target(ctx context.Context, uri string) (t target, u *sip.Uri,
 	case t.Transport == "":
 		t.Transport = "udp"
 	case t.Transport != "udp" && t.Transport != "tcp" && t.Transport != "tls":
-		return t, nil, fmt.Errorf("it can't be asked over %.20q, only over udp, tcp and tls", text)
+		return t, nil, fmt.Errorf("unsupported transport %.20q: use udp, tcp or tls", text)
 	}
 	port := u.Port
 	if port == 0 {
@@ -195,7 +195,7 @@ func (c *Checker) target(ctx context.Context, uri string) (t target, u *sip.Uri,
 	}
 	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", strings.Trim(u.Host, "[]"))
 	if err != nil {
-		return t, nil, fmt.Errorf("find its address: %w", err)
+		return t, nil, fmt.Errorf("resolve the host: %w", err)
 	}
 	for _, ip := range all {
 		if ip = ip.Unmap(); within(c.o.Targets, ip) {
@@ -203,7 +203,7 @@ func (c *Checker) target(ctx context.Context, uri string) (t target, u *sip.Uri,
 			return t, u, nil
 		}
 	}
-	return t, nil, fmt.Errorf("%s is not among the targets that this node may ask: add it to sip_check", u.Host)
+	return t, nil, fmt.Errorf("%s is not an allowed target: add it to sip_check", u.Host)
 }
 
 // options asks with OPTIONS, which is answered as an INVITE would be (RFC 3261, 11.2).
@@ -214,7 +214,7 @@ func options(ctx context.Context, t target, u *sip.Uri) error {
 	}
 	nc, err := new(net.Dialer).DialContext(ctx, network, t.Address.String())
 	if err != nil {
-		return fmt.Errorf("it can't be reached: %w", err)
+		return fmt.Errorf("cannot connect: %w", err)
 	}
 	defer nc.Close()
 	if t.Transport == "tls" { // it is entrusted with nothing, so that any certificate will do
@@ -235,7 +235,7 @@ func exchange(ctx context.Context, nc net.Conn, transport string, u *sip.Uri) er
 		}
 	}
 	if _, err := nc.Write(text); err != nil {
-		return fmt.Errorf("it can't be asked: %w", err)
+		return fmt.Errorf("cannot send OPTIONS: %w", err)
 	}
 	parser := sip.NewParser()
 	stream := parser.NewSIPStream()
@@ -249,7 +249,7 @@ func exchange(ctx context.Context, nc net.Conn, transport string, u *sip.Uri) er
 	for buf := make([]byte, 64<<10); answer == nil; {
 		n, err := nc.Read(buf)
 		if err != nil {
-			return fmt.Errorf("it doesn't answer: %w", err)
+			return fmt.Errorf("no response: %w", err)
 		}
 		if transport != "udp" {
 			err = stream.ParseSIPStream(buf[:n], take)
@@ -257,11 +257,11 @@ func exchange(ctx context.Context, nc net.Conn, transport string, u *sip.Uri) er
 			take(m)
 		}
 		if err != nil && !errors.Is(err, sip.ErrParseSipPartial) {
-			return fmt.Errorf("it doesn't speak SIP: %w", err)
+			return fmt.Errorf("the response is not SIP: %w", err)
 		}
 	}
 	if !answer.IsSuccess() {
-		return fmt.Errorf("it answers %d %s", answer.StatusCode, answer.Reason)
+		return fmt.Errorf("it responded with %d %s", answer.StatusCode, answer.Reason)
 	}
 	return nil
 }

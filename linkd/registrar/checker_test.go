@@ -37,13 +37,13 @@ func TestWhoCanTakeACall(t *testing.T) {
 	}{
 		{c, asked("udp", 200), ""},
 		{c, asked("tcp", 200), ""},
-		{c, asked("udp", 486), "it answers 486 Whatever"},
-		{hasty, "sip:1000@" + quiet.address(), "it doesn't answer within 100ms"},
-		{c, "sip:1000@127.0.0.8:9", "nothing listens there"},
-		{c, "sip:1000@127.0.0.8:9;transport=tcp", "nothing listens there"},
-		{c, "sip:1000@127.0.0.7", "127.0.0.7 is not among the targets"},
-		{c, "tel:1000", `"tel:1000" is no SIP URI`},
-		{c, "sip:1000@127.0.0.9\r\nX: y", "is no SIP URI"},
+		{c, asked("udp", 486), "it responded with 486 Whatever"},
+		{hasty, "sip:1000@" + quiet.address(), "no response within 100ms"},
+		{c, "sip:1000@127.0.0.8:9", "connection refused"},
+		{c, "sip:1000@127.0.0.8:9;transport=tcp", "connection refused"},
+		{c, "sip:1000@127.0.0.7", "127.0.0.7 is not an allowed target"},
+		{c, "tel:1000", `"tel:1000" is not a SIP URI`},
+		{c, "sip:1000@127.0.0.9\r\nX: y", "is not a SIP URI"},
 	} {
 		if ok, why := tc.c.Answers(t.Context(), "ivr", tc.uri); ok != (tc.want == "") || !strings.Contains(why, tc.want) {
 			t.Errorf("%s: %v, %q, want %q", tc.uri, ok, why, tc.want)
@@ -103,7 +103,7 @@ func TestNobodyIsAskedMoreThanNeedsBe(t *testing.T) {
 		if got := asked.Load() - 2; got != 2*checksAtOnce || most.Load() != checksAtOnce || len(answers) != 4*checksAtOnce {
 			t.Errorf("%d were asked, up to %d at a time; %d have an answer", got, most.Load(), len(answers))
 		}
-		if _, why := c.Answers(t.Context(), "ivr", "sip:dead@10.0.0.1"); why != "it doesn't answer within 2s" {
+		if _, why := c.Answers(t.Context(), "ivr", "sip:dead@10.0.0.1"); why != "no response within 2s" {
 			t.Error(why)
 		}
 	})

@@ -47,7 +47,7 @@ func FuzzMessages(f *testing.F) {
 		for _, host := range []string{phoneHost, pbxHost} {
 			l.port.Datagram(data, sipnet.Peer{Transport: "udp", Address: netip.MustParseAddrPort(host + ":9")})
 		}
-		if strings.Contains(log.String(), "can't be dealt with") {
+		if strings.Contains(log.String(), "cannot be processed") {
 			t.Fatal(log.String())
 		}
 		log.Reset()

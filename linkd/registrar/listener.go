@@ -69,7 +69,7 @@ func New(o Options, sockets *sipnet.Sockets, d Deps) (*Listener, error) {
 	}
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
-		return nil, fmt.Errorf("sip_listener %q: ask for this host's addresses: %w", o.Name, err)
+		return nil, fmt.Errorf("sip_listener %q: list this host's addresses: %w", o.Name, err)
 	}
 	for _, a := range addresses {
 		if one, err := netip.ParsePrefix(a.String()); err == nil {
@@ -88,7 +88,7 @@ func (l *Listener) Serve(ctx context.Context) error { return l.port.Serve(ctx) }
 // bad counts what can't be dealt with, and says it once for each host and reason.
 func (l *Listener) bad(from sipnet.Peer, reason string, err error) {
 	l.count.bad.WithLabelValues(reason).Inc()
-	l.say(from, reason, "bad SIP input; further input of the kind is counted only", fmt.Sprintf("%.150q", err.Error())) // it may quote what came
+	l.say(from, reason, "invalid SIP input; repeats are only counted", fmt.Sprintf("%.150q", err.Error())) // it may quote what came
 }
 
 func (l *Listener) say(from sipnet.Peer, reason, text, why string) {

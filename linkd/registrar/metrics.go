@@ -19,9 +19,9 @@ func newCount(r prometheus.Registerer, listener string) (*count, error) {
 		return c
 	}
 	return &count{
-		registrations: vec("registrations_total", "Registrations that PBXs told of or granted, by outcome.", "outcome"),
-		passed:        vec("passed_total", "Requests passed on, by whom they went to.", "to"),
-		refused:       vec("refused_total", "Requests answered by the node itself with an error, by reason.", "reason"),
-		bad:           vec("bad_input_total", "Input that could not be dealt with, by reason.", "reason"),
+		registrations: vec("registrations_total", "Registrations that PBXs reported or granted, by outcome.", "outcome"),
+		passed:        vec("passed_total", "Requests forwarded, by destination.", "to"),
+		refused:       vec("refused_total", "Requests that the node itself rejected, by reason.", "reason"),
+		bad:           vec("bad_input_total", "Invalid input, by reason.", "reason"),
 	}, failed
 }

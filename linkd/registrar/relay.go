@@ -55,12 +55,12 @@ func (l *Listener) request(r *sip.Request, from sipnet.Peer) {
 	case trusted && r.Method == sip.OPTIONS:
 		l.answer(r, back, 200, "OK") // it asks whether this node lives
 	case trusted:
-		l.say(from, "no way", "a PBX doesn't say where the phone is that it calls: have it keep the Path of registrations (RFC 3327)", r.Method.String())
+		l.say(from, "no way", "a PBX's request has no route to the phone: configure the PBX to keep the Path header of registrations (RFC 3327)", r.Method.String())
 		l.refuse(r, back, "no way", 480, "Temporarily Unavailable")
 	case l.registrar.IsValid():
 		l.pass(r, back, back, l.next(r, from), false)
 	default:
-		l.say(from, "stranger", "SIP request refused: it doesn't come from one of the listener's pbxs, and there is no registrar to pass it to", r.Method.String())
+		l.say(from, "stranger", "SIP request refused: its source is not in the listener's pbxs, and no registrar is configured to forward it to", r.Method.String())
 		l.refuse(r, back, "stranger", 403, "Forbidden")
 	}
 }
@@ -238,7 +238,7 @@ func supportPath(r *sip.Request) {
 func (l *Listener) response(r *sip.Response, from sipnet.Peer) {
 	via := r.Via()
 	if via == nil || !l.isOwnHost(via.Host) {
-		l.bad(from, sipnet.Unreadable, errors.New("an answer to somebody else"))
+		l.bad(from, sipnet.Unreadable, errors.New("a response whose top Via is not this node's"))
 		return
 	}
 	normalise(via.Params)
@@ -247,7 +247,7 @@ func (l *Listener) response(r *sip.Response, from sipnet.Peer) {
 	to, ok := sipnet.ParsePeer(text)
 	trusted := l.o.Trusts(from.Address.Addr())
 	if !ok || !hmac.Equal([]byte(seal), []byte(l.seal(via))) || !trusted && !l.o.Trusts(to.Address.Addr()) {
-		l.bad(from, sipnet.Unreadable, errors.New("an answer to a request that wasn't passed on"))
+		l.bad(from, sipnet.Unreadable, errors.New("a response to a request that this node did not forward"))
 		return
 	}
 	if contacts, ok := via.Params.Get(asksWith); ok && trusted {

@@ -53,12 +53,12 @@ func Parse(data []byte) (Secret, error) {
 	for len(data) > 0 {
 		n, t, size := protowire.ConsumeTag(data)
 		if size < 0 {
-			return Secret{}, fmt.Errorf("read a request's secret: %w", protowire.ParseError(size))
+			return Secret{}, fmt.Errorf("decode a request's secret data: %w", protowire.ParseError(size))
 		}
 		data = data[size:]
 		size = protowire.ConsumeFieldValue(n, t, data)
 		if size < 0 {
-			return Secret{}, fmt.Errorf("read field %d of a request's secret: %w", n, protowire.ParseError(size))
+			return Secret{}, fmt.Errorf("decode field %d of a request's secret data: %w", n, protowire.ParseError(size))
 		}
 		if t == protowire.BytesType {
 			v, _ := protowire.ConsumeBytes(data)

@@ -55,20 +55,22 @@ func SetDefaults(v reflect.Value) {
 // IsDuration tells a length of time from a number.
 func (f Field) IsDuration() bool { return f.Value.Type() == reflect.TypeFor[time.Duration]() }
 
-// Kind is what a value must be, in words.
+// Kind is what a value must be, in words. It has no example, which the setting might reject.
 func (f Field) Kind() string {
 	switch {
 	case f.IsDuration():
-		return `a duration like "500ms" or "30s"`
+		return "a duration in quotes"
 	case f.Value.Kind() == reflect.Bool:
 		return "true or false"
 	case f.IsList():
-		return `a list of texts like ["a", "b"]`
+		return "a list of strings in brackets"
 	case f.Value.Kind() == reflect.String:
-		return `a text like "a"`
+		return "a string in quotes"
 	}
 	return "a whole number"
 }
+
+const anyString = "any string"
 
 // Allowed is what a value may be, in words; the reference page repeats it.
 func (f Field) Allowed() string {
@@ -88,7 +90,7 @@ func (f Field) Allowed() string {
 	case f.Value.Kind() == reflect.Bool:
 		return f.Kind()
 	}
-	return "any text"
+	return anyString
 }
 
 // choices are the texts that a value may be, in quotes; nil: any. A type whose values are
@@ -108,7 +110,7 @@ func (f Field) choices() (quoted []string) {
 
 // Must is Kind with what is allowed of it.
 func (f Field) Must() string {
-	if f.Allowed() == f.Kind() {
+	if f.Allowed() == f.Kind() || f.Allowed() == anyString {
 		return f.Kind()
 	}
 	return f.Kind() + ": " + f.Allowed()

@@ -46,7 +46,7 @@ var forms = map[string]form{
 		},
 	},
 	"dn": {
-		"1 to 64 printable ASCII characters without space",
+		"1 to 64 printable ASCII characters without spaces",
 		isDN,
 	},
 	"numbers": {"a number, a range like 1000-1999, or a prefix like 70*", func(s string) bool {
@@ -59,7 +59,7 @@ var forms = map[string]form{
 		return ok && isName(site) && isDN(number)
 	}},
 	"digits": {"1 to 18 digits", isDigits},
-	"linger": {"a length of time in whole units up to 168h like 90s or 1m30s, 0, or forever", func(s string) bool {
+	"linger": {`a duration in whole units up to 168h like "90s" or "1m30s", "0", or "forever"`, func(s string) bool {
 		_, ok := fsm.ParseLinger(s)
 		return ok
 	}},

@@ -54,7 +54,7 @@ func Read(options []*fsmpb.Option, into ...any) error {
 			known, bad = known || ok, cmp.Or(bad, err)
 		}
 		if !known {
-			bad = cmp.Or(bad, fmt.Errorf("there is no setting %s", o.Name))
+			bad = cmp.Or(bad, fmt.Errorf("unknown setting %s", o.Name))
 		}
 	}
 	return bad

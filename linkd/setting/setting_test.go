@@ -64,8 +64,8 @@ func TestOddOptions(t *testing.T) {
 		"watts=x":  `watts is "x", but must be a whole number: 0 (off) or 5..100`,
 		"life=0":   "life is 0s, but must be 1s..1h",
 		"hidden=0": "hidden is 0, but must be 1..9",
-		"room=x":   "there is no setting room",
-		"name=x":   "there is no setting name",
+		"room=x":   "unknown setting room",
+		"name=x":   "unknown setting name",
 	} {
 		l := Of[lamp](nil)
 		err := Read([]*fsmpb.Option{option(text), option("lit=true")}, &l)

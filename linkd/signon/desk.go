@@ -86,7 +86,7 @@ func (d *Desk) say(who Who, w word) {
 	if _, ok := d.said[who]; !ok {
 		if len(d.order) >= Most {
 			if !d.full {
-				d.logger.Error("the log takes no sign-ons, and too many wait: what phones say from now on is forgotten until they say it again", "waiting", Most)
+				d.logger.Error("sign-on queue full: dropping registrations until phones re-register", "waiting", Most)
 			}
 			d.full = true
 			return
@@ -117,7 +117,7 @@ func (d *Desk) Run(ctx context.Context) {
 			err := d.propose(ctx, some)
 			if err != nil {
 				if !late && ctx.Err() == nil {
-					d.logger.Warn("sign-ons wait for the log", "error", err)
+					d.logger.Warn("sign-ons not committed yet: they are queued", "error", err)
 				}
 				d.putBack(some)
 				clock.Sleep(ctx, retry)

@@ -21,12 +21,12 @@ const (
 )
 
 // ErrDamaged: the data can't be read, though the disk answers.
-var ErrDamaged = errors.New("the data are damaged")
+var ErrDamaged = errors.New("the data is damaged")
 
 // damaged adds what to do, and ErrDamaged unless it is the system that refuses.
 func damaged(err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
-		return fmt.Errorf("%w (make room on the disk)", err)
+		return fmt.Errorf("%w (free disk space)", err)
 	}
 	if errors.As(err, new(syscall.Errno)) || errors.Is(err, bbolterrors.ErrTimeout) { // another program has it locked
 		return err

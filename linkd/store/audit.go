@@ -30,7 +30,7 @@ func audit(dir string, logs raft.LogStore, snaps raft.SnapshotStore, log hclog.L
 	}
 	for _, bad := range corrupt {
 		if bad.Index > base.Index && (last < bad.Index || first > base.Index+1) {
-			return damaged(fmt.Errorf("snapshot %s is corrupt, and the log does not replace it", bad.ID))
+			return damaged(fmt.Errorf("snapshot %s is corrupt, and the Raft log cannot replace it", bad.ID))
 		}
 		// Raft would try to send it to followers, again and again.
 		log.Warn("discarding a corrupt Raft snapshot that the log replaces", "id", bad.ID)

@@ -187,10 +187,10 @@ func TestCorruptSnapshot(t *testing.T) {
 		file, text string
 		unfit      bool
 	}{
-		"the log replaces it":         {4, "state.bin", "state", false},
-		"the log does not replace it": {9, "state.bin", "state", true},
-		"metadata unreadable":         {9, "meta.json", `{"Version"`, true},
-		"index in its metadata":       {4, "meta.json", `"Index":4`, true},
+		"the log replaces it":            {4, "state.bin", "state", false},
+		"the Raft log cannot replace it": {9, "state.bin", "state", true},
+		"metadata unreadable":            {9, "meta.json", `{"Version"`, true},
+		"index in its metadata":          {4, "meta.json", `"Index":4`, true},
 	} {
 		dir := fiveEntries(t, WAL, raft.Log{Index: 2, Term: 3}, raft.Log{Index: c.newest, Term: 3})
 		names, _ := filepath.Glob(filepath.Join(dir, "snapshots", fmt.Sprintf("3-%d-*", c.newest), c.file))

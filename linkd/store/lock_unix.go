@@ -26,7 +26,7 @@ func lockDir(dir string) (io.Closer, error) {
 			return nil, fmt.Errorf("lock the directory: %w", err)
 		}
 		owner, _ := io.ReadAll(io.LimitReader(f, 32))
-		return nil, fmt.Errorf("%w by process %s: stop that process, or give this one another data_dir", ErrInUse, strings.TrimSpace(string(owner)))
+		return nil, fmt.Errorf("%w by process %s: stop that process, or use a different data_dir", ErrInUse, strings.TrimSpace(string(owner)))
 	}
 	if err := f.Truncate(0); err == nil {
 		fmt.Fprintln(f, os.Getpid())

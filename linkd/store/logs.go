@@ -44,7 +44,7 @@ func openLogs(dir string, bolt *raftboltdb.BoltStore, opts Options) (_ raft.LogS
 	at := filepath.Join(dir, walDir)
 	last, err := bolt.LastIndex()
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the log in %s: %w", fileName, err)
+		return nil, nil, fmt.Errorf("read the Raft log in %s: %w", fileName, err)
 	}
 	inBolt := last > 0
 	if inBolt {
@@ -69,19 +69,19 @@ func openLogs(dir string, bolt *raftboltdb.BoltStore, opts Options) (_ raft.LogS
 		log.Info("moving the Raft log", "from", at, "to", fileName)
 		// All of it in one batch: one transaction.
 		if err := move(bolt, files, math.MaxInt); err != nil {
-			return nil, nil, fmt.Errorf("move the log from %s to %s: %w", at, fileName, err)
+			return nil, nil, fmt.Errorf("move the Raft log from %s to %s: %w", at, fileName, err)
 		}
 		if err := files.Close(); err != nil {
-			return nil, nil, fmt.Errorf("close the log in %s: %w", at, err)
+			return nil, nil, fmt.Errorf("close the Raft log in %s: %w", at, err)
 		}
 		return bolt, io.NopCloser(nil), removeAll(dir, at)
 	case inBolt:
 		log.Info("moving the Raft log", "from", fileName, "to", at)
 		if err := move(files, bolt, moveBatch); err != nil {
-			return nil, nil, fmt.Errorf("move the log from %s to %s: %w", fileName, at, err)
+			return nil, nil, fmt.Errorf("move the Raft log from %s to %s: %w", fileName, at, err)
 		}
 		if err := bolt.DeleteRange(0, last); err != nil {
-			return nil, nil, fmt.Errorf("delete the log in %s, after it was moved to %s: %w", fileName, at, err)
+			return nil, nil, fmt.Errorf("delete the Raft log in %s after moving it to %s: %w", fileName, at, err)
 		}
 	}
 	return files, files, nil
@@ -116,7 +116,7 @@ func openWAL(dir, at string, opts Options) (segments, error) {
 }
 
 func unopened(at string, err error) error {
-	return fmt.Errorf("open the log in %s: %w", at, damaged(err))
+	return fmt.Errorf("open the Raft log in %s: %w", at, damaged(err))
 }
 
 // move copies a log that may be empty.

@@ -118,5 +118,5 @@ func (s *Store) Unsaved() error {
 	if s.snaps.err == nil {
 		return nil
 	}
-	return fmt.Errorf("write a snapshot of the state: %w", s.snaps.err)
+	return fmt.Errorf("write a Raft snapshot: %w", s.snaps.err)
 }

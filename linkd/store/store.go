@@ -163,7 +163,7 @@ func New(logs raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, 
 	dog := newWatchdog(opts)
 	writes := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "holdline", Subsystem: "store", Name: "write_seconds",
-		Help:    "Time of one write to the Raft log, its syncs included.",
+		Help:    "Duration of one write to the Raft log, including fsync.",
 		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16), // to 3.3 s, when the watchdog acts
 	})
 	votes := &votes{StableStore: &watchedStable{stable, dog}}
@@ -189,10 +189,10 @@ func (o *Options) setDefaults() {
 		o.Logger = hclog.NewNullLogger()
 	}
 	if o.OnStuck == nil {
-		o.OnStuck = func(op string, d time.Duration) { o.Logger.Error("the disk hangs", "op", op, "elapsed", d) }
+		o.OnStuck = func(op string, d time.Duration) { o.Logger.Error("disk operation hangs", "op", op, "elapsed", d) }
 	}
 	if o.OnFailed == nil {
-		o.OnFailed = func(op string, err error) { o.Logger.Error("the disk fails", "op", op, "error", err) }
+		o.OnFailed = func(op string, err error) { o.Logger.Error("disk operation failed", "op", op, "error", err) }
 	}
 }
 
@@ -223,7 +223,7 @@ func (s *Store) Disk() (string, error) {
 		return s.RenameDisk()
 	}
 	if err != nil {
-		return "", fmt.Errorf("read the name of this disk: %w", err)
+		return "", fmt.Errorf("read the disk ID: %w", err)
 	}
 	return string(name), nil
 }
@@ -232,7 +232,7 @@ func (s *Store) Disk() (string, error) {
 func (s *Store) RenameDisk() (string, error) {
 	name := strings.ToLower(rand.Text()[:8])
 	if err := s.Stable.Set([]byte(keyDisk), []byte(name)); err != nil {
-		return "", fmt.Errorf("name this disk: %w", err)
+		return "", fmt.Errorf("store the disk ID: %w", err)
 	}
 	return name, nil
 }
@@ -248,7 +248,7 @@ func (s *Store) Grow(applied uint64) (uint64, error) {
 		err = s.Stable.SetUint64([]byte(keyApplied), applied)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("raise the age of this disk: %w", err)
+		return 0, fmt.Errorf("increment the disk generation: %w", err)
 	}
 	return age + 1, nil
 }
@@ -264,15 +264,15 @@ func (s *Store) Notes() ([]byte, error) { return found(s.Stable.Get([]byte(keyNo
 func (s *Store) LogIsGone() (bool, error) {
 	logged, err := found(s.Stable.Get([]byte(keyLogged)))
 	if err != nil {
-		return false, fmt.Errorf("read whether there was a log: %w", err)
+		return false, fmt.Errorf("read the marker of an existing Raft log: %w", err)
 	}
 	applied, err := found(s.Stable.GetUint64([]byte(keyApplied)))
 	if err != nil {
-		return false, fmt.Errorf("read how far the log went: %w", err)
+		return false, fmt.Errorf("read the recorded last Raft log index: %w", err)
 	}
 	last, err := s.Logs.LastIndex()
 	if err != nil {
-		return false, fmt.Errorf("read the log: %w", err)
+		return false, fmt.Errorf("read the Raft log: %w", err)
 	}
 	saved, err := s.Snapshots.List()
 	if err != nil {
@@ -280,7 +280,7 @@ func (s *Store) LogIsGone() (bool, error) {
 	}
 	first, err := s.Logs.FirstIndex()
 	if err != nil {
-		return false, fmt.Errorf("read the log: %w", err)
+		return false, fmt.Errorf("read the Raft log: %w", err)
 	}
 	var snapshot uint64
 	if len(saved) > 0 {
@@ -313,7 +313,7 @@ func (s *Store) Judge(verdict string) error { return s.Stable.Set([]byte(keyVerd
 func (s *Store) Verdict() (string, error) {
 	verdict, err := found(s.Stable.Get([]byte(keyVerdict)))
 	if err != nil {
-		return "", fmt.Errorf("read what the cluster has said of these data: %w", err)
+		return "", fmt.Errorf("read the leader's recorded verdict on this data: %w", err)
 	}
 	return string(verdict), nil
 }
@@ -323,11 +323,11 @@ func (s *Store) Belongs(id string) error {
 	owner, err := found(s.Stable.Get([]byte(keyNode)))
 	switch {
 	case err != nil:
-		return fmt.Errorf("read whose data these are: %w", err)
+		return fmt.Errorf("read the data directory's node ID: %w", err)
 	case len(owner) == 0:
 		return s.Stable.Set([]byte(keyNode), []byte(id))
 	case string(owner) != id:
-		return fmt.Errorf("the data directory belongs to node %s, and this node is to be %s: set node.id or node.data_dir right", owner, id)
+		return fmt.Errorf("the data directory belongs to node %s, but this node is %s: correct node.id or node.data_dir", owner, id)
 	}
 	return nil
 }

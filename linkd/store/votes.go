@@ -88,7 +88,7 @@ func (v *votes) load() error {
 	case len(b) >= 16:
 		v.settled = ballot{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), string(b[16:])}
 	case len(b) > 0:
-		return fmt.Errorf("the record of this node's vote has %d bytes", len(b))
+		return fmt.Errorf("this node's stored vote has an invalid length of %d bytes", len(b))
 	}
 	v.ballot = v.settled
 	v.ballot.term = max(v.ballot.term, old.term)

@@ -36,7 +36,7 @@ func (a Action) Append(b []byte, id string) ([]byte, error) {
 	}
 	for _, h := range append([]Header{{"Action", a.Name}, {"ActionID", id}}, a.Headers...) {
 		if strings.ContainsAny(h.Key+h.Value, "\r\n\x00") || len(h.Key)+len(h.Value)+4 > maxLine {
-			return b, fmt.Errorf("write action %s: the value of %s has a line's end in it, or over %d bytes", a.Name, h.Key, maxLine)
+			return b, fmt.Errorf("write action %s: the value of %s contains a line break or exceeds %d bytes", a.Name, h.Key, maxLine)
 		}
 		b = append(append(append(append(b, h.Key...), ": "...), h.Value...), "\r\n"...)
 	}

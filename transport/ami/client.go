@@ -35,13 +35,13 @@ const maxRows = 200_000
 
 // Errors that end a connection or an action.
 var (
-	ErrClosed = errors.New("the connection to Asterisk is over")
+	ErrClosed = errors.New("the connection to Asterisk is closed")
 	// ErrRefused is what Asterisk says with Response: Error.
 	ErrRefused = errors.New("refused")
 	// ErrDenied is what it says of a wrong user or secret, or of an address that the user may not come from.
 	// It is an ErrRefused.
 	ErrDenied = fmt.Errorf("%w: %s", ErrRefused, denied)
-	errRows   = fmt.Errorf("a list has more than %d rows", maxRows)
+	errRows   = fmt.Errorf("an AMI list has more than %d rows", maxRows)
 )
 
 // denied is the answer to a Login that is no one's. An Asterisk that shuts down refuses a Login, too, as it does
@@ -87,7 +87,7 @@ func Open(ctx context.Context, conn net.Conn, o Options) (*Client, error) {
 	if o.TLS != nil {
 		secure := tls.Client(conn, o.TLS)
 		if err := secure.HandshakeContext(ctx); err != nil {
-			return nil, fmt.Errorf("speak TLS with Asterisk: %w", err)
+			return nil, fmt.Errorf("TLS handshake with Asterisk: %w", err)
 		}
 		conn = secure
 	}
@@ -136,18 +136,18 @@ func (c *Client) login() (err error) {
 		case e != nil && !booted:
 			return fmt.Errorf("wait until Asterisk has fully booted (the user needs read = system): %w", e)
 		case e != nil:
-			return fmt.Errorf("wait for a fence (the user needs write = call and read = dialplan, and VarSet must not be filtered out): %w", e)
+			return fmt.Errorf("wait for the VarSet event of a test variable (the user needs write = call and read = dialplan, and VarSet must not be filtered out): %w", e)
 		}
 		c.take(m, func(m *Message) {
 			stamped = stamped || !m.Time().IsZero()
 			if m.Event() == "FullyBooted" && !booted {
 				booted = true
-				err = c.Fence(func(e error) { fenced = e == nil; fail("set a fence")(Answer{}, e) })
+				err = c.Fence(func(e error) { fenced = e == nil; fail("set a test variable")(Answer{}, e) })
 			}
 		})
 	}
 	if err == nil && !stamped {
-		return errors.New("events have no time: set timestampevents = yes in Asterisk's manager.conf")
+		return errors.New("AMI events have no timestamp: set timestampevents = yes in Asterisk's manager.conf")
 	}
 	return err
 }

@@ -57,7 +57,7 @@ func TestLogin(t *testing.T) {
 		"never boots":     {accepted, fenced, "fully booted"},
 		"no fence":        {accepted + booted, "Response: Success\nActionID: %\n\n", "read = dialplan"},
 		"fence forbidden": {accepted + booted, "Response: Error\nActionID: %\nMessage: Permission denied\n\n", "Permission denied"},
-		"no time":         {accepted + "Event: FullyBooted\n\n", strings.ReplaceAll(fenced, "Timestamp", "X"), "timestampevents"},
+		"no timestamp":    {accepted + "Event: FullyBooted\n\n", strings.ReplaceAll(fenced, "Timestamp", "X"), "timestampevents"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ const (
 )
 
 // ErrTooLong is for a message that was passed over: what follows it can be read.
-var ErrTooLong = errors.New("a message is too long")
+var ErrTooLong = errors.New("an AMI message is too long")
 
 // Reader reads messages.
 type Reader struct {
@@ -32,11 +32,11 @@ func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(r, 
 func (r *Reader) greeting() (version string, err error) {
 	line, err := r.in.ReadSlice('\n')
 	if err != nil {
-		return "", fmt.Errorf("read the greeting: %w: the Manager Interface has port 5038, or 5039 with tls = true", err)
+		return "", fmt.Errorf("read the AMI greeting: %w: the Manager Interface uses port 5038, or 5039 with tls = true", err)
 	}
 	version, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "Asterisk Call Manager/")
 	if !ok {
-		return "", fmt.Errorf("read the greeting: %.60q is no Asterisk's: is the address that of its Manager Interface?", line)
+		return "", fmt.Errorf("read the AMI greeting: %.60q is not from Asterisk: check that the address is that of the Manager Interface", line)
 	}
 	return version, nil
 }

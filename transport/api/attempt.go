@@ -110,7 +110,7 @@ func (c *Client) round(ctx, limit context.Context, r request, f *Error) (done bo
 }
 
 // errNoToken is what a port that speaks TLS would say if it could.
-var errNoToken = errors.New("a token is needed from here: linkctl token create NAME, on a node's host, prints one for LINKCTL_TOKEN")
+var errNoToken = errors.New("remote access needs a token: run linkctl token create NAME on a node's host, and set LINKCTL_TOKEN")
 
 // wantsTLS tells whether an endpoint that closed a plain connection speaks TLS.
 func (c *Client) wantsTLS(ctx context.Context, e endpoint) bool {

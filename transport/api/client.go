@@ -55,7 +55,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 			return nil, err
 		}
 		if shows && !e.secure && !e.socket() {
-			return nil, fmt.Errorf("endpoint %q: a token isn't sent without TLS: leave http:// out", s)
+			return nil, fmt.Errorf("endpoint %q: a token is never sent without TLS: remove http://", s)
 		}
 		if !slices.Contains(c.endpoints, e) {
 			c.endpoints = append(c.endpoints, e)

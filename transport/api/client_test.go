@@ -43,8 +43,8 @@ func TestNobodyAnswers(t *testing.T) {
 	if !errors.Is(err, api.ErrUnreachable) {
 		t.Fatalf("err = %v, want ErrUnreachable", err)
 	}
-	want := "ask for the status: no node could answer: " + a + ": connection refused; " + b + ": connection refused. " +
-		"Check that linkd runs there and that the endpoints name its API port (7500 if none is given)"
+	want := "get the status: no node could answer: " + a + ": connection refused; " + b + ": connection refused. " +
+		"Check that linkd is running and that the endpoints name its API port (7500 by default)"
 	if err.Error() != want {
 		t.Errorf("err = %s\nwant  %s", err, want)
 	}
@@ -130,7 +130,7 @@ func TestNoLeaderInTime(t *testing.T) {
 	if !errors.Is(err, api.ErrNoLeader) {
 		t.Fatalf("err = %v, want ErrNoLeader", err)
 	}
-	if !strings.Contains(err.Error(), addr+": this node doesn't lead, and no leader is known") {
+	if !strings.Contains(err.Error(), addr+": this node is not the leader, and no leader is known") {
 		t.Errorf("err = %v: should say what %s said", err, addr)
 	}
 }

@@ -82,16 +82,16 @@ func parseEndpoint(s string, secure bool) (endpoint, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil {
-		return endpoint{}, fmt.Errorf("endpoint %q: not an address: write host:port", s)
+		return endpoint{}, fmt.Errorf("endpoint %q is not an address: use host:port", s)
 	}
 	switch {
 	case u.Scheme != "http" && u.Scheme != "https":
-		return endpoint{}, fmt.Errorf("endpoint %q: scheme %q: write http:// or https://, or none", s, u.Scheme)
+		return endpoint{}, fmt.Errorf("endpoint %q has the unsupported scheme %q: use http://, https:// or none", s, u.Scheme)
 	case u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return endpoint{}, fmt.Errorf("endpoint %q: not an address: write host:port", s)
+		return endpoint{}, fmt.Errorf("endpoint %q is not an address: use host:port", s)
 	}
 	if strings.Contains(u.Hostname(), ":") && !strings.HasPrefix(u.Host, "[") {
-		return endpoint{}, fmt.Errorf("endpoint %q: put an IPv6 address into brackets: [::1]:%s", s, DefaultPort)
+		return endpoint{}, fmt.Errorf("endpoint %q: put an IPv6 address in brackets: [::1]:%s", s, DefaultPort)
 	}
 	port := u.Port()
 	if port == "" {

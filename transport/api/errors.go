@@ -54,19 +54,19 @@ func (a Attempt) Reason() string {
 	)
 	switch {
 	case errors.As(a.Err, &record), errors.Is(a.Err, http.ErrSchemeMismatch):
-		return "it speaks plain HTTP, not TLS"
+		return "the port uses plain HTTP, not TLS"
 	case errors.As(a.Err, &ca):
-		return "its certificate is signed by a CA that isn't trusted here: give its CA with --cacert FILE"
+		return "its certificate is signed by an untrusted CA: specify the CA with --cacert FILE"
 	case errors.As(a.Err, &host):
-		return "its certificate is for other names: " + host.Error()
+		return "its certificate does not match the host name: " + host.Error()
 	case connect.IsWireError(a.Err) && connect.CodeOf(a.Err) == connect.CodeUnimplemented:
-		return "it isn't a linkd API port, or an older linkd: " + message(a.Err)
+		return "not a linkd API port, or an older linkd: " + message(a.Err)
 	case connect.IsWireError(a.Err):
 		return message(a.Err)
 	case errors.Is(a.Err, errOtherKey):
 		return errOtherKey.Error()
 	case errors.Is(a.Err, context.DeadlineExceeded), errors.Is(a.Err, os.ErrDeadlineExceeded):
-		return "no answer in time"
+		return "no response in time"
 	case errors.Is(a.Err, io.EOF), errors.Is(a.Err, io.ErrUnexpectedEOF), errors.Is(a.Err, syscall.EPIPE), errors.Is(a.Err, syscall.ECONNRESET):
 		return a.closed()
 	case errors.As(a.Err, &op):
@@ -87,9 +87,9 @@ func (a Attempt) Reason() string {
 // (TLS 1.3 refuses a client only after its handshake).
 func (a Attempt) closed() string {
 	if a.secure {
-		return "it closed the connection; it may want a client certificate"
+		return "it closed the connection; it may require a client certificate"
 	}
-	return "it closed the connection: it may have ended; or it speaks TLS, and a token is needed here (LINKCTL_TOKEN), or a CA certificate"
+	return "it closed the connection: linkd may have exited, or it requires TLS with a token (LINKCTL_TOKEN) or a CA certificate"
 }
 
 func message(err error) string {
@@ -132,18 +132,18 @@ func (e *Error) next() string {
 	if n := len(e.Attempts); e.Kind == ErrUnreachable && n > 0 {
 		switch last := e.Attempts[n-1]; {
 		case errors.Is(last.Err, os.ErrPermission):
-			return "Ask as the user that runs linkd there, as with sudo, or from elsewhere with a token: linkctl token create makes one"
+			return "Run linkctl as the user that runs linkd (for example with sudo), or use a token from linkctl token create"
 		case errors.Is(last.Err, errOtherKey):
 			return ""
 		}
 	}
 	switch e.Kind {
 	case ErrUnreachable:
-		return "Check that linkd runs there and that the endpoints name its API port (" + DefaultPort + " if none is given)"
+		return "Check that linkd is running and that the endpoints name its API port (" + DefaultPort + " by default)"
 	case ErrNoLeader:
-		return "Changes and current reads need a leader, which needs a majority of the voters: start the missing nodes, or read what one node has: --stale"
+		return "Changes and consistent reads need a leader, which needs a quorum: start the missing nodes, or read one node's local state with --stale"
 	case ErrOutcomeUnknown:
-		return "Look at the state before you ask again"
+		return "Check the current state before you repeat the request"
 	}
 	return ""
 }

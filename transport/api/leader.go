@@ -13,9 +13,9 @@ import (
 // request on: nothing was done. leader is the leader's node ID and address its
 // API address as host:port; each is empty where it isn't known.
 func NotLeader(leader, address string) error {
-	text := "this node doesn't lead, and no leader is known"
+	text := "this node is not the leader, and no leader is known"
 	if leader != "" {
-		text = fmt.Sprintf("this node doesn't lead; the leader is %s", leader)
+		text = fmt.Sprintf("this node is not the leader; the leader is %s", leader)
 	}
 	err := connect.NewError(connect.CodeUnavailable, errors.New(text))
 	if d, derr := connect.NewErrorDetail(&apipb.NotLeader{Leader: leader, LeaderAddress: address}); derr == nil {

@@ -44,7 +44,7 @@ func unsendable(q proto.Message) string {
 // off: then every endpoint is asked, and one that knows a leader is believed.
 func (c *Client) Status(ctx context.Context, q *apipb.StatusRequest) (*apipb.StatusResponse, error) {
 	status := func(ctx context.Context, c *Client) (*apipb.StatusResponse, error) {
-		return unary(ctx, c, request{op: "ask for the status"}, apipbconnect.OperatorClient.Status, q)
+		return unary(ctx, c, request{op: "get the status"}, apipbconnect.OperatorClient.Status, q)
 	}
 	r, err := status(ctx, c)
 	if err != nil || r.Leader != "" {
@@ -85,7 +85,7 @@ func (c *Client) DrainMember(ctx context.Context, q *apipb.DrainMemberRequest) (
 
 // Failover tells of the newest takeover of leadership.
 func (c *Client) Failover(ctx context.Context, q *apipb.FailoverRequest) (*apipb.FailoverResponse, error) {
-	return unary(ctx, c, request{op: "ask for the last failover"}, apipbconnect.OperatorClient.Failover, q)
+	return unary(ctx, c, request{op: "get the last failover"}, apipbconnect.OperatorClient.Failover, q)
 }
 
 // Links lists the links of every node.
@@ -165,7 +165,7 @@ func (c *Client) RevokeToken(ctx context.Context, q *apipb.RevokeTokenRequest) (
 
 // Actions calls fn with what operators did, and with Follow with what comes, until ctx ends.
 func (c *Client) Actions(ctx context.Context, q *apipb.ActionsRequest, fn func(*apipb.ActionInfo) error) error {
-	return stream(ctx, c, request{op: "read the audit"}, apipbconnect.OperatorClient.Actions, q, fn)
+	return stream(ctx, c, request{op: "read the audit log"}, apipbconnect.OperatorClient.Actions, q, fn)
 }
 
 // Resync starts a resync, or with FollowOnly watches the one that runs, and
@@ -187,20 +187,20 @@ func (c *Client) Watch(ctx context.Context, q *apipb.WatchRequest, fn func(*apip
 // on until ctx ends, and a stream that breaks gives a *Broken: ask again for what came after the
 // last message.
 func (c *Client) Trace(ctx context.Context, q *apipb.TraceRequest, fn func(*apipb.TraceResponse) error) error {
-	return stream(ctx, c, request{op: "ask what was said"}, apipbconnect.OperatorClient.Trace, q, fn)
+	return stream(ctx, c, request{op: "read the message trace"}, apipbconnect.OperatorClient.Trace, q, fn)
 }
 
 // CallHistory lists calls that are over, newest first, or tells the events of one.
 func (c *Client) CallHistory(ctx context.Context, q *apipb.CallHistoryRequest) (*apipb.CallHistoryResponse, error) {
-	return unary(ctx, c, request{op: "look for calls that are over"}, apipbconnect.OperatorClient.CallHistory, q)
+	return unary(ctx, c, request{op: "read the call history"}, apipbconnect.OperatorClient.CallHistory, q)
 }
 
 // LogLevel shows or sets the level of the nodes' logs.
 func (c *Client) LogLevel(ctx context.Context, q *apipb.LogLevelRequest) (*apipb.LogLevelResponse, error) {
-	return unary(ctx, c, request{op: "look after the log level"}, apipbconnect.OperatorClient.LogLevel, q)
+	return unary(ctx, c, request{op: "get or set the log level"}, apipbconnect.OperatorClient.LogLevel, q)
 }
 
 // Debug calls fn with files for whoever looks for a fault, of every node.
 func (c *Client) Debug(ctx context.Context, q *apipb.DebugRequest, fn func(*apipb.DebugFile) error) error {
-	return stream(ctx, c, request{op: "collect what is known"}, apipbconnect.OperatorClient.Debug, q, fn)
+	return stream(ctx, c, request{op: "collect the support bundle"}, apipbconnect.OperatorClient.Debug, q, fn)
 }

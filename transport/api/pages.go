@@ -52,11 +52,11 @@ func OwnPages(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		site := r.Header.Get("Sec-Fetch-Site")
 		if origin, err := url.Parse(r.Header.Get("Origin")); err != nil || origin.Host != "" && origin.Host != r.Host || site == "cross-site" && r.Method != http.MethodGet {
-			http.Error(w, "another site's page may not ask here", http.StatusForbidden)
+			http.Error(w, "cross-origin requests are not allowed", http.StatusForbidden)
 			return
 		}
 		if (site != "" || r.Header.Get("Origin") != "") && !isHere(r.Host) {
-			http.Error(w, "open this page by the host's address, or as localhost", http.StatusForbidden)
+			http.Error(w, "open the web UI by the host's IP address or as localhost", http.StatusForbidden)
 			return
 		}
 		h.ServeHTTP(w, r)

@@ -63,7 +63,7 @@ func Serve(ctx context.Context, ln net.Listener, svc Service, cfg ServerConfig) 
 	var failed error
 	select {
 	case err := <-served:
-		failed = fmt.Errorf("serve the operators' API on %s: %w", ln.Addr(), err)
+		failed = fmt.Errorf("serve the operator API on %s: %w", ln.Addr(), err)
 		served <- nil
 	case <-ctx.Done():
 	}

@@ -245,11 +245,11 @@ func TestTLS(t *testing.T) {
 	}{
 		"both":             {conf, addr, ""},
 		"scheme":           {conf, "https://" + addr, ""},
-		"unknown CA":       {&tls.Config{}, addr, "signed by a CA that isn't trusted here"},
+		"unknown CA":       {&tls.Config{}, addr, "signed by an untrusted CA"},
 		"no certificate":   {anonymous, addr, "certificate"},
-		"wrong name":       {&tls.Config{RootCAs: conf.RootCAs, ServerName: "n9"}, addr, "its certificate is for other names"},
-		"port without TLS": {conf, plainAddr, "it speaks plain HTTP, not TLS"},
-		"port with TLS":    {nil, addr, "a token is needed from here"},
+		"wrong name":       {&tls.Config{RootCAs: conf.RootCAs, ServerName: "n9"}, addr, "its certificate does not match the host name"},
+		"port without TLS": {conf, plainAddr, "the port uses plain HTTP, not TLS"},
+		"port with TLS":    {nil, addr, "remote access needs a token"},
 	} {
 		c := client(t, api.ClientConfig{Endpoints: []string{tc.addr}, TLS: tc.conf})
 		_, err := c.Status(t.Context(), &apipb.StatusRequest{})
@@ -271,7 +271,7 @@ func TestClientTLSFiles(t *testing.T) {
 		{ca, cert, "", "needs both"},
 		{"", "", key, "needs both"},
 		{"missing.pem", "", "", "missing.pem"},
-		{key, "", "", "holds no PEM certificate"},
+		{key, "", "", "contains no PEM certificate"},
 		{ca, cert, ca, "read certificate"},
 	} {
 		if _, err := api.ClientTLS(tc.ca, tc.cert, tc.key); err == nil || !strings.Contains(err.Error(), tc.want) {

@@ -14,7 +14,7 @@ import (
 func Socket(path string) (net.Listener, error) {
 	if c, err := net.Dial("unix", path); err == nil {
 		_ = c.Close()
-		return nil, fmt.Errorf("listen on %s: another process does", path)
+		return nil, fmt.Errorf("listen on %s: another process is using the socket", path)
 	}
 	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		_ = os.Remove(path)
@@ -94,7 +94,7 @@ func (i *Inbox) Addr() net.Addr { return inboxAddr{} }
 type inboxAddr struct{}
 
 func (inboxAddr) Network() string { return "node" }
-func (inboxAddr) String() string  { return "the other nodes' way" }
+func (inboxAddr) String() string  { return "Raft port tunnel" }
 
 type nodeConn struct {
 	net.Conn

@@ -16,7 +16,7 @@ type Broken struct {
 }
 
 func (b *Broken) Error() string {
-	return "the stream from " + b.Endpoint + " broke: " + Attempt{Err: b.Err}.Reason()
+	return "the stream from " + b.Endpoint + " was interrupted: " + Attempt{Err: b.Err}.Reason()
 }
 
 // Unwrap gives the cause.

@@ -41,7 +41,7 @@ func ParseToken(text string) (Token, error) {
 	text, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	if !ok || err != nil || len(b) != secretBytes && len(b) != secretBytes+pinBytes {
-		return Token{}, fmt.Errorf("this is no token: linkctl token create prints one, which begins with %s", tokenPrefix)
+		return Token{}, fmt.Errorf("invalid token: tokens come from linkctl token create and begin with %s", tokenPrefix)
 	}
 	return Token{Secret: b[:secretBytes], Pin: b[secretBytes:]}, nil
 }
@@ -71,7 +71,7 @@ func Pin(cert *x509.Certificate) []byte {
 func PinnedName(pin []byte) string { return hex.EncodeToString(pin) }
 
 // errOtherKey: the node is another cluster's, or its secret was replaced.
-var errOtherKey = errors.New("it shows another key than the token's: the token is another cluster's, or older than the cluster's secret; linkctl token create on a node's host makes a new one")
+var errOtherKey = errors.New("its key does not match the token: the token is from another cluster or predates a secret rotation; run linkctl token create on a node's host")
 
 // pinned has a client believe the key of the pin, and nothing else.
 func (t Token) pinned(conf *tls.Config) *tls.Config {

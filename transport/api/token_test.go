@@ -29,7 +29,7 @@ func TestToken(t *testing.T) {
 		}
 	}
 	_, err := api.NewClient(api.ClientConfig{Endpoints: []string{"http://n1"}, Token: api.NewToken(nil)})
-	if err == nil || !strings.Contains(err.Error(), "isn't sent without TLS") {
+	if err == nil || !strings.Contains(err.Error(), "is never sent without TLS") {
 		t.Errorf("a token for plain HTTP: %v", err)
 	}
 }

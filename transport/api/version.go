@@ -26,12 +26,12 @@ func build(settings []debug.BuildSetting) string {
 	for _, s := range settings {
 		set[s.Key] = s.Value
 	}
-	from := "no commit known"
+	from := "commit unknown"
 	if commit := set["vcs.revision"]; commit != "" {
 		from = fmt.Sprintf("commit %.12s of %s", commit, set["vcs.time"])
 	}
 	if set["vcs.modified"] == "true" {
-		from += " with changes"
+		from += " with local changes"
 	}
 	return fmt.Sprintf("%s, %s %s/%s", from, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

@@ -12,10 +12,10 @@ func TestBuildSaysTheCommit(t *testing.T) {
 		t.Errorf("says %q, want %q first", got, want)
 	}
 	settings[2].Value = "true"
-	if got := build(settings); !strings.Contains(got, " with changes, ") {
+	if got := build(settings); !strings.Contains(got, " with local changes, ") {
 		t.Errorf("says %q of a changed tree", got)
 	}
-	if got := build(nil); !strings.HasPrefix(got, "no commit known, ") {
+	if got := build(nil); !strings.HasPrefix(got, "commit unknown, ") {
 		t.Errorf("says %q without a commit", got)
 	}
 }

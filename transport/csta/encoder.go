@@ -50,7 +50,7 @@ func (e *Encoder) AppendMessage(dst []byte, invoke uint16, head string, m Messag
 func (e *Encoder) append(dst []byte, m Message, ed Edition, marks *marks) ([]byte, error) {
 	declaration := declarationOf(m, ed)
 	if declaration == "" {
-		return dst, fmt.Errorf("csta %s: can't be sent in %v", m.Name(), ed)
+		return dst, fmt.Errorf("csta %s cannot be sent in %v", m.Name(), ed)
 	}
 	c := &e.coder
 	c.writing, c.output, c.ed, c.root, c.marks = true, outputAfter(dst), ed, m.Name(), marks

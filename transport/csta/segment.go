@@ -121,9 +121,9 @@ func (s *Segments[T]) Add(serviceCrossRefID string, segmentID *int, lastSegment 
 	}
 	switch {
 	case s.done:
-		return fail("the last segment came before")
+		return fail("it follows the last segment")
 	case serviceCrossRefID != s.ServiceCrossRefID:
-		return fail("another reference than " + s.ServiceCrossRefID)
+		return fail("its cross reference differs from " + s.ServiceCrossRefID)
 	case s.count == MaxSegments:
 		return fail("too many segments")
 	case len(s.items)+len(items) > MaxSegmentItems:

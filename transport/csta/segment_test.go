@@ -186,10 +186,10 @@ func TestSegments_Refused(t *testing.T) {
 		reason   string
 		segments []segment
 	}{
-		"another reference":   {"another reference", []segment{{"2", nil, false, 1}}},
+		"another reference":   {"cross reference differs", []segment{{"2", nil, false, 1}}},
 		"a gap":               {"segment 4 follows segment 2", []segment{{"1", new(2), false, 1}, {"1", new(4), false, 1}}},
 		"a segment again":     {"segment 2 follows segment 2", []segment{{"1", new(2), false, 1}, {"1", new(2), false, 1}}},
-		"one after the last":  {"the last segment came before", []segment{{"1", nil, true, 1}, {"1", nil, false, 1}}},
+		"one after the last":  {"it follows the last segment", []segment{{"1", nil, true, 1}, {"1", nil, false, 1}}},
 		"too many items":      {"too many items", []segment{{"1", nil, false, MaxSegmentItems}, {"1", nil, false, 1}}},
 		"too many items once": {"too many items", []segment{{"1", nil, false, MaxSegmentItems + 1}}},
 	} {

@@ -100,11 +100,11 @@ func readFields(t Type, body []byte, v Version) (Fields, *Error) {
 	}
 	for len(body) > 0 {
 		if len(body) < 2*size {
-			return nil, bad(BadMessageFormat, "%s ends inside a floating field", t)
+			return nil, bad(BadMessageFormat, "%s is truncated inside a floating field", t)
 		}
 		tag, length := Tag(number()), number()
 		if length > len(body) {
-			return nil, bad(BadMessageFormat, "%s: field %d has %d octets, and %d are there", t, tag, length, len(body))
+			return nil, bad(BadMessageFormat, "%s: field %d declares %d octets, but only %d remain", t, tag, length, len(body))
 		}
 		data := body[:length:length]
 		body = body[length:]

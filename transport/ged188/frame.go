@@ -29,10 +29,10 @@ func ReadFrame(r *bufio.Reader, buf []byte) (Type, []byte, error) {
 	}
 	length, t := binary.BigEndian.Uint32(head), Type(binary.BigEndian.Uint32(head[4:]))
 	if length>>16 == tlsHello {
-		return 0, nil, &Error{Status: BadMessageFormat, Text: "this is TLS, and the listener has no tls block"}
+		return 0, nil, &Error{Status: BadMessageFormat, Text: "the client uses TLS, but the listener has no tls block"}
 	}
 	if length > MaxFrame-HeaderLen {
-		return 0, nil, &Error{Status: BadMessageFormat, Text: fmt.Sprintf("a message of %d octets, the limit is %d: is its byte order wrong?", length, MaxFrame)}
+		return 0, nil, &Error{Status: BadMessageFormat, Text: fmt.Sprintf("a message of %d octets exceeds the limit of %d: check the client's byte order", length, MaxFrame)}
 	}
 	_, _ = r.Discard(HeaderLen)
 	if cap(buf) < int(length) {

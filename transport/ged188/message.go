@@ -71,16 +71,16 @@ func InvokeID(body []byte) uint32 {
 func Decode(t Type, body []byte, v Version) (*Message, error) {
 	form, ok := forms[t]
 	if !ok {
-		return nil, bad(InvalidMessageType, "there is no message %d", uint32(t))
+		return nil, bad(InvalidMessageType, "unknown message type %d", uint32(t))
 	}
 	if t == TypeOpenReq && len(body) >= 8 {
 		v = Version(binary.BigEndian.Uint32(body[4:]))
 	}
 	switch {
 	case v < OldestVersion || v > MaxVersion:
-		return nil, bad(InvalidVersion, "version %d; versions %d to %d are spoken", v, OldestVersion, MaxVersion)
+		return nil, bad(InvalidVersion, "unsupported protocol version %d: versions %d to %d are supported", v, OldestVersion, MaxVersion)
 	case v < form.since:
-		return nil, bad(InvalidTypeForVersion, "%s is of version %d, the session has %d", t, form.since, v)
+		return nil, bad(InvalidTypeForVersion, "%s needs protocol version %d, but the session uses %d", t, form.since, v)
 	}
 	m := &Message{Type: t, Fixed: reflect.New(form.fixed).Interface(), InvokeID: InvokeID(body)}
 	fixed, rest := reflect.ValueOf(m.Fixed).Elem(), body
@@ -89,7 +89,7 @@ func Decode(t Type, body []byte, v Version) (*Message, error) {
 			continue
 		}
 		if len(rest) < f.size {
-			return nil, bad(BadMessageFormat, "%s: the fixed part has %d octets, and %d are there", t, form.size(v), len(body))
+			return nil, bad(BadMessageFormat, "%s: the fixed part needs %d octets, but has %d", t, form.size(v), len(body))
 		}
 		n := uint64(0)
 		for _, b := range rest[:f.size] {
@@ -112,10 +112,10 @@ func Append(dst []byte, v Version, t Type, fixed any, fields ...Field) ([]byte, 
 	form, ok := forms[t]
 	value := reflect.ValueOf(fixed)
 	if !ok || value.Type() != reflect.PointerTo(form.fixed) {
-		return dst, bad(InvalidMessageType, "message %d with a fixed part of %T", uint32(t), fixed)
+		return dst, bad(InvalidMessageType, "message type %d cannot have a fixed part of type %T", uint32(t), fixed)
 	}
 	if v < form.since {
-		return dst, bad(InvalidTypeForVersion, "%s is of version %d, the session has %d", t, form.since, v)
+		return dst, bad(InvalidTypeForVersion, "%s needs protocol version %d, but the session uses %d", t, form.since, v)
 	}
 	value = value.Elem()
 	begin := len(dst)

@@ -20,7 +20,7 @@ type SyntaxError struct {
 	Reason string // what is wrong there
 }
 
-func (e *SyntaxError) Error() string { return fmt.Sprintf("xml, octet %d: %s", e.Offset, e.Reason) }
+func (e *SyntaxError) Error() string { return fmt.Sprintf("xml at offset %d: %s", e.Offset, e.Reason) }
 
 // ByteOrderMark may stand before a document.
 const ByteOrderMark = "\xef\xbb\xbf"
@@ -86,11 +86,11 @@ func (s *Scanner) Prolog() {
 		s.space()
 		switch rest := s.Src[s.Pos:]; {
 		case strings.HasPrefix(rest, "<?"):
-			s.past("?>", "a processing instruction has no end")
+			s.past("?>", "unterminated processing instruction")
 		case strings.HasPrefix(rest, "<!--"):
 			s.comment()
 		case strings.HasPrefix(rest, "<!"):
-			s.Fail("a document type is not accepted")
+			s.Fail("document type declarations are not allowed")
 		case strings.HasPrefix(rest, "<"):
 			s.startTag()
 			return
@@ -110,11 +110,11 @@ func (s *Scanner) Epilog() {
 		case strings.HasPrefix(rest, "<!--"):
 			s.comment()
 		case strings.HasPrefix(rest, "<?"):
-			s.past("?>", "a processing instruction has no end")
+			s.past("?>", "unterminated processing instruction")
 		case strings.Trim(rest, "\x00") == "":
 			return // padding of senders that count a C string's terminator
 		default:
-			s.Fail("something follows the root element")
+			s.Fail("unexpected data after the root element")
 		}
 	}
 }
@@ -126,7 +126,7 @@ func (s *Scanner) Enter() bool {
 		return false
 	}
 	if s.Depth == MaxDepth {
-		s.Fail("elements are nested too deep")
+		s.Fail("elements are nested too deeply")
 		return false
 	}
 	s.Open[s.Depth] = s.Tag
@@ -152,12 +152,12 @@ func (s *Scanner) Next() bool {
 			return false
 		case '!':
 			if strings.HasPrefix(s.Src[s.Pos:], "<![CDATA[") {
-				s.past("]]>", "a CDATA section has no end")
+				s.past("]]>", "unterminated CDATA section")
 			} else {
 				s.comment()
 			}
 		case '?':
-			s.past("?>", "a processing instruction has no end")
+			s.past("?>", "unterminated processing instruction")
 		default:
 			s.startTag()
 			return s.Err == nil
@@ -250,7 +250,7 @@ func (s *Scanner) endOfStartTag(i int) {
 			return
 		}
 	}
-	s.Fail("a tag has no end")
+	s.Fail("unterminated tag")
 }
 
 // attributeEnd returns the position behind the attribute that starts at i, -1
@@ -306,11 +306,11 @@ func (s *Scanner) EndTag() {
 
 func (s *Scanner) comment() {
 	if !strings.HasPrefix(s.Src[s.Pos:], "<!--") {
-		s.Fail("a declaration stands inside the document")
+		s.Fail("unexpected declaration inside the document")
 		return
 	}
 	s.Pos += len("<!--")
-	s.past("-->", "a comment has no end")
+	s.past("-->", "unterminated comment")
 }
 
 // past moves behind the next occurrence of mark.

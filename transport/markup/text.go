@@ -32,14 +32,14 @@ func (s *Scanner) Piece() (Piece, string) {
 			s.EndTag()
 			return End, ""
 		case strings.HasPrefix(rest, cdata):
-			s.past("]]>", "a CDATA section has no end")
+			s.past("]]>", "unterminated CDATA section")
 			if s.Err == nil {
 				return CDATA, s.Chars(rest[len(cdata) : s.Pos-(len(s.Src)-len(rest))-len("]]>")])
 			}
 		case strings.HasPrefix(rest, "<!"):
 			s.comment()
 		case strings.HasPrefix(rest, "<?"):
-			s.past("?>", "a processing instruction has no end")
+			s.past("?>", "unterminated processing instruction")
 		default:
 			if s.startTag(); s.Err == nil {
 				return Start, ""
@@ -104,7 +104,7 @@ func (s *Scanner) MixedText(nested func(after bool)) string {
 			nested(kept > 0)
 		}
 		if b.Len() > MaxText {
-			s.Fail("a text is too long")
+			s.Fail("text content is too long")
 		}
 	}
 	return ""
@@ -162,12 +162,12 @@ func (s *Scanner) Unescape(text string) string {
 		// The longest reference that names a character is "#x10FFFF".
 		semi := strings.IndexByte(text[:min(len(text), 12)], ';')
 		if semi < 0 {
-			s.Fail("a reference has no end")
+			s.Fail("unterminated character reference")
 			return ""
 		}
 		r, ok := reference(text[:semi])
 		if !ok {
-			s.Fail("a reference names no character")
+			s.Fail("invalid character reference")
 			return ""
 		}
 		b.WriteRune(r)

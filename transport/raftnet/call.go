@@ -23,7 +23,7 @@ func (p *Port) Call(ctx context.Context, address, method string, payload []byte)
 	p.count(func(s *Stats) { s.CallsSent++ })
 	if err != nil {
 		p.count(func(s *Stats) { s.CallsFailed++ })
-		return nil, fmt.Errorf("call %s at %s: %w", method, address, err)
+		return nil, fmt.Errorf("RPC %s to %s: %w", method, address, err)
 	}
 	return result, nil
 }
@@ -202,7 +202,7 @@ func (c *caller) read(idle time.Duration) error {
 			}
 			a.err = e
 		default:
-			return fmt.Errorf("%w: type %d in an answer", errBadFrame, kind)
+			return fmt.Errorf("%w: type %d in a response", errBadFrame, kind)
 		}
 		c.mu.Lock()
 		reply := c.waiting[id]

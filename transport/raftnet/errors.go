@@ -10,12 +10,12 @@ var (
 	ErrClosed = errors.New("raftnet: port is closed")
 	// ErrRefused: the answering node does not take the connection; the error's
 	// text holds its reason.
-	ErrRefused = errors.New("refused by the answering node")
+	ErrRefused = errors.New("refused by the remote node")
 	// ErrNotSent: nothing of the call left this node. Calling again is safe.
-	ErrNotSent = errors.New("the call was not sent")
+	ErrNotSent = errors.New("the RPC was not sent")
 	// ErrNoAnswer: the call was sent, at least in part, and no answer came. It
 	// may or may not have been carried out.
-	ErrNoAnswer = errors.New("no answer to the call")
+	ErrNoAnswer = errors.New("no response to the RPC")
 	// ErrTooLarge: a call does not fit into a frame (MaxFrame).
 	ErrTooLarge = errors.New("too large for one frame")
 )

@@ -104,12 +104,12 @@ func cutText(b []byte) (text string, rest []byte, ok bool) {
 
 func parseCall(body []byte) (limit time.Duration, method string, payload []byte, err error) {
 	if len(body) < 4 {
-		return 0, "", nil, fmt.Errorf("%w: call of %d bytes", errBadFrame, len(body))
+		return 0, "", nil, fmt.Errorf("%w: RPC of %d bytes", errBadFrame, len(body))
 	}
 	limit = time.Duration(binary.BigEndian.Uint32(body)) * time.Millisecond
 	method, payload, ok := cutText(body[4:])
 	if !ok {
-		return 0, "", nil, fmt.Errorf("%w: call without a method", errBadFrame)
+		return 0, "", nil, fmt.Errorf("%w: RPC without a method", errBadFrame)
 	}
 	return limit, method, payload, nil
 }

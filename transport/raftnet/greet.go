@@ -146,7 +146,7 @@ func (b *begun) Read(p []byte) (int, error) {
 // it by the cluster: it may lead, and be a member that this node, which was away, doesn't know yet.
 func (p *Port) trust(nodeID string, names []string, kind byte) error {
 	if names != nil && !slices.Contains(names, nodeID) {
-		return fmt.Errorf("node %q shows a certificate for %q: issue one whose common name or DNS name is the node ID", nodeID, names)
+		return fmt.Errorf("node %q presented a certificate for %q: issue one whose common name or DNS name is the node ID", nodeID, names)
 	}
 	if kind != kindPeer && (kind != kindRaft || p.cfg.Disk == "") && !p.cfg.IsPeer(nodeID) {
 		return p.notPeer(nodeID)
@@ -234,33 +234,33 @@ func (p *Port) connect(ctx context.Context, open dialer, kind byte, address stri
 		t := tls.Client(talk, p.ids.config(x509.ExtKeyUsageServerAuth))
 		if err := t.HandshakeContext(ctx); err != nil {
 			if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-				err = fmt.Errorf("the other node closed the connection: has it the cluster's secret, too? %w", err)
+				err = fmt.Errorf("the other node closed the connection: check that it has the cluster secret: %w", err)
 			}
 			return nil, fmt.Errorf("%w: %w", errTLS, err)
 		}
 		talk, names = t, p.ids.names(t)
 		if names != nil && want != "" && !slices.Contains(names, want) {
-			return nil, fmt.Errorf("expected node %q, certificate names %q: check the address and the certificate", want, names)
+			return nil, fmt.Errorf("expected node %q, but the certificate names %q: check the address and the certificate", want, names)
 		}
 	}
 	if _, err := talk.Write(appendHello(nil, kind, p.cfg.NodeID, p.cfg.BootID, disk)); err != nil {
-		return nil, fmt.Errorf("send the hello: %w", err)
+		return nil, fmt.Errorf("send the handshake: %w", err)
 	}
 	who, err := readAnswer(talk)
 	if alert := new(net.OpError); errors.As(err, &alert) && alert.Op == "remote error" {
-		return nil, fmt.Errorf("the other node has no secret, or doesn't know this one's: %w", err)
+		return nil, fmt.Errorf("the other node has no cluster secret, or a different one: %w", err)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if want != "" && who.NodeID != want {
-		return nil, fmt.Errorf("expected node %q, node %q answers: check the address", want, who.NodeID)
+		return nil, fmt.Errorf("expected node %q, but node %q responded: check the address", want, who.NodeID)
 	}
 	if err := p.trust(who.NodeID, names, kind); err != nil {
 		return nil, err
 	}
 	if !unhook() {
-		return nil, errors.New("handshake took too long")
+		return nil, errors.New("handshake timed out")
 	}
 	who.Address = address
 	return &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}, nil

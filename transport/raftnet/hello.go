@@ -27,7 +27,7 @@ const (
 	answerNo  byte = 1
 )
 
-var errNotHello = errors.New("does not start with a node's hello")
+var errNotHello = errors.New("not a Holdline node handshake")
 
 func appendText(b []byte, texts ...string) []byte {
 	for _, s := range texts {
@@ -72,7 +72,7 @@ func readHello(r io.Reader) (kind byte, who Peer, disk string, err error) {
 		return 0, Peer{}, "", errNotHello
 	}
 	if head[3] != helloPlain && head[3] != helloDisk {
-		return 0, Peer{}, "", fmt.Errorf("%w: version %d, this node speaks up to %d", errNotHello, head[3], helloDisk)
+		return 0, Peer{}, "", fmt.Errorf("%w: version %d, but this node supports up to %d", errNotHello, head[3], helloDisk)
 	}
 	if who, err = readWho(r); err == nil && head[3] == helloDisk {
 		disk, err = readText(r)
@@ -97,7 +97,7 @@ func readWho(r io.Reader) (who Peer, err error) {
 func readAnswer(r io.Reader) (Peer, error) {
 	var b [1]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
-		return Peer{}, fmt.Errorf("read the hello's answer: %w", err)
+		return Peer{}, fmt.Errorf("read the handshake response: %w", err)
 	}
 	switch b[0] {
 	case answerYes:
@@ -110,9 +110,9 @@ func readAnswer(r io.Reader) (Peer, error) {
 		return Peer{}, fmt.Errorf("%w: %s", ErrRefused, printable(reason))
 	}
 	if b[0] == recordAlert {
-		return Peer{}, errors.New("the other node speaks TLS, and this one has no secret")
+		return Peer{}, errors.New("the other node uses TLS, but this node has no cluster secret")
 	}
-	return Peer{}, fmt.Errorf("the other end is no node of this kind: answered byte %#02x", b[0])
+	return Peer{}, fmt.Errorf("the peer is not a Holdline node: it responded with byte %#02x", b[0])
 }
 
 // printable makes another node's text fit for a log line.

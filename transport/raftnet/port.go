@@ -193,7 +193,7 @@ func (p *Port) accept() {
 				return
 			}
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
-			p.cfg.Logger.Error("can't accept a node's connection", "error", err, "again_in", delay)
+			p.cfg.Logger.Error("cannot accept a connection on the Raft port", "error", err, "again_in", delay)
 			select {
 			case <-time.After(delay):
 				continue

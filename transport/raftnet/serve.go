@@ -102,7 +102,7 @@ func (s *server) readCall(ctx context.Context, r io.Reader, id uint64, n int) er
 		if _, err := io.CopyN(io.Discard, r, int64(n)); err != nil {
 			return err
 		}
-		busy("too many bytes of calls in progress, try again later")
+		busy("too many bytes of RPCs in progress, try again later")
 		return nil
 	}
 	var (
@@ -132,11 +132,11 @@ func (s *server) readCall(ctx context.Context, r io.Reader, id uint64, n int) er
 	s.mu.Unlock()
 	if twice {
 		release()
-		return fmt.Errorf("%w: call ID %d is in use", errBadFrame, id)
+		return fmt.Errorf("%w: RPC ID %d is in use", errBadFrame, id)
 	}
 	if full {
 		release()
-		busy("too many calls in progress, try again later")
+		busy("too many RPCs in progress, try again later")
 		return nil
 	}
 	s.calls.Go(func() {
@@ -165,7 +165,7 @@ func (s *server) carryOut(ctx context.Context, id uint64, method string, payload
 		return failureFrame(id, asError(err))
 	}
 	if len(result) > MaxFrame-frameHead {
-		return failureFrame(id, &Error{Code: CodeTooLarge, Text: fmt.Sprintf("result of %d bytes, at most %d", len(result), MaxFrame-frameHead)})
+		return failureFrame(id, &Error{Code: CodeTooLarge, Text: fmt.Sprintf("the result has %d bytes, and the limit is %d", len(result), MaxFrame-frameHead)})
 	}
 	return resultFrame(id, result)
 }

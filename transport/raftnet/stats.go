@@ -11,20 +11,20 @@ import (
 // Stats counts what happened on a port since it was opened.
 type Stats struct {
 	Accepted    uint64 `help:"Connections accepted on the Raft port."`
-	Refused     uint64 `help:"Connections closed before or instead of a welcome, for any reason."`
-	Crowded     uint64 `help:"Connections refused because too many were open or within their handshake."`
-	TimedOut    uint64 `help:"Connections refused because they were silent for the time of the handshake."`
-	Malformed   uint64 `help:"Connections refused because they did not begin with a valid hello."`
-	Untrusted   uint64 `help:"Connections refused because TLS failed, or the node is no peer or not the one that its certificate names."`
+	Refused     uint64 `help:"Connections refused during the handshake, for any reason."`
+	Crowded     uint64 `help:"Connections refused because too many were open or in their handshake."`
+	TimedOut    uint64 `help:"Connections refused because the handshake timed out."`
+	Malformed   uint64 `help:"Connections refused because the handshake was malformed."`
+	Untrusted   uint64 `help:"Connections refused because TLS failed, or the node is not a peer or does not match its certificate."`
 	BadFrames   uint64 `help:"Connections of nodes closed for a malformed frame."`
 	StreamEnds  uint64 `help:"Accepted Raft streams that the other side ended."`
-	CallsServed uint64 `help:"Calls of other nodes answered."`
-	CallsBusy   uint64 `help:"Calls of other nodes refused because too many were in progress."`
-	CallsSent   uint64 `help:"Calls sent to other nodes."`
-	CallsFailed uint64 `help:"Calls to other nodes, sent or not, that brought no result."`
+	CallsServed uint64 `help:"RPCs served for other nodes."`
+	CallsBusy   uint64 `help:"RPCs of other nodes refused because too many were in progress."`
+	CallsSent   uint64 `help:"RPCs sent to other nodes."`
+	CallsFailed uint64 `help:"RPCs to other nodes that failed, whether or not they were sent."`
 	RaftStreams int    `help:"Accepted Raft streams that are open now."`
-	PeerConns   int    `help:"Accepted connections for calls that are open now."`
-	Tunnels     int    `help:"Links of other nodes that this one relays now."`
+	PeerConns   int    `help:"Accepted RPC connections that are open."`
+	Tunnels     int    `help:"Links that this node is tunnelling for other nodes."`
 }
 
 // count changes the Stats.
@@ -44,13 +44,13 @@ func (p *Port) Stats() (now Stats) {
 type reason string
 
 const (
-	reasonCrowded   reason = "too many connections wait for their handshake"
+	reasonCrowded   reason = "too many pending handshakes"
 	reasonFull      reason = "too many connections"
-	reasonSilent    reason = "handshake took too long"
-	reasonMalformed reason = "no valid hello"
-	reasonUntrusted reason = "not trusted"
+	reasonSilent    reason = "handshake timed out"
+	reasonMalformed reason = "invalid handshake"
+	reasonUntrusted reason = "authentication failed"
 	reasonNoRaft    reason = "raft is not running"
-	reasonOtherDisk reason = "meant for another disk of this node"
+	reasonOtherDisk reason = "addressed to an earlier data directory of this node"
 )
 
 // refuse counts a refused connection and logs it once per far end and reason.
@@ -72,7 +72,7 @@ func (p *Port) refuse(c net.Conn, why reason, err error) {
 		}
 	})
 	if from := c.RemoteAddr().String(); p.notices.Due(from, string(why)) {
-		p.cfg.Logger.Warn("connection refused on the raft port; further ones like it are only counted",
+		p.cfg.Logger.Warn("connection refused on the raft port; repeats are only counted",
 			"from", from, "reason", string(why), "error", err)
 	}
 }

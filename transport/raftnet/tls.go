@@ -29,7 +29,7 @@ func (f TLSFiles) Check(nodeID string) error {
 		return err
 	}
 	if names := tlsfiles.Names(own.cert.Leaf); !slices.Contains(names, nodeID) {
-		return fmt.Errorf("certificate %s is for %s, and must be for the node's ID, %s", f.Cert, strings.Join(names, ", "), nodeID)
+		return fmt.Errorf("certificate %s is for %s, but must name the node ID %s", f.Cert, strings.Join(names, ", "), nodeID)
 	}
 	var chain []*x509.Certificate
 	for _, der := range own.cert.Certificate {
@@ -39,7 +39,7 @@ func (f TLSFiles) Check(nodeID string) error {
 	}
 	for _, use := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if err := own.believe(tls.ConnectionState{PeerCertificates: chain}, use); err != nil {
-			return fmt.Errorf("certificate %s with authority %s: %w", f.Cert, f.CA, err)
+			return fmt.Errorf("verify certificate %s against CA %s: %w", f.Cert, f.CA, err)
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func (f TLSFiles) read() (credentials, error) {
 	}
 	return credentials{cert: cert, believe: func(state tls.ConnectionState, use x509.ExtKeyUsage) error {
 		if len(state.PeerCertificates) == 0 {
-			return errors.New("no certificate shown")
+			return errors.New("the peer presented no certificate")
 		}
 		between := x509.NewCertPool()
 		for _, c := range state.PeerCertificates[1:] {
@@ -91,11 +91,11 @@ func (s SecretFrom) Fingerprints() ([]string, error) { return made(s, secret.Fin
 
 // made makes something of the secrets.
 func made[T any](s SecretFrom, of func(string) (T, error)) (keys T, err error) {
-	text, where := s.Text, "the cluster's secret"
+	text, where := s.Text, "the cluster secret"
 	if s.File != "" {
 		data, err := textfile.Read(s.File)
 		if err != nil {
-			return keys, fmt.Errorf("read the cluster's secret: %w", err)
+			return keys, fmt.Errorf("read the cluster secret: %w", err)
 		}
 		text, where = string(data), s.File
 	}

@@ -48,10 +48,10 @@ func TestTLSTrust(t *testing.T) {
 		want string // part of the error; empty: works
 	}{
 		{"a peer", tcpPort(t, "n1", withTLS(ca.issue(t, t.TempDir(), "n1"))), ""},
-		{"another node's certificate", tcpPort(t, "n1", withTLS(ca.issue(t, t.TempDir(), "n2"))), `node "n1" shows a certificate for ["n2"]`},
+		{"another node's certificate", tcpPort(t, "n1", withTLS(ca.issue(t, t.TempDir(), "n2"))), `node "n1" presented a certificate for ["n2"]`},
 		{"no peer", tcpPort(t, "n9", withTLS(ca.issue(t, t.TempDir(), "n9"))), `node "n9" is not a peer of "n2"`},
 		{"another authority", tcpPort(t, "n1", withTLS(stranger.issue(t, t.TempDir(), "n1"))), "unknown authority"},
-		{"no TLS", tcpPort(t, "n1"), "hello"},
+		{"no TLS", tcpPort(t, "n1"), "handshake response"},
 		{"expects another node", tcpPort(t, "n1", withTLS(ca.issue(t, t.TempDir(), "n1")), func(c *Config) {
 			c.NodeAt = func(string) string { return "n3" }
 		}), `expected node "n3"`},
@@ -80,7 +80,7 @@ func TestTLSFilesCheck(t *testing.T) {
 	}{
 		"fine":            {files, "n1", ""},
 		"missing":         {TLSFiles{"none.pem", files.Key, files.CA}, "n1", "none.pem"},
-		"another node's":  {files, "n2", "is for n1, and must be for the node's ID, n2"},
+		"another node's":  {files, "n2", "is for n1, but must name the node ID n2"},
 		"other authority": {TLSFiles{files.Cert, files.Key, other.CA}, "n1", "unknown authority"},
 	} {
 		if err := tc.files.Check(tc.id); (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
@@ -114,7 +114,7 @@ func TestTLSFilesAreReadAgain(t *testing.T) {
 		}
 	}
 	mu.Lock()
-	if n := strings.Count(log.String(), "can't be used"); n != 1 {
+	if n := strings.Count(log.String(), "are unusable"); n != 1 {
 		t.Errorf("complained %d times about one change:\n%s", n, log.String())
 	}
 	mu.Unlock()

@@ -113,7 +113,7 @@ func (p *Port) reach(c *conn) (net.Conn, error) {
 	}
 	r := p.reacher.Load()
 	if r == nil {
-		return nil, fmt.Errorf("node %s takes no tunnels", p.cfg.NodeID)
+		return nil, fmt.Errorf("node %s does not accept tunnels", p.cfg.NodeID)
 	}
 	return (*r)(ctx, c.peer.NodeID, name)
 }

@@ -54,16 +54,16 @@ func TestTunnel(t *testing.T) {
 		go greeter(t, l, ended)
 		ctx := within(t, time.Minute)
 
-		if _, err := a.Tunnel(ctx, "n2", "pbx"); err == nil || !strings.Contains(err.Error(), "takes no tunnels") {
+		if _, err := a.Tunnel(ctx, "n2", "pbx"); err == nil || !strings.Contains(err.Error(), "does not accept tunnels") {
 			t.Errorf("without a handler: %v", err)
 		}
 		b.HandleTunnels(func(ctx context.Context, from, name string) (net.Conn, error) {
 			if from != "n1" || name != "pbx" {
-				return nil, errors.New("there is no link " + name)
+				return nil, errors.New("unknown link " + name)
 			}
 			return n.Dialer("n2")(ctx, "switch")
 		})
-		if _, err := a.Tunnel(ctx, "n2", "door"); err == nil || !strings.Contains(err.Error(), "there is no link door") {
+		if _, err := a.Tunnel(ctx, "n2", "door"); err == nil || !strings.Contains(err.Error(), "unknown link door") {
 			t.Errorf("refused: %v", err)
 		}
 		if _, err := a.Tunnel(ctx, "n2", strings.Repeat("x", 256)); err == nil {

@@ -20,7 +20,7 @@ const (
 	maxWrite = 16 << 10
 )
 
-var errBacklog = errors.New("its send queue is full")
+var errBacklog = errors.New("the peer's send queue is full")
 
 // letter is a queued message.
 type letter struct {

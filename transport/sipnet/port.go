@@ -38,7 +38,7 @@ const (
 )
 
 // ErrGone is why nothing can be sent to a peer that had opened a connection.
-var ErrGone = errors.New("its connection is closed")
+var ErrGone = errors.New("the peer's connection is closed")
 
 // Sockets are open ports.
 type Sockets struct {
@@ -197,10 +197,10 @@ func (p *Port) Datagram(data []byte, from Peer) {
 func (p *Port) take(m sip.Message, from Peer) error {
 	head, _, _ := bytes.Cut(text(m), []byte("\r\n\r\n"))
 	if bytes.Count(head, []byte("\n")) != bytes.Count(head, []byte("\r\n")) {
-		return errors.New("a line of its head has a line feed in it")
+		return errors.New("a header line contains a bare line feed")
 	}
 	if len(m.GetHeaders("Content-Length")) > 1 { // the short form is read as this, too
-		return errors.New("it has more than one Content-Length")
+		return errors.New("the message has more than one Content-Length")
 	}
 	p.o.Receive(m, from)
 	return nil
@@ -211,7 +211,7 @@ func (p *Port) take(m sip.Message, from Peer) error {
 func guard(do func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("it can't be dealt with: %v", r)
+			err = fmt.Errorf("the message cannot be processed: %v", r)
 		}
 	}()
 	return do()

@@ -88,7 +88,7 @@ func (s *stream) send(l letter) error {
 func (s *stream) write(nc net.Conn) {
 	defer s.end()
 	if err := s.out.drain(nc, s.ctx.Done()); errors.Is(err, os.ErrDeadlineExceeded) {
-		s.port.o.Bad(s.peer, TooSlow, errors.New("it has stopped reading"))
+		s.port.o.Bad(s.peer, TooSlow, errors.New("the peer has stopped reading"))
 	}
 }
 
@@ -103,7 +103,7 @@ func (p *Port) read(s *stream, nc net.Conn) {
 		n, err := nc.Read(buf)
 		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
-				p.o.Bad(s.peer, TooSlow, errors.New("a message that it began didn't come to its end"))
+				p.o.Bad(s.peer, TooSlow, errors.New("timeout while reading a partly received message"))
 			}
 			return
 		}

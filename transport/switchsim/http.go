@@ -30,7 +30,7 @@ func (s *Switch) Handler() http.Handler {
 	mux.HandleFunc("GET /events", func(w http.ResponseWriter, r *http.Request) {
 		since, err := strconv.ParseUint(cmp.Or(r.FormValue("since"), "0"), 10, 64)
 		if err != nil {
-			fail(w, http.StatusBadRequest, fmt.Errorf("read since: %w", err))
+			fail(w, http.StatusBadRequest, fmt.Errorf("parse the parameter since: %w", err))
 			return
 		}
 		write(w, http.StatusOK, s.History(since))

@@ -33,7 +33,7 @@ func (o *Options) setDefaults() error {
 	o.BroadWorks = o.BroadWorks || len(o.Xsi.XSPs) > 0
 	wrong := errors.Join(
 		o.Options.SetDefaults(), o.Place.SetDefaults(), o.CSTA.SetDefaults(), o.Xsi.SetDefaults(), o.AMI.SetDefaults(),
-		model.BadIf(len(o.CSTA.Links)+len(o.Xsi.XSPs)+len(o.AMI.Ports) == 0, "no link: give at least one listener"),
+		model.BadIf(len(o.CSTA.Links)+len(o.Xsi.XSPs)+len(o.AMI.Ports) == 0, "no link: specify at least one listener"),
 	)
 	if wrong != nil {
 		return fmt.Errorf("configure the simulated switch: %s", strings.ReplaceAll(wrong.Error(), "\n", "; "))

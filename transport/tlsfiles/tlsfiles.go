@@ -52,11 +52,11 @@ func Client(caFile, certFile, keyFile string) (config *tls.Config, err error) {
 func Authorities(file string) (*x509.CertPool, error) {
 	pem, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("read the authority's certificate: %w", err)
+		return nil, fmt.Errorf("read the CA certificate: %w", err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("read the authority's certificate: %s holds no PEM certificate", file)
+		return nil, fmt.Errorf("read the CA certificate: %s contains no PEM certificate", file)
 	}
 	return pool, nil
 }
@@ -126,7 +126,7 @@ func (l *Latest[T]) look() (stamp string, err error) {
 	for _, name := range l.files {
 		info, err := os.Stat(name)
 		if err != nil {
-			return "", fmt.Errorf("look at a TLS file: %w", err)
+			return "", fmt.Errorf("check a TLS file: %w", err)
 		}
 		stamp += fmt.Sprintln(info.ModTime().UnixNano(), info.Size())
 	}
@@ -151,9 +151,9 @@ func (l *Latest[T]) Now() T {
 		}
 	}
 	if err != nil {
-		l.log.Warn("new TLS files can't be used, the former ones stay in force", "error", err)
+		l.log.Warn("new TLS files are unusable: keeping the previous ones", "error", err)
 	} else {
-		l.log.Info("TLS files read again", "files", l.files)
+		l.log.Info("TLS files reloaded", "files", l.files)
 	}
 	return l.now
 }

@@ -78,7 +78,7 @@ func TestLatest(t *testing.T) {
 			}
 		}
 	}
-	if reads != 4 || strings.Count(log.String(), "can't be used") != 1 || strings.Count(log.String(), "read again") != 2 {
+	if reads != 4 || strings.Count(log.String(), "are unusable") != 1 || strings.Count(log.String(), "reloaded") != 2 {
 		t.Errorf("read %d times; log:\n%s", reads, log.String())
 	}
 	if err := os.Remove(file); err != nil {

@@ -127,10 +127,10 @@ func TestClient_Errors(t *testing.T) {
 		{"too many requests", "9", 429, "", ErrOverload, path + "429 Too Many Requests", true, 9 * time.Second},
 		{"failure", "", 500, "", nil, path + "500 Internal Server Error", false, 5 * time.Second},
 		{"a proxy that gave up", "", 504, "", nil, path + "504 Gateway Timeout", false, 5 * time.Second},
-		{"an empty yes", "", 200, "", nil, path + "the answer is empty, want a Subscription", false, 5 * time.Second},
-		{"another document", "", 200, heartBeat, nil, path + "the answer is a ChannelHeartBeat, want a Subscription", false, 5 * time.Second},
-		{"no XML", "", 200, "{}", nil, path + "read the answer: xsi document, octet 0: a tag is expected", false, 5 * time.Second},
-		{"too large", "", 200, strings.Repeat("x", 2000), ErrDocumentTooLarge, path + "read the answer: ", false, 5 * time.Second},
+		{"an empty yes", "", 200, "", nil, path + "the response is empty, want a Subscription", false, 5 * time.Second},
+		{"another document", "", 200, heartBeat, nil, path + "the response is a ChannelHeartBeat, want a Subscription", false, 5 * time.Second},
+		{"no XML", "", 200, "{}", nil, path + "read the response: xsi document at offset 0: a tag is expected", false, 5 * time.Second},
+		{"too large", "", 200, strings.Repeat("x", 2000), ErrDocumentTooLarge, path + "read the response: ", false, 5 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withRig(t, func(t *testing.T, r *rig) {

@@ -83,7 +83,7 @@ func ReadRequest(r *http.Request, limit int) (Document, Info, error) {
 	case err != nil:
 		return nil, Info{}, fmt.Errorf("read xsi request: %w", err)
 	case len(body) > limit:
-		return nil, Info{}, fmt.Errorf("read xsi request: %w: more than %d octets", ErrDocumentTooLarge, limit)
+		return nil, Info{}, fmt.Errorf("read xsi request: %w: more than %d bytes", ErrDocumentTooLarge, limit)
 	case len(body) == 0:
 		return nil, Info{}, nil
 	}

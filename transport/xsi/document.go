@@ -74,7 +74,7 @@ type SyntaxError struct {
 }
 
 func (e *SyntaxError) Error() string {
-	return fmt.Sprintf("xsi document, octet %d: %s", e.Offset, e.Reason)
+	return fmt.Sprintf("xsi document at offset %d: %s", e.Offset, e.Reason)
 }
 
 func syntaxError(e *markup.SyntaxError, event string) *SyntaxError {
@@ -149,7 +149,7 @@ func (c *coder) root() Document {
 func Append(dst []byte, d Document) ([]byte, error) {
 	in, root := contentOf(d), rootOf(d)
 	if in.layout == nil {
-		return dst, fmt.Errorf("write xsi document: %q is not known", root)
+		return dst, fmt.Errorf("write xsi document: unknown root element %q", root)
 	}
 	c := &coder{mode: writing, out: append(dst, declaration...), document: root}
 	if root == eventRoot {

@@ -18,12 +18,12 @@ var (
 	ErrOverload = errors.New("overload")
 	// ErrChannelSetGone: the server doesn't know the channel set any more, and
 	// with it its subscriptions (error code 110842).
-	ErrChannelSetGone = errors.New("channel set is gone")
+	ErrChannelSetGone = errors.New("the channel set no longer exists")
 	// ErrSubscriptionGone: the server doesn't know the subscription any more
 	// (error code 110862).
-	ErrSubscriptionGone = errors.New("subscription is gone")
+	ErrSubscriptionGone = errors.New("the subscription no longer exists")
 	// ErrSilent: nothing came on a channel for so long that it has to be dead.
-	ErrSilent = errors.New("nothing came on the event channel, not even heartbeats")
+	ErrSilent = errors.New("no events or heartbeats received on the event channel")
 	// ErrStreamEnded: the server ended a channel's stream without a word.
 	ErrStreamEnded = errors.New("the event channel's stream ended")
 	// ErrRedirect: a redirect that is not followed.

@@ -112,7 +112,7 @@ func TestEventChannel_Close(t *testing.T) {
 		if err := e.Run(t.Context(), func(Delivery) {}); err == nil {
 			t.Error("a closed channel runs")
 		}
-		if err := e.Run(t.Context(), func(Delivery) {}); err == nil || !strings.Contains(err.Error(), "run already") {
+		if err := e.Run(t.Context(), func(Delivery) {}); err == nil || !strings.Contains(err.Error(), "already been started") {
 			t.Errorf("the second time: %v", err)
 		}
 	})

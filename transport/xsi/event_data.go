@@ -35,7 +35,7 @@ func (e *UnknownEvent) EventType() EventType { return e.Type }
 func (c *coder) writeEventData(name string, d EventData) {
 	t := d.EventType()
 	if known := eventTypes[t].data; known == nil || reflect.TypeOf(known) != reflect.TypeOf(d) {
-		c.fail("event: a %T doesn't tell of a %q", d, t)
+		c.fail("event: %T is the wrong data type for %q", d, t)
 		return
 	}
 	c.open(name)

@@ -130,7 +130,7 @@ func redirected(from *url.URL, r *http.Response) (*url.URL, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrRedirect, err)
 	case r.Header.Get("Location") == "":
-		return nil, fmt.Errorf("%w: it says nowhere to", ErrRedirect)
+		return nil, fmt.Errorf("%w: the Location header is missing", ErrRedirect)
 	case to.Scheme != "https" && (to.Scheme != "http" || from.Scheme == "https"):
 		return nil, fmt.Errorf("%w: from %s to %s", ErrRedirect, from.Scheme, to.Scheme)
 	}
@@ -158,7 +158,7 @@ func (s *server) do(ctx context.Context, q request) (Document, error) {
 		return nil, refusal(q, r, doc)
 	}
 	if err != nil {
-		return nil, &RequestError{q.method, q.path, true, fmt.Errorf("read the answer: %w", err)}
+		return nil, &RequestError{q.method, q.path, true, fmt.Errorf("read the response: %w", err)}
 	}
 	return doc, nil
 }
@@ -171,7 +171,7 @@ func (s *server) readBody(q request, r *http.Response) (Document, error) {
 	case err != nil:
 		return nil, err
 	case len(body) > s.opt.MaxDocument:
-		return nil, fmt.Errorf("%w: more than %d octets", ErrDocumentTooLarge, s.opt.MaxDocument)
+		return nil, fmt.Errorf("%w: more than %d bytes", ErrDocumentTooLarge, s.opt.MaxDocument)
 	case len(bytes.TrimSpace(body)) == 0:
 		return nil, nil
 	}
@@ -211,7 +211,7 @@ func ask[D Document](ctx context.Context, s *server, q request) (D, error) {
 	if doc != nil {
 		got = "a " + rootOf(doc)
 	}
-	wrong := fmt.Errorf("the answer is %s, want a %s", got, reflect.TypeFor[D]().Elem().Name())
+	wrong := fmt.Errorf("the response is %s, want a %s", got, reflect.TypeFor[D]().Elem().Name())
 	return none, &RequestError{q.method, q.path, true, wrong}
 }
 

@@ -115,7 +115,7 @@ func TestRedirect_Refused(t *testing.T) {
 		{"round and round", "http://xsp", "http://xsp/com.broadsoft.xsi-events/v2.0/versions", "more than 5 in a row"},
 		{"out of TLS", "https://xsp", "http://xsp/x", "from https to http"},
 		{"to something else", "http://xsp", "ftp://xsp/x", "from http to ftp"},
-		{"to nowhere", "http://xsp", "", "it says nowhere to"},
+		{"to nowhere", "http://xsp", "", "the Location header is missing"},
 		{"to nonsense", "http://xsp", "http://[::1", "redirect refused"},
 	} {
 		withRig(t, func(t *testing.T, r *rig) {

@@ -59,7 +59,7 @@ func (r *Reader) Next() ([]byte, error) {
 			r.cut = cutter{}
 			return doc, nil
 		case end > r.limit || len(r.buf)-r.start > r.limit:
-			r.err = fmt.Errorf("%w: more than %d octets", ErrDocumentTooLarge, r.limit)
+			r.err = fmt.Errorf("%w: more than %d bytes", ErrDocumentTooLarge, r.limit)
 		default:
 			r.fill()
 		}
@@ -194,7 +194,7 @@ func (c *cutter) markup(doc []byte) (more bool, err error) {
 	case len(rest) < len("<![CDATA["):
 		return true, nil
 	default:
-		return false, &SyntaxError{Offset: c.from, Reason: "a document type is not accepted"}
+		return false, &SyntaxError{Offset: c.from, Reason: "document type declarations are not allowed"}
 	}
 	return false, nil
 }

@@ -116,8 +116,8 @@ func TestReader_Errors(t *testing.T) {
 	for _, c := range []struct{ name, stream, reason string }{
 		{"text between documents", "<a/>x<b/>", "a tag is expected"},
 		{"an end tag alone", "<a/></b>", "an end tag has no start tag"},
-		{"a document type", "<a/><!DOCTYPE b>", "a document type is not accepted"},
-		{"a declaration inside", "<a/><b><!ELEMENT c></b>", "a document type is not accepted"},
+		{"a document type", "<a/><!DOCTYPE b>", "document type declarations are not allowed"},
+		{"a declaration inside", "<a/><b><!ELEMENT c></b>", "document type declarations are not allowed"},
 	} {
 		docs, err := readAll(strings.NewReader(c.stream), 64)
 		var se *SyntaxError

@@ -45,7 +45,7 @@ type Delivery struct {
 // can be called once.
 func (e *EventChannel) Run(ctx context.Context, deliver func(Delivery)) error {
 	if e.ran.Swap(true) {
-		return errors.New("the event channel was run already")
+		return errors.New("the event channel has already been started")
 	}
 	defer e.endStream()
 	ctx, fail := context.WithCancelCause(ctx)

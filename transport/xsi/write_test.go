@@ -23,11 +23,11 @@ func TestAppend_RefusesWhatTheSchemaForbids(t *testing.T) {
 		{"an event of two owners", func() Document { e := event(&HookStatusEvent{"On-Hook"}); e.ClientID = "c"; return e }(),
 			"write xsi Event: userId is set, but the schema has no such element there"},
 		{"an event without data", event(nil), "write xsi Event: the required eventData is not set"},
-		{"an unknown event", event(&UnknownEvent{Type: "X"}), `write xsi event: a *xsi.UnknownEvent doesn't tell of a "X"`},
+		{"an unknown event", event(&UnknownEvent{Type: "X"}), `write xsi event: *xsi.UnknownEvent is the wrong data type for "X"`},
 		{"an unknown event with a known name", event(&UnknownEvent{Type: CallAnswered}),
-			`write xsi event: a *xsi.UnknownEvent doesn't tell of a "CallAnsweredEvent"`},
+			`write xsi event: *xsi.UnknownEvent is the wrong data type for "CallAnsweredEvent"`},
 		{"an event in another family's struct", event(&QueueEvent{Type: CallAnswered}),
-			`write xsi event: a *xsi.QueueEvent doesn't tell of a "CallAnsweredEvent"`},
+			`write xsi event: *xsi.QueueEvent is the wrong data type for "CallAnsweredEvent"`},
 		{"a position where none is", event(&QueueEvent{Type: ACDCallReleased, Entry: waiting(), Position: 1}),
 			"write xsi Event: position is set, but the schema has no such element there"},
 		{"no position where one is", event(&QueueEvent{Type: ACDCallAdded, Entry: waiting()}),
@@ -37,7 +37,7 @@ func TestAppend_RefusesWhatTheSchemaForbids(t *testing.T) {
 		{"an access endpoint with an address", event(&ConferenceEvent{Type: ConferenceStarted, Conference: Conference{
 			Endpoint: &Endpoint{Type: AccessEndpoint, AddressOfRecord: "a", Address: Address{URI: "tel:1"}}}}),
 			"write xsi Event: address is set, but the schema has no such element there"},
-		{"an unknown document", &UnknownDocument{Name: "Novelty"}, `write xsi document: "Novelty" is not known`},
+		{"an unknown document", &UnknownDocument{Name: "Novelty"}, `write xsi document: unknown root element "Novelty"`},
 	} {
 		out, err := Append([]byte("before"), c.doc)
 		if err == nil || err.Error() != c.want || string(out) != "before" {

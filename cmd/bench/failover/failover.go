@@ -77,7 +77,7 @@ const (
 	Share    = "(b) strict T-Server, Holdline's share"
 	Whole    = "(b) strict T-Server, the whole"
 	Own      = "(b) strict T-Server, its own pauses once it could be served"
-	Newcomer = "    until a node says normal to a newcomer"
+	Newcomer = "    until a node reports normal to a new client"
 	GapEnded = "    from the request until the gap at (a) ended"
 	step     = "    until: "
 	Write    = "first committed write"
@@ -187,7 +187,7 @@ func (o Options) measure(ctx context.Context, subject string, s Scenario) (_ []R
 			if failed = append(failed, fmt.Sprintf("time %d: %v", n+1, err)); ctx.Err() != nil || len(failed) == maxFailed {
 				return nil, errors.New(strings.Join(failed, "; "))
 			}
-			o.Say("  %2d: FAILED: %v; starting anew", n+1, err)
+			o.Say("  %2d: FAILED: %v; restarting", n+1, err)
 			st.Close()
 			st = nil
 			continue
@@ -246,6 +246,6 @@ func until(ctx context.Context, ch <-chan time.Time, what string) (time.Time, er
 	case at := <-ch:
 		return at, nil
 	case <-ctx.Done():
-		return time.Time{}, fmt.Errorf("%s didn't come: %w", what, context.Cause(ctx))
+		return time.Time{}, fmt.Errorf("timed out waiting for %s: %w", what, context.Cause(ctx))
 	}
 }

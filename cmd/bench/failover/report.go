@@ -22,7 +22,7 @@ type Report struct {
 
 // titles of the scenarios.
 var titles = map[Scenario]string{
-	Crash: "The leader's process is killed", Planned: "Leadership is handed over: the longest gap",
+	Crash: "The leader's process is killed", Planned: "Planned switchover: the longest gap",
 	Frozen: "The leader's process is frozen", Silent: "The leader's host falls silent",
 	Distant: "The leader's host falls silent, with a 30 ms round trip between the hosts",
 }
@@ -35,7 +35,7 @@ var wanted = []struct {
 	ms       float64
 }{
 	{Crash, Attached, "crash, client of every node, p95", 100},
-	{Crash, Newcomer, "crash, a node says normal to a newcomer, p95", 1000},
+	{Crash, Newcomer, "crash, a node reports normal to a new client, p95", 1000},
 	{Crash, Share, "crash, strict T-Server, Holdline's share, p95", 300},
 	{Planned, Attached, "planned, client of every node, p95", 50},
 	{Silent, Attached, "silent host, client of every node, p95", 500},
@@ -79,7 +79,7 @@ func (r *Report) Tables() []*report.Table {
 		if len(t.Rows) > 0 {
 			t.Notes = []string{fmt.Sprintf("Timing profile of Holdline: %s.", r.Timing[string(s)])}
 			if s == Frozen || s.Cabled() {
-				t.Notes = append(t.Notes, "The strict T-Server is told at once that its link is dead; its own keepalive comes on top.")
+				t.Notes = append(t.Notes, "The strict T-Server is notified at once that its link is dead; its own keepalive time is additional.")
 			}
 			out = append(out, t)
 		}

@@ -116,10 +116,10 @@ func (c *Cluster) Ready(ctx context.Context, n *Node) error {
 			}
 		}
 		if !n.Running() {
-			return fmt.Errorf("node %s ended: see %s", n.ID, n.Log)
+			return fmt.Errorf("node %s exited: see %s", n.ID, n.Log)
 		}
 		if err := wait(ctx, 10*time.Millisecond); err != nil {
-			return fmt.Errorf("node %s isn't ready: %w", n.ID, err)
+			return fmt.Errorf("node %s is not ready: %w", n.ID, err)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func (c *Cluster) Settled(ctx context.Context, slow func(missing string)) (*Node
 			slow(missing)
 		}
 		if err := wait(ctx, 20*time.Millisecond); err != nil {
-			return nil, fmt.Errorf("the cluster isn't settled, %s: %w", missing, err)
+			return nil, fmt.Errorf("the cluster has not settled, %s: %w", missing, err)
 		}
 	}
 }
@@ -209,7 +209,7 @@ func (c *Cluster) Covered(ctx context.Context, leader *Node) error {
 func (c *Cluster) unsettled(ctx context.Context, leader *Node) string {
 	s := leader.status(ctx)
 	if s == nil {
-		return "the leader doesn't answer"
+		return "the leader does not respond"
 	}
 	if sw := s.Switches[0]; sw.Status != "normal" || sw.Unverified != 0 {
 		return fmt.Sprintf("the switch is %s, %d devices are unverified", sw.Status, sw.Unverified)
@@ -226,7 +226,7 @@ func (c *Cluster) unsettled(ctx context.Context, leader *Node) string {
 			return fmt.Sprintf("the link of node %s is %s, not %s", n.ID, state, want)
 		}
 		if other := n.status(ctx); other == nil || other.Leader != leader.ID {
-			return "node " + n.ID + " doesn't follow the leader"
+			return "node " + n.ID + " does not follow the leader"
 		}
 	}
 	return ""
@@ -252,7 +252,7 @@ func (n *Node) link(ctx context.Context) (state string, monitors uint32) {
 func (c *Cluster) Transfer(ctx context.Context, leader *Node) error {
 	_, err := leader.operator.TransferLeader(ctx, connect.NewRequest(&apipb.TransferLeaderRequest{}))
 	if err != nil {
-		return fmt.Errorf("hand leadership over: %w", err)
+		return fmt.Errorf("transfer leadership: %w", err)
 	}
 	return nil
 }
@@ -267,7 +267,7 @@ type Step struct {
 func (n *Node) Steps(ctx context.Context) ([]Step, error) {
 	r, err := n.operator.Failover(ctx, connect.NewRequest(&apipb.FailoverRequest{Local: true}))
 	if err != nil {
-		return nil, fmt.Errorf("ask node %s for the steps of its takeover: %w", n.ID, err)
+		return nil, fmt.Errorf("get the failover steps of node %s: %w", n.ID, err)
 	}
 	var out []Step
 	began := time.UnixMilli(r.Msg.GetFailover().GetBeganMs())

@@ -40,7 +40,7 @@ func (h *Host) Return() error { return h.cable(false) }
 
 func (h *Host) cable(gone bool) error {
 	if h.vanish == nil {
-		return fmt.Errorf("pull the cable of %s: %w", h.Address, ErrNone)
+		return fmt.Errorf("disconnect host %s: %w", h.Address, ErrNone)
 	}
 	return h.vanish(gone)
 }

@@ -48,7 +48,7 @@ func Network(n int) (_ []*Host, err error) {
 	}
 	bridge := &netlink.Bridge{LinkAttrs: attrs(bridgeName)}
 	if err := netlink.LinkAdd(bridge); err != nil {
-		return nil, fmt.Errorf("make a bridge: %w", err)
+		return nil, fmt.Errorf("create a bridge: %w", err)
 	}
 	if err := address(bridgeName, Gateway); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func Network(n int) (_ []*Host, err error) {
 	for i := range n {
 		h, err := cabled(bridge, i)
 		if err != nil {
-			return nil, fmt.Errorf("make host %d: %w", i+1, err)
+			return nil, fmt.Errorf("create host %d: %w", i+1, err)
 		}
 		out = append(out, h)
 	}
@@ -91,7 +91,7 @@ func address(name, ip string) error {
 	}
 	mask := net.CIDRMask(24, 32)
 	if err := netlink.AddrAdd(l, &netlink.Addr{IPNet: &net.IPNet{IP: net.ParseIP(ip), Mask: mask}}); err != nil {
-		return fmt.Errorf("give %s the address %s: %w", name, ip, err)
+		return fmt.Errorf("assign %s the address %s: %w", name, ip, err)
 	}
 	return up(name)
 }
@@ -107,14 +107,14 @@ func cabled(bridge netlink.Link, i int) (*Host, error) {
 	}
 	cable := &netlink.Veth{LinkAttrs: attrs(here), PeerName: there, PeerNamespace: netlink.NsFd(own)}
 	if err := netlink.LinkAdd(cable); err != nil {
-		return nil, fmt.Errorf("make a cable: %w", err)
+		return nil, fmt.Errorf("create a veth pair: %w", err)
 	}
 	plug, err := netlink.LinkByName(here)
 	if err != nil {
 		return nil, err
 	}
 	if err := netlink.LinkSetMaster(plug, bridge); err != nil {
-		return nil, fmt.Errorf("plug the cable in: %w", err)
+		return nil, fmt.Errorf("attach the veth pair: %w", err)
 	}
 	if err := netlink.LinkSetUp(plug); err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func namespace() (netns.NsHandle, error) {
 	defer home.Close()
 	own, err := netns.New()
 	if err != nil {
-		return 0, fmt.Errorf("make a network namespace: %w", err)
+		return 0, fmt.Errorf("create a network namespace: %w", err)
 	}
 	return own, netns.Set(home)
 }
@@ -173,7 +173,7 @@ func within(ns netns.NsHandle, f func() error) error {
 	err = f()
 	if back := netns.Set(home); back != nil {
 		// Locked for ever: nobody else must get this thread.
-		return fmt.Errorf("come back from a network namespace: %w", back)
+		return fmt.Errorf("leave a network namespace: %w", back)
 	}
 	runtime.UnlockOSThread()
 	return err

@@ -35,7 +35,7 @@ func Sites(ctx context.Context, n int, rtt time.Duration) (_ *WAN, err error) {
 		}
 		l := &line{delay: rtt / 4}
 		if err := within(ns, func() (err error) { l.device, err = tunnel(ctx, ip.String()); return err }); err != nil {
-			return nil, fmt.Errorf("make host %d: %w", i+1, err)
+			return nil, fmt.Errorf("create host %d: %w", i+1, err)
 		}
 		lines[ip], all = l, append(all, &Host{
 			Address: ip.String(),
@@ -56,7 +56,7 @@ func tunnel(ctx context.Context, ips ...string) (*os.File, error) {
 	}
 	tun := &netlink.Tuntap{LinkAttrs: attrs(name), Mode: netlink.TUNTAP_MODE_TUN, Flags: netlink.TUNTAP_NO_PI, Queues: 1, NonPersist: true}
 	if err := netlink.LinkAdd(tun); err != nil {
-		return nil, fmt.Errorf("make a TUN device: %w", err)
+		return nil, fmt.Errorf("create a TUN device: %w", err)
 	}
 	context.AfterFunc(ctx, func() { tun.Fds[0].Close() })
 	for _, ip := range ips {

@@ -97,7 +97,7 @@ func TestALoadFailsOnAnyFault(t *testing.T) {
 				return nil
 			}
 			return [][]byte{frame}
-		}, "not in their turn"},
+		}, "out of order"},
 		"not normal any more": {func(n int, frame []byte) [][]byte {
 			if n == 20 {
 				return [][]byte{wire.Message(nil, "9000", "SystemStatus", "<systemStatus>disabled</systemStatus>")}

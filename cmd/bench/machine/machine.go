@@ -36,7 +36,7 @@ func Look(dir string) (Facts, error) {
 }
 
 func (f Facts) String() string {
-	return fmt.Sprintf("%s: %d processors %s; %s; %s; append of 512 octets and sync p50 %.2f ms, p99 %.2f ms",
+	return fmt.Sprintf("%s: %d processors %s; %s; %s; append of 512 bytes and sync p50 %.2f ms, p99 %.2f ms",
 		f.At.Format(time.DateTime), f.Processors, f.Processor, f.System, f.Go, f.Sync.P50, f.Sync.P99)
 }
 

@@ -138,7 +138,7 @@ func (n *node) wait(ctx context.Context, ok func() bool) error {
 		select {
 		case <-changed:
 		case <-n.Ended():
-			return errors.New("the process ended")
+			return errors.New("the process exited")
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -34,7 +34,7 @@ func etcdNode(c NodeConfig) error {
 	case <-server.Server.ReadyNotify():
 		out.say(report{Said: "up"})
 	case <-time.After(time.Minute):
-		return fmt.Errorf("etcd isn't ready after a minute")
+		return fmt.Errorf("etcd is not ready after a minute")
 	}
 	return orders(func(order) {})
 }

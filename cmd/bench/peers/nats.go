@@ -47,13 +47,13 @@ func (r *natsRunning) open(ctx context.Context) error {
 		select {
 		case <-time.After(50 * time.Millisecond): // its own Raft group has no leader yet
 		case <-ctx.Done():
-			return fmt.Errorf("make a stream: %w", errors.Join(err, context.Cause(ctx)))
+			return fmt.Errorf("create a stream: %w", errors.Join(err, context.Cause(ctx)))
 		}
 	}
 	for {
 		info, err := stream.Info(ctx)
 		if err != nil {
-			return fmt.Errorf("ask for the stream: %w", err)
+			return fmt.Errorf("query the stream: %w", err)
 		}
 		for _, n := range r.nodes {
 			if info.Cluster != nil && info.Cluster.Leader == n.Name && len(info.Cluster.Replicas) == 2 {

@@ -31,13 +31,13 @@ func natsNode(c NodeConfig) error {
 	}
 	s, err := server.NewServer(o)
 	if err != nil {
-		return fmt.Errorf("make a NATS server: %w", err)
+		return fmt.Errorf("create a NATS server: %w", err)
 	}
 	s.Start()
 	defer s.WaitForShutdown()
 	defer s.Shutdown()
 	if !s.ReadyForConnections(time.Minute) {
-		return fmt.Errorf("the NATS server isn't ready after a minute")
+		return fmt.Errorf("the NATS server is not ready after a minute")
 	}
 	(&reporter{out: os.Stdout}).say(report{Said: "up"})
 	return orders(func(order) {})

@@ -58,7 +58,7 @@ func (c *cluster) restart(ctx context.Context, i int) (*node, error) {
 	select {
 	case <-n.Ended():
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%s doesn't end: %w", n.Name, context.Cause(ctx))
+		return nil, fmt.Errorf("%s did not exit: %w", n.Name, context.Cause(ctx))
 	}
 	if err := n.start(); err != nil {
 		return nil, err

@@ -159,7 +159,7 @@ func (p *Process) Freeze() error {
 	}
 	for limit := time.Now().Add(time.Second); !still(p.PID()); {
 		if time.Now().After(limit) {
-			return fmt.Errorf("%s doesn't stand still a second after SIGSTOP", p.spec.Name)
+			return fmt.Errorf("%s has not stopped a second after SIGSTOP", p.spec.Name)
 		}
 		time.Sleep(100 * time.Microsecond)
 	}

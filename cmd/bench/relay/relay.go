@@ -88,7 +88,7 @@ func (r *Relay) hear(ctx context.Context, keep Keep) error {
 		switch m := m.(type) {
 		case *csta.MonitorStartResponse:
 			if int(invoke) >= len(r.devices) {
-				return fmt.Errorf("the switch answers request %d, which nobody sent", invoke)
+				return fmt.Errorf("the switch responded to request %d, which was never sent", invoke)
 			}
 			r.refs[m.MonitorCrossRefID] = r.devices[invoke]
 		case csta.Event:

@@ -87,7 +87,7 @@ func Judge(t Target) Target {
 
 // Targets are a table of targets.
 func Targets(all []Target) *Table {
-	t := &Table{Title: "What is wanted", Head: []string{"figure", "wanted", "reached", ""}}
+	t := &Table{Title: "Targets", Head: []string{"figure", "wanted", "reached", ""}}
 	for _, g := range all {
 		bound, yes := "≥ ", "no"
 		if g.AtMost {

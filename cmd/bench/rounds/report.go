@@ -117,7 +117,7 @@ func (r *Report) subjects() (out []Series) {
 }
 
 func (r *Report) figures() *report.Table {
-	t := &report.Table{Title: fmt.Sprintf("Events/s and time from socket to socket, medians of %d rounds", r.Rounds), Head: []string{"subject"}}
+	t := &report.Table{Title: fmt.Sprintf("Throughput and socket-to-socket latency, medians of %d rounds", r.Rounds), Head: []string{"subject"}}
 	for _, n := range r.loads() {
 		t.Head = append(t.Head, fmt.Sprintf("%d: /s", n), "p50 ms", "p99 ms")
 	}
@@ -142,14 +142,14 @@ func (r *Report) figures() *report.Table {
 		for _, a := range r.Logs {
 			size, per = append(size, a.EventBytes), append(per, a.PerEntry)
 		}
-		t.Notes = append(t.Notes, fmt.Sprintf("An event of Holdline's has %.0f octets in the log on average, one of the peers %d; an entry of Holdline's holds %s events on average over all loads.",
+		t.Notes = append(t.Notes, fmt.Sprintf("A Holdline event takes %.0f bytes in the Raft log on average, a peer's event %d; a Holdline entry holds %s events on average over all loads.",
 			measure.Median(size), r.Payload, report.Number(measure.Median(per))))
 	}
 	return t
 }
 
 func (r *Report) ratios() *report.Table {
-	t := &report.Table{Title: "Holdline to each peer", Head: []string{"peer"}, Notes: []string{"More is better of events/s, less of p50 and p99."}}
+	t := &report.Table{Title: "Holdline relative to each peer", Head: []string{"peer"}, Notes: []string{"Higher is better for events/s, lower for p50 and p99."}}
 	for _, n := range r.loads() {
 		t.Head = append(t.Head, fmt.Sprintf("%d: /s", n), "p50", "p99")
 	}
@@ -171,13 +171,13 @@ func (r *Report) ratios() *report.Table {
 }
 
 func (r *Report) felt() *report.Table {
-	t := &report.Table{Title: "What users feel", Head: []string{"load", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "absorbed in ms"}}
+	t := &report.Table{Title: "Latency under steady load and bursts", Head: []string{"load", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "absorbed in ms"}}
 	row := func(what string, l measure.Summary, absorbed string) {
 		t.Row(what, report.Number(float64(l.P50)), report.Number(float64(l.P99)), report.Number(float64(l.P999)), report.Number(float64(l.Max)), absorbed)
 	}
 	if s := r.Felt.Steady; s.Events > 0 {
 		row(fmt.Sprintf("%.0f events/s for %v", s.PerSecond, (time.Duration(s.Seconds)*time.Second)), s.Latency, "")
-		t.Notes = append(t.Notes, fmt.Sprintf("Snapshots taken by the nodes under the steady load: %v; other work took %.0f%% of the processors.", s.Snapshots, 100*s.CPU.Others))
+		t.Notes = append(t.Notes, fmt.Sprintf("Raft snapshots taken by the nodes under the steady load: %v; other processes used %.0f%% of the CPU.", s.Snapshots, 100*s.CPU.Others))
 	}
 	for i, b := range r.Felt.Bursts {
 		row(fmt.Sprintf("burst %d of %d events", i+1, b.Events), b.Latency, report.Number(float64(b.Absorbed)))

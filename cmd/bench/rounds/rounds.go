@@ -168,7 +168,7 @@ func (o Options) measured(ctx context.Context, s running, parallel int) (best me
 		}
 		note := ""
 		if f.CPU.Others > o.Disturbed {
-			note = fmt.Sprintf(" (other work took %.0f%% of the processors)", 100*f.CPU.Others)
+			note = fmt.Sprintf(" (other processes used %.0f%% of the CPU)", 100*f.CPU.Others)
 		}
 		o.Say("  %5d in parallel: %7.0f/s, p50 %.2f ms, p99 %.2f ms%s", parallel, f.PerSecond, f.Latency.P50, f.Latency.P99, note)
 		if try == 0 || f.CPU.Others < best.CPU.Others {

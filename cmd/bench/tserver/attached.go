@@ -133,6 +133,6 @@ func Newcomer(ctx context.Context, addresses []string) (time.Time, error) {
 	case at := <-first:
 		return at, nil
 	default:
-		return time.Time{}, fmt.Errorf("no node says normal: %w", context.Cause(ctx))
+		return time.Time{}, fmt.Errorf("no node reports status normal: %w", context.Cause(ctx))
 	}
 }

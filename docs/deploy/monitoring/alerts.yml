@@ -9,15 +9,15 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.name }} {{ $labels.object }}: something isn't served"
-          description: linkctl alarms says what it is and what to do.
+          summary: "{{ $labels.name }} {{ $labels.object }}: service is affected"
+          description: linkctl alarms shows the cause and the remedy.
       - alert: HoldlineDegraded
         expr: max by (job, name, object) (last_over_time(holdline_alarm{health="degraded"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.name }} {{ $labels.object }}: all is served, something that should be there is missing"
-          description: It can wait for the morning, not for the next fault. linkctl alarms says what it is and what to do.
+          summary: "{{ $labels.name }} {{ $labels.object }}: service continues, but the cluster is degraded"
+          description: Not urgent, but fix it before the next failure. linkctl alarms shows the cause and the remedy.
 
       # What no alarm can tell, as nobody is there to raise it.
       - alert: HoldlineNodeDown
@@ -26,16 +26,16 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} doesn't answer"
-          description: Start linkd there, or open port 7600. Three nodes bear the loss of one.
+          summary: "{{ $labels.instance }} is unreachable"
+          description: Start linkd there, or open port 7600. Three nodes tolerate the loss of one.
       - alert: HoldlineNobodyLeads
         expr: (sum by (job) (holdline_leading) or sum by (job) (up{job=~"holdline.*"})) == 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }}: T-Servers are told nothing, and the switch is asked for nothing"
-          description: Two of three nodes must run and reach each other on port 7400. linkctl status says which don't.
+          summary: "{{ $labels.job }}: no leader, so no events or requests are forwarded"
+          description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
 
       # What comes before trouble.
       - alert: HoldlineLeaderChanges
@@ -44,15 +44,15 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: the leader changed {{ $value | printf \"%.0f\" }} times in an hour"
-          description: Slow disks, a bad network, or a timing that is too tight for it. linkctl failover show has the reason of the last one.
+          description: Slow disks, a bad network, or a timing profile that is too tight. linkctl failover show gives the cause of the last change.
       - alert: HoldlineSlowCommits
         expr: histogram_quantile(0.99, rate(raft_commit_seconds_bucket[5m])) > 0.1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: T-Servers hear events {{ $value | humanizeDuration }} late"
-          description: Look at the disks and at the time between the nodes (raft_append_entries_seconds).
+          summary: "{{ $labels.instance }}: clients receive events {{ $value | humanizeDuration }} late"
+          description: Check the disks and the latency between the nodes (raft_append_entries_seconds).
       - alert: HoldlineSlowDisk
         expr: histogram_quantile(0.99, rate(holdline_store_write_seconds_bucket[5m])) > 0.05
         for: 5m
@@ -60,7 +60,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }}: a write to the disk takes {{ $value | humanizeDuration }}"
-          description: A node whose disk hangs ends, so that another one can lead. Find out what else writes there.
+          description: A node exits if its disk hangs, so that another can lead. Check for other load on the disk.
 
       # Errors that clients and the switch see. A series starts with its first event, which increase()
       # misses. So a counter is also compared with its last sample from over 5 minutes ago, which
@@ -74,13 +74,13 @@ groups:
           severity: warning
         annotations:
           summary: "link {{ $labels.link }}: the switch left {{ $value | printf \"%.0f\" }} requests unanswered in 5 minutes"
-          description: linkctl links shows how long answers take.
+          description: linkctl links shows the round-trip time.
       - alert: HoldlineEventsLost
         expr: increase(holdline_csta_client_events_lost_total[1h]) > 0 or increase(holdline_cisco_client_events_lost_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.listener }}: a client was told that it missed events"
+          summary: "{{ $labels.listener }}: a client received messagesLost"
           description: It was too slow or away for too long, and took snapshots instead. linkctl sessions shows how far each is behind.
       - alert: HoldlineRequestsRefused
         expr: |
@@ -94,7 +94,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.listener }}: requests were refused, {{ $labels.reason }}"
-          description: A client without its rights, or somebody who tries. The node's log has the address.
+          description: A client lacks a right, or is not authorised. The node's log has the address.
       - alert: HoldlineBadInput
         expr: |
           increase(holdline_csta_client_bad_input_total[5m]) > 10
@@ -106,5 +106,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.listener }}: what came in could not be read, {{ $labels.reason }}"
+          summary: "{{ $labels.listener }}: unreadable input, {{ $labels.reason }}"
           description: A scanner, or a client with the wrong settings. The node's log has the address.

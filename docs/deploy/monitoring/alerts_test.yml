@@ -17,8 +17,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdline, name: link_lost, object: a}
             exp_annotations:
-              summary: "link_lost a: all is served, something that should be there is missing"
-              description: It can wait for the morning, not for the next fault. linkctl alarms says what it is and what to do.
+              summary: "link_lost a: service continues, but the cluster is degraded"
+              description: Not urgent, but fix it before the next failure. linkctl alarms shows the cause and the remedy.
       - {<<: *lost, eval_time: 300s}
       - {eval_time: 300s, alertname: HoldlineUnhealthy}
       - {eval_time: 500s, alertname: HoldlineDegraded}
@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: warning, job: holdline-east, instance: n1}
             exp_annotations:
               summary: n1 doesn't answer
-              description: Start linkd there, or open port 7600. Three nodes bear the loss of one.
+              description: Start linkd there, or open port 7600. Three nodes tolerate the loss of one.
       - {eval_time: 3m, alertname: HoldlineNobodyLeads}
 
   - name: nobody leads, be it that no node does or that none answers
@@ -52,12 +52,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: holdline-east}
             exp_annotations:
-              summary: "holdline-east: T-Servers are told nothing, and the switch is asked for nothing"
-              description: Two of three nodes must run and reach each other on port 7400. linkctl status says which don't.
+              summary: "holdline-east: no leader, so no events or requests are forwarded"
+              description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
           - exp_labels: {severity: critical, job: holdline-west}
             exp_annotations:
-              summary: "holdline-west: T-Servers are told nothing, and the switch is asked for nothing"
-              description: Two of three nodes must run and reach each other on port 7400. linkctl status says which don't.
+              summary: "holdline-west: no leader, so no events or requests are forwarded"
+              description: Two of three nodes must run and reach each other on port 7400. linkctl status shows which paths fail.
 
   - name: slow commits
     interval: 15s
@@ -71,8 +71,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdline, instance: n1}
             exp_annotations:
-              summary: "n1: T-Servers hear events 247ms late"
-              description: Look at the disks and at the time between the nodes (raft_append_entries_seconds).
+              summary: "n1: clients receive events 247ms late"
+              description: Check the disks and the latency between the nodes (raft_append_entries_seconds).
 
   - name: the first requests that are refused since a node started
     interval: 15s
@@ -85,7 +85,7 @@ tests:
           - exp_labels: {severity: warning, job: holdline, instance: n1, listener: tservers, reason: scope}
             exp_annotations:
               summary: "tservers: requests were refused, scope"
-              description: A client without its rights, or somebody who tries. The node's log has the address.
+              description: A client lacks a right, or is not authorised. The node's log has the address.
       - {eval_time: 8m, alertname: HoldlineRequestsRefused}
 
   - name: failed scrapes do not make old counts new
@@ -113,5 +113,5 @@ tests:
           - exp_labels: {severity: warning, job: holdline, instance: n1, link: a, outcome: timeout}
             exp_annotations:
               summary: "link a: the switch left 7 requests unanswered in 5 minutes"
-              description: linkctl links shows how long answers take.
+              description: linkctl links shows the round-trip time.
       - {eval_time: 27m, alertname: HoldlineSwitchDoesNotAnswer}

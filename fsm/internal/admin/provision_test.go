@@ -204,7 +204,7 @@ func TestRaiseLevel(t *testing.T) {
 	node("n1", fsm.MaxLevel+1)
 	node("n2", fsm.MaxLevel+1)
 	data, _ := proto.Marshal(&fsmpb.Entry{Commands: []*fsmpb.Command{raise(fsm.MaxLevel + 1)}})
-	if _, err := r.M.Apply(r.Index+1, r.Term, data); err == nil || !strings.Contains(err.Error(), "newer release") {
+	if _, err := r.M.Apply(r.Index+1, r.Term, data); err == nil || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Errorf("a level that this build doesn't know: %v", err)
 	}
 }
@@ -283,7 +283,7 @@ func TestFormed(t *testing.T) {
 		}
 	}
 	boot := &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: fsm.MaxLevel + 1}}}
-	if _, err := fsm.New().ApplyEntry(1, 1, &fsmpb.Entry{Commands: []*fsmpb.Command{boot}}); err == nil || !strings.Contains(err.Error(), "newer release") {
+	if _, err := fsm.New().ApplyEntry(1, 1, &fsmpb.Entry{Commands: []*fsmpb.Command{boot}}); err == nil || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Errorf("a level that this build doesn't know: %v", err)
 	}
 }

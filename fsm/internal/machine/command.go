@@ -109,7 +109,7 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 	if len(unknown) == 0 {
 		return state.Refuse("operation", "invalidParameterValue", "the command is empty"), nil
 	}
-	return state.Result{}, fmt.Errorf("unknown command (field %d): install the newer release on this node", unknown[0]>>3)
+	return state.Result{}, fmt.Errorf("unknown command (field %d): upgrade this node", unknown[0]>>3)
 }
 
 // beginIsland also drops the plan, because an island cannot change the configuration.

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrCursorTooOld means that the feed has dropped records after a position.
-var ErrCursorTooOld = errors.New("cursor too old: the feed no longer holds what followed it; read the full state and go on from its position")
+var ErrCursorTooOld = errors.New("cursor too old: the feed no longer holds the records after it; read the full state and continue from its position")
 
 const feedChunk = 512
 

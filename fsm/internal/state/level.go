@@ -164,7 +164,7 @@ const (
 // CheckLevel fails if this build can't go on at a feature level.
 func CheckLevel(level uint32) error {
 	if level > MaxLevel {
-		return fmt.Errorf("the cluster rises to feature level %d and this build knows %d: install the newer release on this node", level, MaxLevel)
+		return fmt.Errorf("the cluster is moving to feature level %d, but this build supports up to %d: upgrade this node", level, MaxLevel)
 	}
 	return nil
 }

@@ -116,11 +116,11 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 	}
 	switch {
 	case h.Format == 0:
-		return nil, errors.New("this is not a snapshot of this program: it has no format")
+		return nil, errors.New("not a Holdline Raft snapshot: the format field is missing")
 	case h.Format > snapshotFormat:
-		return nil, fmt.Errorf("its format is %d and this build reads up to %d: install the newer release on this node", h.Format, snapshotFormat)
+		return nil, fmt.Errorf("the snapshot has format %d, but this build reads up to %d: upgrade this node", h.Format, snapshotFormat)
 	case h.Level > MaxLevel:
-		return nil, fmt.Errorf("it needs feature level %d and this build knows %d: install the newer release on this node", h.Level, MaxLevel)
+		return nil, fmt.Errorf("the snapshot needs feature level %d, but this build supports up to %d: upgrade this node", h.Level, MaxLevel)
 	}
 	st := NewStore()
 	s := &st.live.data
@@ -135,7 +135,7 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 		}
 		if t := i.GetTrailer(); t != nil {
 			if t.Items != n || t.Sum != sum {
-				return nil, fmt.Errorf("it is damaged: the trailer says %d items with sum %016x, and %d with sum %016x were read", t.Items, t.Sum, n, sum)
+				return nil, fmt.Errorf("the snapshot is damaged: its trailer records %d items with checksum %016x, but %d with checksum %016x were read", t.Items, t.Sum, n, sum)
 			}
 			break
 		}
@@ -144,7 +144,7 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 		}
 	}
 	if _, err := r.r.ReadByte(); err != io.EOF {
-		return nil, errors.New("it is damaged: something follows the trailer")
+		return nil, errors.New("the snapshot is damaged: data follows the trailer")
 	}
 	s.Feed.seq = h.FeedSeq
 	st.Hash() // the next hash then covers only later changes
@@ -154,7 +154,7 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 func (s *Data) loadHeader(h *fsmpb.Header) error {
 	full, err := WithDefaults(h.Settings)
 	if err != nil {
-		return fmt.Errorf("its settings: %w", err)
+		return fmt.Errorf("invalid settings in the snapshot: %w", err)
 	}
 	s.Level, s.ClusterID, s.Generation, s.Seeding = h.Level, h.ClusterId, h.Generation, h.Seeding
 	s.Index, s.Term, s.TimeMS, s.Entries = h.Index, h.Term, h.TimeMs, h.Entries
@@ -182,7 +182,7 @@ func (r *snapshotReader) read(m proto.Message) error {
 		return incomplete(err)
 	}
 	if size > maxItem {
-		return fmt.Errorf("it is damaged: an object of %d bytes, more than %d", size, maxItem)
+		return fmt.Errorf("the snapshot is damaged: an object of %d bytes exceeds the limit of %d", size, maxItem)
 	}
 	r.buf = binary.AppendUvarint(r.buf[:0], size)
 	head := len(r.buf)
@@ -198,14 +198,14 @@ func (r *snapshotReader) read(m proto.Message) error {
 	}
 	r.sum.Write(r.buf)
 	if err := proto.Unmarshal(r.buf[head:], m); err != nil {
-		return fmt.Errorf("it is damaged: %w", err)
+		return fmt.Errorf("the snapshot is damaged: %w", err)
 	}
 	return nil
 }
 
 func incomplete(err error) error {
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		return fmt.Errorf("it is incomplete: %w", io.ErrUnexpectedEOF)
+		return fmt.Errorf("the snapshot is incomplete: %w", io.ErrUnexpectedEOF)
 	}
 	return err
 }
@@ -215,12 +215,12 @@ func (s *Data) load(i *fsmpb.Item) error {
 	r := i.ProtoReflect()
 	f := r.WhichOneof(r.Descriptor().Oneofs().Get(0))
 	if f == nil {
-		return errors.New("an object of a kind that this build doesn't know: install the newer release on this node")
+		return errors.New("the snapshot contains an object of an unknown kind: upgrade this node")
 	}
 	m := r.Get(f).Message().Interface()
 	if rec, ok := m.(*fsmpb.Record); ok {
 		if p := PositionOf(rec.Position); !s.Feed.last.Before(p) {
-			return fmt.Errorf("it is damaged: record %s follows %s", p, s.Feed.last)
+			return fmt.Errorf("the snapshot is damaged: record %s follows %s", p, s.Feed.last)
 		}
 		s.Feed.append(rec)
 		return nil

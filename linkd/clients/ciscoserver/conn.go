@@ -87,7 +87,7 @@ func (r *reader) Read(from *bufio.Reader) (any, error) {
 	r.body = body
 	r.k.Trace.Heard(time.Now(), head(t, body), body)
 	if r.version == 0 && t != ged188.TypeOpenReq {
-		return unread{t, ged188.InvokeID(body), &ged188.Error{Status: ged188.SessionNotOpen, Text: t.String() + " before a session"}}, nil
+		return unread{t, ged188.InvokeID(body), &ged188.Error{Status: ged188.SessionNotOpen, Text: t.String() + " before OPEN_REQ"}}, nil
 	}
 	m, err := ged188.Decode(t, body, r.version)
 	if errors.As(err, &bad) {

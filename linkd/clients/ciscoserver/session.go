@@ -112,19 +112,19 @@ func (c *conn) wrong(r *ged188.OpenReq, f ged188.Fields) *ged188.Error {
 	c.peripheral = peripheralOf(c.View(), c.o.Switch)
 	switch {
 	case r.Reserved1|r.Reserved2|r.Reserved3 != 0:
-		return bad(ged188.InvalidReservedField, "a reserved field isn't 0")
+		return bad(ged188.InvalidReservedField, "a reserved field is not 0")
 	case !slices.ContainsFunc(f, func(x ged188.Field) bool { return x.Tag == ged188.TagClientID }): // it may be empty
-		return bad(ged188.RequiredDataMissing, "it has no ClientID")
+		return bad(ged188.RequiredDataMissing, "ClientID is missing")
 	case r.IdleTimeout < minIdle:
-		return bad(ged188.InvalidTimeout, "its IdleTimeout is %d s, and the least is %d", r.IdleTimeout, minIdle)
+		return bad(ged188.InvalidTimeout, "IdleTimeout is %d s, and the minimum is %d", r.IdleTimeout, minIdle)
 	case unused(r.ServiceRequested, ged188.Services|ged188.ServiceConfigEvents):
-		return bad(ged188.InvalidServiceMask, "ServicesRequested %#x has bits that mean nothing", r.ServiceRequested)
+		return bad(ged188.InvalidServiceMask, "ServicesRequested %#x has undefined bits", r.ServiceRequested)
 	case unused(r.CallMsgMask, ged188.CallMsgs):
-		return bad(ged188.InvalidCallMsgMask, "CallMsgMask %#x has bits that mean nothing", r.CallMsgMask)
+		return bad(ged188.InvalidCallMsgMask, "CallMsgMask %#x has undefined bits", r.CallMsgMask)
 	case unused(r.AgentStateMask, ged188.AgentStates):
-		return bad(ged188.InvalidAgentStateMask, "AgentStateMask %#x has bits that mean nothing", r.AgentStateMask)
+		return bad(ged188.InvalidAgentStateMask, "AgentStateMask %#x has undefined bits", r.AgentStateMask)
 	case c.other(r.PeripheralID):
-		return bad(ged188.InvalidPeripheralID, "it asks for peripheral %d, and switch %s is %d: set peripheral_id there", r.PeripheralID, c.o.Switch, c.peripheral)
+		return bad(ged188.InvalidPeripheralID, "the client requests peripheral %d, but switch %s is peripheral %d: set peripheral_id in the switch block", r.PeripheralID, c.o.Switch, c.peripheral)
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (c *conn) begin(r *ged188.OpenReq, id string, f ged188.Fields) {
 func (c *conn) seat(r *ged188.OpenReq, id string, f ged188.Fields) bool {
 	if c.services&ged188.ServiceClientEvents != 0 {
 		if c.device = c.deviceIn(f); c.device == "" && c.services&ged188.ServiceAllEvents == 0 {
-			c.turnAway(r.InvokeID, bad(ged188.RequiredDataMissing, "it asks for its device's events and names none: neither an instrument nor an agent who is signed on"))
+			c.turnAway(r.InvokeID, bad(ged188.RequiredDataMissing, "the client requests device events, but names neither an instrument nor a signed-on agent"))
 			return false
 		}
 	}
@@ -233,7 +233,7 @@ func (c *conn) opened(r *ged188.OpenReq, monitor uint64) {
 		return
 	}
 	if c.View().Island() != nil {
-		c.tellSystem(ged188.CentralControllerOffline, 0, "this node is cut off from the others, and serves its switches alone")
+		c.tellSystem(ged188.CentralControllerOffline, 0, "this node is partitioned and serves its switches as an island")
 	}
 	if c.services&ged188.ServiceAllEvents != 0 {
 		c.tellPeripheral()
@@ -268,13 +268,13 @@ func (c *conn) notOpened(r *ged188.OpenReq, why error) {
 		return
 	case c.phase == standby:
 	case c.phase == open:
-		c.End(fmt.Errorf("the session's monitor is refused: %w", why))
+		c.End(fmt.Errorf("the session's monitor was refused: %w", why))
 		return
 	case errors.Is(why, clients.ErrHeld):
 		c.confirm(r, 0, ged188.SessionStandby)
 		c.phase = standby
 	case refusal != nil && statusOf(why) == ged188.InvalidDevice:
-		c.turnAway(r.InvokeID, bad(ged188.InvalidDevice, "instrument %s is no DN that switch %s knows: linkctl dn list has them", c.device, c.o.Switch))
+		c.turnAway(r.InvokeID, bad(ged188.InvalidDevice, "instrument %s is not a known DN of switch %s: see linkctl dn list", c.device, c.o.Switch))
 		return
 	default:
 		c.turnAway(r.InvokeID, bad(statusOf(why), "%v", why))
@@ -310,7 +310,9 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 
 // Ping implements clients.Dialect: another client of this name and seat has come, and this one's
 // machine is to show that it is there.
-func (c *conn) Ping() { c.tellSystem(ged188.TextFYI, 0, "another client opens with this one's name") }
+func (c *conn) Ping() {
+	c.tellSystem(ged188.TextFYI, 0, "another client is connecting with this client's ID")
+}
 
 // Status implements clients.Dialect. A client of a node that doesn't serve finds another one;
 // a switch that can't be reached is a peripheral that is offline, on each of them.

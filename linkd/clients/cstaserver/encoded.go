@@ -171,7 +171,7 @@ func (c *conn) encode(r *fsm.Record) *encoded {
 		c.Log.Error("event not sent", "position", fsm.PositionOf(r.Position), "event", e.name, "error", e.err)
 	default:
 		c.Count.Cut.Inc()
-		c.Log.Warn("event sent without all that it carries", "position", fsm.PositionOf(r.Position), "event", e.name, "error", e.err)
+		c.Log.Warn("event too long for a frame: sent without some of its data", "position", fsm.PositionOf(r.Position), "event", e.name, "error", e.err)
 	}
 	return e
 }

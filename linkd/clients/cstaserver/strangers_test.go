@@ -230,7 +230,7 @@ func TestSlowClientIsCutOff(t *testing.T) {
 				if got := n.counted("closed_total", clients.ErrSlow.Error()); got != 1 {
 					t.Errorf("%d cut off", got)
 				}
-				if got := strings.Count(n.log.String(), "client cut off"); got != 1 {
+				if got := strings.Count(n.log.String(), "slow client disconnected"); got != 1 {
 					t.Errorf("logged %d times", got)
 				}
 				gone()

@@ -322,7 +322,7 @@ func (p *Phone) Await(what string, ok func(legs []*Leg) bool) []*Leg {
 		select {
 		case <-news:
 		case <-limit:
-			p.fail("phone %s: not in time: %s; it has %d legs", p.name, what, len(legs))
+			p.fail("phone %s: timed out waiting until %s; it has %d legs", p.name, what, len(legs))
 		}
 	}
 }

@@ -143,7 +143,7 @@ func (a *Application) session(ctx context.Context, address string) error {
 			return err
 		}
 		if m.Name == "FAILURE_EVENT" {
-			return fmt.Errorf("the server says status %d", m.Numbers["StatusCode"])
+			return fmt.Errorf("the server sent failure status %d", m.Numbers["StatusCode"])
 		}
 		a.update(func() { a.take(m) })
 	}
@@ -182,11 +182,11 @@ func (a *Application) begin(conn net.Conn, in *bufio.Reader) error {
 	a.update(func() {
 		a.exact(m)
 		if got := m.Numbers["InvokeID"]; got != invoke {
-			a.fault("%s answers request %d, and OPEN_REQ was %d", m.Name, got, invoke)
+			a.fault("%s has invoke ID %d, but OPEN_REQ had %d", m.Name, got, invoke)
 		}
 		if m.Name == "OPEN_CONF" {
 			if granted := m.Numbers["ServiceGranted"]; granted != services {
-				a.fault("services %#x were granted, and %#x asked for", granted, services)
+				a.fault("services %#x were granted, but %#x were requested", granted, services)
 			}
 			if a.conn, a.report.Openings = conn, a.report.Openings+1; !a.lost.IsZero() {
 				a.report.Away = max(a.report.Away, time.Since(a.lost))
@@ -256,7 +256,7 @@ func (a *Application) take(m Message) {
 		a.agents[m.text(tagAgent)] = m.Numbers["AgentState"]
 	case m.call() != "":
 		if _, told := a.peripherals[peripheral]; ofOne && !told && a.o.Desktop == "" {
-			a.fault("%s of peripheral %d, of which nothing was told", m.Name, peripheral)
+			a.fault("%s for peripheral %d, which was never announced", m.Name, peripheral)
 		}
 		subject := a.callEvent(m)
 		a.report.Events++

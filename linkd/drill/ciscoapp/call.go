@@ -139,7 +139,7 @@ func (a *Application) callEvent(m Message) (subject string) {
 	switch m.Name {
 	case "END_CALL_EVENT":
 		if there := a.own(c); len(there) > 0 {
-			a.fault("call %s ends, and %v are in it", id, there)
+			a.fault("call %s ends while %v are still connected", id, there)
 		}
 		delete(a.calls, id)
 	case "CALL_CLEARED_EVENT":
@@ -245,7 +245,7 @@ func (a *Application) merged(m Message) string {
 			return controller
 		}
 	}
-	a.fault("%s of calls %v leads to call %d, which is none of them", m.Name, ids, into)
+	a.fault("%s of calls %v results in call %d, which is not one of them", m.Name, ids, into)
 	return controller
 }
 
@@ -283,7 +283,7 @@ func (a *Application) seen(id identity, m Message) {
 	for _, device := range slices.Sorted(maps.Keys(a.devices)) {
 		now, told := parts[device]
 		if had, known := c.parts[device]; now != had && (told || whole) && (c.whole || known) {
-			a.fault("snapshot of call %s: %s is %s, events said %s", id, device, now, had)
+			a.fault("snapshot of call %s: %s is %s, but events reported %s", id, device, now, had)
 		}
 	}
 	c.parts, c.whole = parts, whole

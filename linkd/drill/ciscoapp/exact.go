@@ -31,11 +31,11 @@ func (m Message) complaints(version uint32) (all []string) {
 	for _, f := range m.Floating {
 		times[f.Tag]++
 		if since, ok := allowed[f.Tag]; !ok || since > version {
-			complain("has field %d, which it hasn't in version %d", f.Tag, version)
+			complain("has field %d, which version %d does not define", f.Tag, version)
 		}
 		text := bytes.TrimRight(f.Data, "\x00") // only a SYSTEM_EVENT's is filled up, see below
 		if end := len(f.Data) - len(text); isString(f.Tag) && (bytes.IndexByte(text, 0) >= 0 || end == 0 || end > 1 && f.Tag != tagText) {
-			complain("has %q in field %d, which has to end with its only NUL", f.Data, f.Tag)
+			complain("has %q in field %d, which must contain exactly one NUL, at its end", f.Data, f.Tag)
 		}
 	}
 	for tag, n := range times {
@@ -46,7 +46,7 @@ func (m Message) complaints(version uint32) (all []string) {
 	for tag := range allowed {
 		if counter, ok := groups[tag]; ok && counter != "" {
 			if said, counts := m.Numbers[counter]; counts && said != times[tag] {
-				complain("says %s %d and has field %d %d times", counter, said, tag, times[tag])
+				complain("declares %s %d, but has field %d %d times", counter, said, tag, times[tag])
 			}
 		}
 	}

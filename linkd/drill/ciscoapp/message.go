@@ -50,7 +50,7 @@ const (
 )
 
 // errWrong is that a message isn't as the guide has it.
-var errWrong = errors.New("wrong message")
+var errWrong = errors.New("invalid message")
 
 // encode gives the whole frame.
 func (m Message) encode(version uint32) ([]byte, error) {
@@ -88,7 +88,7 @@ func readMessage(r io.Reader, version uint32) (Message, error) {
 	}
 	n, kind := binary.BigEndian.Uint32(head[:]), binary.BigEndian.Uint32(head[4:])
 	if n > longest-header {
-		return Message{}, fmt.Errorf("%w: number %d with %d bytes", errWrong, kind, n)
+		return Message{}, fmt.Errorf("%w: type %d with %d bytes", errWrong, kind, n)
 	}
 	body := make([]byte, n)
 	if _, err := io.ReadFull(r, body); err != nil {
@@ -101,7 +101,7 @@ func readMessage(r io.Reader, version uint32) (Message, error) {
 func decode(kind uint32, body []byte, version uint32) (Message, error) {
 	l := known().byNumber[kind]
 	if l == nil || l.since > version {
-		return Message{}, fmt.Errorf("%w: number %d isn't in version %d", errWrong, kind, version)
+		return Message{}, fmt.Errorf("%w: type %d is not in version %d", errWrong, kind, version)
 	}
 	m := Message{Name: l.name, Numbers: map[string]uint32{}}
 	for _, f := range l.fixed {

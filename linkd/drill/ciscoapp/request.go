@@ -24,7 +24,7 @@ func (a *Application) send(m Message, answer func(Message)) {
 // ask is called with the lock held.
 func (a *Application) ask(m Message, r *request) error {
 	if a.conn == nil {
-		return errors.New("it has no session")
+		return errors.New("no session is open")
 	}
 	if m.Numbers == nil {
 		m.Numbers = map[string]uint32{}
@@ -50,13 +50,13 @@ func (a *Application) Ask(ctx context.Context, m Message) (Message, error) {
 	err := a.ask(m, &request{name: m.Name, owed: true, answer: func(m Message) { answer <- m }})
 	a.mu.Unlock()
 	if err != nil {
-		return Message{}, fmt.Errorf("%s asks for %s: %w", a.o.Name, m.Name, err)
+		return Message{}, fmt.Errorf("%s requests %s: %w", a.o.Name, m.Name, err)
 	}
 	select {
 	case m := <-answer:
 		return m, nil
 	case <-ctx.Done():
-		return Message{}, fmt.Errorf("%s waits for the answer to %s: %w", a.o.Name, m.Name, context.Cause(ctx))
+		return Message{}, fmt.Errorf("%s waits for the response to %s: %w", a.o.Name, m.Name, context.Cause(ctx))
 	}
 }
 
@@ -83,7 +83,7 @@ func (a *Application) Control(ctx context.Context, name, device string) (Message
 	}
 	a.mu.Unlock()
 	if len(m.Floating) == 1 {
-		return Message{}, fmt.Errorf("%s asks for %s: %s has no call", a.o.Name, name, device)
+		return Message{}, fmt.Errorf("%s requests %s: %s has no call", a.o.Name, name, device)
 	}
 	return a.Ask(ctx, m)
 }
@@ -94,17 +94,17 @@ func (a *Application) answered(m Message) {
 	r := a.waiting[invoke]
 	switch {
 	case r == nil:
-		a.fault("%s answers request %d, which nobody made or which was answered", m.Name, invoke)
+		a.fault("%s responds to request %d, which is not pending", m.Name, invoke)
 		return
 	case (r.came == m.Name || r.came == "FAILURE_CONF") && r.within < a.report.Openings: // nobody knew that it had arrived, or what came of it
 		delete(a.waiting, invoke)
 		return
 	case r.came != "":
-		a.fault("%s answers request %d, which %s answered before", m.Name, invoke, r.came)
+		a.fault("%s responds to request %d, which already had the response %s", m.Name, invoke, r.came)
 		return
 	}
 	if m.Name != strings.TrimSuffix(r.name, "_REQ")+"_CONF" && m.Name != "FAILURE_CONF" && m.Name != "CONTROL_FAILURE_CONF" {
-		a.fault("%s answers %s", m.Name, r.name)
+		a.fault("%s is not a valid response to %s", m.Name, r.name)
 	}
 	if r.came, r.within = m.Name, a.report.Openings; r.owed {
 		a.report.Answers++

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrUnavailable: FUSE can't be had here. A test skips itself.
-var ErrUnavailable = errors.New("FUSE can't be had here")
+var ErrUnavailable = errors.New("FUSE is not available")
 
 // Options say how a disk behaves.
 type Options struct {

@@ -40,7 +40,7 @@ func parse(body []byte) (*element, error) {
 	root, d := &element{body: body}, xml.NewDecoder(bytes.NewReader(body))
 	err := d.Decode(root)
 	if err == nil && len(bytes.TrimSpace(body[d.InputOffset():])) > 0 {
-		err = errors.New("something follows the root element")
+		err = errors.New("unexpected data after the root element")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("parse %q: %w", body, err)

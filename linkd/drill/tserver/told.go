@@ -68,20 +68,20 @@ func (t *TServer) Ask(ctx context.Context, service, children string) error {
 	l := t.link
 	t.mu.Unlock()
 	if l == nil {
-		return fmt.Errorf("ask for %s: %s has no link", service, t.o.Name)
+		return fmt.Errorf("request %s: %s has no link", service, t.o.Name)
 	}
 	answer := make(chan *element, 1)
 	if err := l.request(service, children, func(e *element) { answer <- e }); err != nil {
-		return fmt.Errorf("ask for %s: %w", service, err)
+		return fmt.Errorf("request %s: %w", service, err)
 	}
 	select {
 	case e := <-answer:
 		if e.name() == "CSTAErrorCode" {
-			return fmt.Errorf("ask for %s: %w", service, refusalOf(e))
+			return fmt.Errorf("request %s: %w", service, refusalOf(e))
 		}
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("ask for %s: %w", service, context.Cause(ctx))
+		return fmt.Errorf("request %s: %w", service, context.Cause(ctx))
 	}
 }
 
@@ -152,7 +152,7 @@ func (t *TServer) Past(device string) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s %s call %s subject %s local %s", m.when[i].Format("05.000"), h.event, h.call, h.subject, h.local))
 	}
 	for _, h := range m.doubt {
-		lines = append(lines, fmt.Sprintf("in doubt: %s call %s subject %s local %s", h.event, h.call, h.subject, h.local))
+		lines = append(lines, fmt.Sprintf("unconfirmed: %s call %s subject %s local %s", h.event, h.call, h.subject, h.local))
 	}
 	return lines
 }

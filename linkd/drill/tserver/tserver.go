@@ -187,7 +187,7 @@ func (t *TServer) selectLink(ctx context.Context) (*link, error) {
 		other.conn.Close()
 	}
 	if !ok {
-		return nil, errors.New("no link says normal")
+		return nil, errors.New("no link reports status normal")
 	}
 	return l, nil
 }
@@ -287,12 +287,12 @@ func (t *TServer) snapshot(device string, e *element) {
 		if m.synced {
 			for call, state := range parts {
 				if m.parts[call] != state {
-					t.fault("snapshot of %s: call %s is %s, events said %q", device, call, state, m.parts[call])
+					t.fault("snapshot of %s: call %s is %s, but events reported %q", device, call, state, m.parts[call])
 				}
 			}
 			for call, state := range m.parts {
 				if _, ok := parts[call]; !ok {
-					t.fault("snapshot of %s: call %s isn't there, events said %q", device, call, state)
+					t.fault("snapshot of %s: call %s is absent, but events reported %q", device, call, state)
 				}
 			}
 		}
@@ -310,7 +310,7 @@ func (t *TServer) event(e *element) {
 	t.update(func() {
 		m := t.byXref[xref]
 		if m == nil {
-			t.fault("%s with cross reference ID %q, which is not ours", e.name(), xref)
+			t.fault("%s with unknown cross reference ID %q", e.name(), xref)
 			return
 		}
 		if t.o.Tap != nil {

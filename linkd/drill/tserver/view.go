@@ -154,7 +154,7 @@ func (m *monitor) apply(h heard) (fault string) {
 		if m.perDevice { // a snapshot that lagged may have cleared it
 			m.parts[h.call] = h.local
 		}
-		return fmt.Sprintf("resurrected: %s on %s for call %s, which was over there", h.event, m.device, h.call)
+		return fmt.Sprintf("resurrected: %s on %s for call %s, which had ended there", h.event, m.device, h.call)
 	}
 	accepted := h.event == "DeliveredEvent" && had == "alerting" && m.offers[h.call]
 	if h.subject == m.device {
@@ -162,7 +162,7 @@ func (m *monitor) apply(h heard) (fault string) {
 	}
 	late := m.perDevice && h.event == "OriginatedEvent" && had == "connected"
 	if from, ok := comesFrom[h.event]; ok && h.subject == m.device && !slices.Contains(from, had) && !accepted && !late && had != unknown {
-		fault = fmt.Sprintf("order: %s on %s for call %s while its part was %q", h.event, m.device, h.call, had)
+		fault = fmt.Sprintf("order: %s on %s for call %s while its connection was %q", h.event, m.device, h.call, had)
 	}
 	switch h.local {
 	case "":
@@ -171,7 +171,7 @@ func (m *monitor) apply(h heard) (fault string) {
 		}
 	case "null":
 		if had == "" && h.event == "ConnectionClearedEvent" && h.subject == m.device {
-			fault = fmt.Sprintf("twice or never begun: %s on %s for call %s", h.event, m.device, h.call)
+			fault = fmt.Sprintf("duplicate or unknown call: %s on %s for call %s", h.event, m.device, h.call)
 		}
 		m.end(h.call)
 	default:

@@ -51,7 +51,7 @@ func (l *Log) Leap(index uint64) {
 func (l *Log) Put(cs ...*fsmpb.Command) []fsm.Result {
 	data, err := proto.Marshal(&fsmpb.Entry{TimeMs: l.Clock.StampMS(), Level: 1, Commands: cs})
 	if err != nil {
-		panic(fmt.Sprintf("a command that no log takes: %v", err))
+		panic(fmt.Sprintf("cannot encode a command: %v", err))
 	}
 	results, _ := l.write(data).([]fsm.Result)
 	return results

@@ -133,7 +133,7 @@ func (p *PBX) Wait(what string, ok func(*fsm.State) bool) {
 		select {
 		case <-changed:
 		case <-limit:
-			p.T.Fatalf("waited in vain for %s", what)
+			p.T.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	}
 	if p := s.authorise(q, credential); p != nil {
 		if s.d.Notices.Due(r.RemoteAddr, p.Code) {
-			s.log.Warn("application rejected; further rejections of this kind are only counted", "peer", r.RemoteAddr, "reason", p.Detail)
+			s.log.Warn("application rejected; repeats are only counted", "peer", r.RemoteAddr, "reason", p.Detail)
 		}
 		return nil, p
 	}
@@ -131,7 +131,7 @@ func (s *Server) findToken(q *request, credential string) *problem {
 	case !ok:
 		return unauthorised("unknown token")
 	case !t.Application:
-		return unauthorised("token %s is an operator's: create one with --role application", t.Name)
+		return unauthorised("token %s is an operator token: create one with --role application", t.Name)
 	case !s.valid(t):
 		return unauthorised("token %s is revoked, expired or invalidated by a secret rotation: create a new one", t.Name)
 	}

@@ -179,7 +179,7 @@ func responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
 	var p *problem
 	switch {
 	case o == nil:
-		return nil, fail(http.StatusGatewayTimeout, "outcome_pending", "this node has not learnt the outcome: repeat the request with the same Idempotency-Key, on any node")
+		return nil, fail(http.StatusGatewayTimeout, "outcome_pending", "the outcome is not known on this node yet: repeat the request with the same Idempotency-Key, on any node")
 	case o.Result == fsmpb.OutcomeResult_DONE:
 		return done{"done", appevent.CallID(o.Call)}, nil
 	case fsm.Retryable(o):

@@ -219,7 +219,7 @@ func (s *Server) routes() http.Handler {
 		})
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		s.reject(w, fail(http.StatusNotFound, "not_found", "there is no path %.80q: see /v1/openapi.json", r.URL.Path))
+		s.reject(w, fail(http.StatusNotFound, "not_found", "unknown path %.80q: see /v1/openapi.json", r.URL.Path))
 	})
 	return mux
 }

@@ -28,7 +28,7 @@ const (
 	rttSamples = 8
 )
 
-var errPipelineEnded = errors.New("the pipeline has ended")
+var errPipelineEnded = errors.New("the replication pipeline is closed")
 
 // NotifyOfCommits selects members that get a pipeline and commit notices however near they are,
 // because clients wait for them to apply each entry.

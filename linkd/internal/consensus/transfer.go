@@ -121,7 +121,7 @@ func (n *Node) yieldTo(ctx context.Context, term uint64, to raft.Server) error {
 	}
 	for ; n.leads(term); clock.Sleep(ctx, poll) {
 		if f, _ := n.followers.get(term, to.ID); f.unreachable || ctx.Err() != nil {
-			return errors.New("it started no election")
+			return errors.New("it did not start an election")
 		}
 	}
 	return nil

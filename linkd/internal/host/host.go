@@ -58,7 +58,7 @@ func Lend(port net.Listener) (net.Listener, error) {
 	}
 	f, err := port.(*net.TCPListener).File()
 	if err != nil {
-		return nil, fmt.Errorf("lend a port: %w", err)
+		return nil, fmt.Errorf("reserve a port: %w", err)
 	}
 	defer f.Close()
 	return net.FileListener(f)

@@ -182,7 +182,7 @@ func (c *Cache) race(ctx context.Context, e *entry, port string, dial Dialer) (_
 		case <-done:
 		case <-ctx.Done():
 			if len(tried) == 0 {
-				return nil, &net.OpError{Op: "dial", Net: "tcp", Err: fmt.Errorf("DNS has not answered: %w", ctx.Err())}
+				return nil, &net.OpError{Op: "dial", Net: "tcp", Err: fmt.Errorf("no response from DNS: %w", ctx.Err())}
 			}
 			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
 		}

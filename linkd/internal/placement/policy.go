@@ -37,13 +37,13 @@ type Reason string
 
 // The reasons.
 const (
-	Reach     Reason = "it reaches more switches"
-	Cover     Reason = "its hot standby has the missing events"
+	Reach     Reason = "the target node reaches more switches"
+	Cover     Reason = "the target node's hot standby has the missing events"
 	Drained   Reason = "this node is drained"
-	Contact   Reason = "it reaches more members"
-	Direct    Reason = "it needs fewer tunnels"
-	Preferred Reason = "it is at the preferred site"
-	Proximity Reason = "it is nearer to the switches"
+	Contact   Reason = "the target node reaches more members"
+	Direct    Reason = "the target node needs fewer tunnels"
+	Preferred Reason = "the target node is at the preferred site"
+	Proximity Reason = "the target node is closer to the switches"
 )
 
 // Switch is a switch with an enabled link, as the leader sees it.

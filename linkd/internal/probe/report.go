@@ -72,8 +72,8 @@ func (r *Report) String() string {
 	}
 	row("events", "%d in %s", a.events, r.o.Listen)
 	row("SnapshotDevice", "%s", either(a.snapshots > 0, "yes", "no ("+cmp.Or(a.snapshotRefusal, "no response")+"): calls cannot be resynchronised after a gap"))
-	row("SnapshotCall", "%s", ifSeen(a.listed, a.details, "no: a resync learns only the monitored parties"))
-	row("GetAgentState", "%s", either(a.agents, "yes", "no, or none of the tried DNs is an agent's"))
+	row("SnapshotCall", "%s", ifSeen(a.listed, a.details, "no: a resync finds only the monitored parties"))
+	row("GetAgentState", "%s", either(a.agents, "yes", "no, or none of the tested DNs has an agent"))
 	row("linkage IDs", "%s", ifSeen(a.calls, a.linked, "no: after a gap, calls are matched by their parties"))
 	_, why := r.standby()
 	row("hot standby", "%s", why)
@@ -149,7 +149,7 @@ func (r *Report) standby() (value, why string) {
 	all := r.attempts[:1+r.standbys]
 	switch {
 	case slices.ContainsFunc(all, func(a *association) bool { return !a.works() }):
-		return "cold", fmt.Sprintf("no: the switch does not keep %d associations on one link", r.o.Nodes)
+		return "cold", fmt.Sprintf("no: the switch does not accept %d associations on one link", r.o.Nodes)
 	case r.o.Switch.Standby != "hot":
 		return string(r.o.Switch.Standby), fmt.Sprintf("not tried, because standby is %q", r.o.Switch.Standby)
 	case slices.ContainsFunc(all, func(a *association) bool { return !r.complete(a) }):

@@ -67,7 +67,7 @@ func TestLeadershipPlacement(t *testing.T) {
 		"the leader loses its path to the switch": {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "hot standby has the missing events"},
 		"through a witness":                       {Options{Witness: true, Episodes: []Episode{{{Cut, 0, 0, 15000, bridge}}}}, "next=n3"},
 		"to the node that reaches both others":    {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, 1}}}}, "reaches more members"},
-		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "nearer to the switches"},
+		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "closer to the switches"},
 		"an island forms and heals":               {Options{Island: true, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"a firewall forgets its connections":      {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Firewall, 0, 0, 15000, 0}}}}, "replacing silent connections"},
 	} {
@@ -125,7 +125,7 @@ func TestSilentLinkIsLeftForALiveSpare(t *testing.T) {
 // The oracle requires messagesLost for any loss without a quorum.
 func TestOnlyGapsAreReported(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Episodes: []Episode{{{Crash, 0, 0, 500, 0}}, {{Transfer, 1, 0, 100, 0}}, {{Outage, 0, 0, 5000, 0}}}})
-	const line = "client told of lost messages"
+	const line = "messagesLost sent to a client"
 	if before, after := strings.Join(r.History[:r.LastEpisode], "\n"), strings.Join(r.History[r.LastEpisode:], "\n"); strings.Contains(before, line) || strings.Count(after, line) != 1 {
 		t.Errorf("messagesLost was sent %d times before the outage and %d times after it", strings.Count(before, line), strings.Count(after, line))
 	}

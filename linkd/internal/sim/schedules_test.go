@@ -100,7 +100,7 @@ func TestNoMoveForProximityWithoutMonitors(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Delay: 15 * time.Millisecond, Traits: []Trait{TwoMonitors}, Episodes: []Episode{
 		{{Crash, 0, 0, 5000, 0}, {Latency, 2, 100, 60000, 0}},
 	}})
-	if strings.Contains(strings.Join(r.History, "\n"), "nearer to the switches") {
+	if strings.Contains(strings.Join(r.History, "\n"), "closer to the switches") {
 		t.Error("leadership moved")
 	}
 }

@@ -58,9 +58,9 @@ func (o *Options) Check() (field any, err error) {
 	case unknown >= 0:
 		field, err = &o.Events, fmt.Errorf("unknown event %q: use %s", o.Events[unknown], strings.Join(appevent.Types(), ", "))
 	case o.Events != nil && (len(o.Events) == 0 || o.Format == zammad):
-		field, err = &o.Events, errors.New("events must name some, and does not apply to Zammad: leave it out for all")
+		field, err = &o.Events, errors.New("events must not be empty, and does not apply to Zammad: omit it for all events")
 	case o.DNs != nil && len(o.DNs) == 0:
-		field, err = &o.DNs, errors.New("dns is empty: leave it out for all")
+		field, err = &o.DNs, errors.New("dns is empty: omit it for all DNs")
 	default:
 		return nil, nil
 	}

@@ -49,7 +49,7 @@ func New(all []Options, d Deps) (*Webhooks, error) {
 	err := d.Metrics.Register(w.deliveries)
 	for _, o := range all {
 		err = errors.Join(err, d.Metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Namespace: "holdline", Subsystem: "webhook", Name: "backlog", ConstLabels: prometheus.Labels{"webhook": o.Name}, Help: "Events that wait for a webhook's receiver.",
+			Namespace: "holdline", Subsystem: "webhook", Name: "backlog", ConstLabels: prometheus.Labels{"webhook": o.Name}, Help: "Events queued for a webhook's receiver.",
 		}, func() float64 { return float64(backlog(d.Replica.View(), o.Name)) })))
 	}
 	if err != nil {
@@ -97,9 +97,9 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 		q, _ := v.Webhook(o.Name)
 		switch f := w.failures[i].Load(); {
 		case err != nil:
-			all = append(all, Trouble{o.Name, "cannot use " + err.Error(), "correct the file; it is read again without a restart"})
+			all = append(all, Trouble{o.Name, "cannot use " + err.Error(), "correct the file; it is reloaded without a restart"})
 		case !hasSwitch && v.ClusterID() != "" && !v.Seeding():
-			all = append(all, Trouble{o.Name, fmt.Sprintf("has webhook %s for switch %s, which the cluster lacks", o.Name, o.Switch), "add the switch with linkctl apply, or correct the webhook block"})
+			all = append(all, Trouble{o.Name, fmt.Sprintf("has webhook %s for switch %s, which is not configured in the cluster", o.Name, o.Switch), "add the switch with linkctl apply, or correct the webhook block"})
 		case f != nil && time.Since(f.since) >= alarmAfter:
 			condition := fmt.Sprintf("cannot deliver webhook %s (%v)", o.Name, f.err)
 			if q != nil && overflowed(v, q) {
@@ -116,7 +116,7 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 	}
 	for q := range v.Webhooks() {
 		if leading && !slices.ContainsFunc(w.all, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
-			all = append(all, Trouble{q.Name, fmt.Sprintf("leads, and its file lacks webhook %s of other nodes, so events wait", q.Name),
+			all = append(all, Trouble{q.Name, fmt.Sprintf("(leader) lacks webhook %s, which other nodes have, so its events are not delivered", q.Name),
 				"put the webhook block into every voter's file, or remove it from all, and restart those nodes"})
 		}
 	}

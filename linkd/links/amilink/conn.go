@@ -123,9 +123,9 @@ func (c *Conn) start(ctx context.Context) error {
 func (c *Conn) read() {
 	err := c.client.Run(c.receiveEvent, func(err error) {
 		c.odd("long")
-		c.log.Warn("something that Asterisk said was passed over", "error", err)
+		c.log.Warn("skipped an unreadable message from Asterisk", "error", err)
 	})
-	c.End(fmt.Errorf("the connection to Asterisk is over: %w", err))
+	c.End(fmt.Errorf("the connection to Asterisk is closed: %w", err))
 }
 
 func (c *Conn) odd(what string) {
@@ -155,7 +155,7 @@ func (c *Conn) event(m *ami.Message) {
 	case "VarSet":
 		c.probed(m)
 	case "Shutdown":
-		c.End(errors.New("the PBX shuts down"))
+		c.End(errors.New("Asterisk is shutting down"))
 	}
 	if !c.listed.IsZero() {
 		c.missing.event(c.picture, m, c.heard)
@@ -241,7 +241,7 @@ func (c *Conn) Info() driver.Info {
 		n.Lacks = *denied
 	}
 	if c.deaf.is.Load() {
-		n.Lacks = "Asterisk tells nothing of queues and agents: give its user read = agent, and restart the link on each node"
+		n.Lacks = "Asterisk sends no queue or agent events: give its user read = agent, and restart the link on each node"
 	}
 	if missing := c.missing.report.Load(); missing != nil {
 		n.Lacks = *missing

@@ -144,13 +144,13 @@ func (c *Conn) guardTap(x *channel) {
 		return
 	}
 	if (g != nil && g.barred) != want.barred && !want.ended {
-		c.log.Info("listener or recording follows its client's rights", "client", x.tap.client, "channel", x.id, "muted", want.barred)
+		c.log.Info("listen-in or recording muted or resumed to match its client's rights", "client", x.tap.client, "channel", x.id, "muted", want.barred)
 	}
 	g = &guardedTap{muting: want}
 	c.guarded[x.id] = g
 	c.enforce(func(err error) {
 		g.refused = true
-		c.log.Warn("listener or recording not muted or resumed", "channel", x.id, "error", err)
+		c.log.Warn("cannot mute or resume a listen-in or recording", "channel", x.id, "error", err)
 	}, x.mute(want)...)
 }
 

@@ -164,7 +164,7 @@ func (r *request) assignments() (list []ami.Header, skipped bool) {
 			list = append(list, ami.Header{Key: "__" + v.Name, Value: string(v.Value)})
 		default:
 			skipped = true
-			r.log.Warn("variable not set on the channel: its value has characters of dialplan syntax", "intent", r.intent, "variable", v.Name)
+			r.log.Warn("variable not set on the channel: its value contains dialplan syntax", "intent", r.intent, "variable", v.Name)
 		}
 	}
 	return list, skipped

@@ -28,7 +28,7 @@ func (s *Settings) checkEncoding() (field any, err error) {
 	case !ber && s.Framing != "" && s.Framing != cstaber.FramingLength:
 		return &s.Framing, errors.New(`framing has no effect on XML: set encoding = "ber"`)
 	case !ber && (s.CallIDs == "two_bytes" || s.CallIDs == "four_hex"):
-		return &s.CallIDs, fmt.Errorf(`call_ids = %q is a form of BER: set encoding = "ber", or call_ids = "decimal"`, s.CallIDs)
+		return &s.CallIDs, fmt.Errorf(`call_ids = %q applies only to BER: set encoding = "ber", or call_ids = "decimal"`, s.CallIDs)
 	case !ber && s.DeviceIDs != "" && s.DeviceIDs != "digits":
 		return &s.DeviceIDs, errors.New(`device_ids has no effect on XML: set encoding = "ber"`)
 	case !ber:
@@ -88,7 +88,7 @@ func (c *Conn) rejects(f csta.Frame, err error) bool {
 	c.strange(err.Error())
 	frame, _ := c.ber.AppendRefusal(nil, f.Body)
 	if c.Ask(driver.Reply, func() { c.writeFrame("reject", frame) }, nil) > maxControl {
-		c.End(fmt.Errorf("the switch reads no answers: %d wait", maxControl))
+		c.End(fmt.Errorf("the switch is not reading responses: %d are queued", maxControl))
 	}
 	return true
 }
@@ -208,5 +208,5 @@ func (c *Conn) associationError(err error) error {
 	case c.ber != nil:
 		return fmt.Errorf("%w; if the switch is up, check encoding and framing", err)
 	}
-	return fmt.Errorf(`%w; if the switch speaks BER, set encoding = "ber"`, err)
+	return fmt.Errorf(`%w; if the switch uses BER, set encoding = "ber"`, err)
 }

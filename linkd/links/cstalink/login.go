@@ -88,7 +88,7 @@ func wellFormed(fragment string) error {
 	case s.Err != nil:
 		return errors.New(s.Err.Reason)
 	case s.Elements < 2:
-		return errors.New("there is no XML element")
+		return errors.New("no XML element found")
 	}
 	return nil
 }

@@ -144,7 +144,7 @@ func (m *monitors) watched(device string) (is bool) {
 	return is
 }
 
-var errAlready = errors.New("already so")
+var errAlready = errors.New("already in the requested state")
 
 // answer takes the answer to MonitorStart, and then the events that were faster than it.
 func (m *monitors) answer(device string, data []byte, a csta.Message) bool {

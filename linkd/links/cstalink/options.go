@@ -51,7 +51,7 @@ type Options struct {
 // Errors beside those that every driver has.
 var (
 	ErrTerminated  = errors.New("the switch ended the application session")
-	ErrOddAnswer   = errors.New("the switch's answer does not fit the request")
+	ErrOddAnswer   = errors.New("the switch's response does not match the request")
 	errAssociation = errors.New("the switch did not complete the association in time")
 )
 

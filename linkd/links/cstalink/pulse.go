@@ -240,8 +240,8 @@ func (p *pulse) missesRequest(r *request, missed bool) {
 func (p *pulse) comesBack() {
 	p.missed, p.lost = false, time.Now()
 	p.snapshots.doubt()
-	p.log.Warn("the switch was silent when it was asked, and speaks again: events may be lost")
-	p.Tell(driver.LostFact("", "the switch was silent when it was asked"))
+	p.log.Warn("the switch responds again after a silence: events may be lost")
+	p.Tell(driver.LostFact("", "the switch did not respond to a keepalive"))
 }
 
 func (p *pulse) now() int64 { return int64(time.Since(p.began)) }

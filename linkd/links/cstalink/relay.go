@@ -105,7 +105,7 @@ func (w *wire) frameOf(invoke uint16, m csta.Message, ed csta.Edition) ([]byte, 
 
 var (
 	errNotOwner  = errors.New("the registration or cross reference belongs to another session")
-	errResponded = errors.New("the switch's request has had its response")
+	errResponded = errors.New("the switch's request already has a response")
 )
 
 // relayRequest prepares a client's message. It runs in the turn.

@@ -432,6 +432,6 @@ func (s *snapshots) leaves(name string) {
 		return
 	}
 	if x.left++; !x.has() {
-		s.log.Warn("the switch never answers a service: it is not asked for it any more", "service", name)
+		s.log.Warn("the switch never responds to a service: no longer requesting it", "service", name)
 	}
 }

@@ -16,7 +16,7 @@ const (
 	dndOn      = `<DoNotDisturbEvent NS><monitorCrossRefID>1</monitorCrossRefID><device><deviceIdentifier>1000</deviceIdentifier></device><doNotDisturbOn>true</doNotDisturbOn></DoNotDisturbEvent>`
 	dndFact    = `feature:{type:DO_NOT_DISTURB via:"1000" device:"1000" on:true}`
 	normalNow  = `<RequestSystemStatusResponse NS><systemStatus>normal</systemStatus></RequestSystemStatusResponse>`
-	eventsLost = `lost:{reason:"the switch was silent when it was asked"}`
+	eventsLost = `lost:{reason:"the switch did not respond to a keepalive"}`
 )
 
 // A switch that speaks second and doesn't know RequestSystemStatus, whether it says so

@@ -104,7 +104,7 @@ func just(m csta.Message) func() (csta.Message, error) {
 // reply queues an answer to a request of the switch's.
 func (w *wire) reply(invoke uint16, m csta.Message) {
 	if w.Ask(driver.Reply, func() { _ = w.write(invoke, m) }, nil) > maxControl {
-		w.End(fmt.Errorf("the switch reads no answers: %d wait", maxControl))
+		w.End(fmt.Errorf("the switch is not reading responses: %d are queued", maxControl))
 	}
 }
 
@@ -181,7 +181,7 @@ func (w *wire) expect(r *request) (id uint16) {
 func (w *wire) write(invoke uint16, m csta.Message) error {
 	frame, err := w.frameOf(invoke, m, cmp.Or(w.spoken(), sendEdition))
 	if err != nil {
-		w.log.Warn("can't send a message", "message", m.Name(), "error", err)
+		w.log.Warn("cannot send a message", "message", m.Name(), "error", err)
 		return err
 	}
 	w.writeFrame(m.Name(), frame)
@@ -222,7 +222,7 @@ func (w *wire) expire(id uint16, r *request) {
 	}
 	w.Answered(r.class)
 	if r.limit == 0 {
-		w.log.Warn("the switch did not answer in time", "service", r.service, "limit", w.o.RequestTimeout)
+		w.log.Warn("the switch did not respond in time", "service", r.service, "limit", w.o.RequestTimeout)
 	}
 	w.InTurn(func() { r.answered(nil, driver.ErrTimeout) })
 }
@@ -246,6 +246,6 @@ func (w *wire) speak(e csta.Edition, agreed bool) {
 // strange counts what nobody asked for.
 func (w *wire) strange(what string) {
 	if w.unknown.Add(1) == 1 {
-		w.log.Warn("the switch sent what nobody asked for; further ones are counted only", "message", what)
+		w.log.Warn("unexpected message from the switch; repeats are only counted", "message", what)
 	}
 }

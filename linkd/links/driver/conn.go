@@ -178,13 +178,13 @@ type Asker struct{ Intent, Session uint64 }
 // Errors that end a connection or a request. Others wrap what the network said.
 var (
 	ErrClosed      = errors.New("the link was closed by this node")
-	ErrDenied      = errors.New("the switch lets nobody in with this password")
+	ErrDenied      = errors.New("the switch rejected the login credentials")
 	ErrUnexplained = errors.New("the switch rejected the login without a reason") // an ErrDenied that may pass
-	ErrTimeout     = errors.New("the switch did not answer in time")
+	ErrTimeout     = errors.New("the switch did not respond in time")
 	ErrSilent      = errors.New("the switch went silent: keepalives unanswered")
-	ErrStalled     = errors.New("the log takes no facts: the link was read no further")
-	ErrNotWritten  = errors.New("the request was not written")
-	ErrNotNow      = errors.New("the link takes no requests any more")
+	ErrStalled     = errors.New("stopped reading the link: its events are not being committed to the Raft log")
+	ErrNotWritten  = errors.New("the request was not sent")
+	ErrNotNow      = errors.New("the link no longer accepts requests")
 )
 
 // Written tells from the error that Execute gave whether the request may have

@@ -142,7 +142,7 @@ func (m *mapping) caller(far string) {
 	case m.byDevice[far].hasLeft(tracking):
 		m.facts = append(m.facts, clearedFact(tracking, m.device, far))
 	default: // or its own events are yet to come
-		m.lost(far, "it calls "+m.device+" and didn't say so")
+		m.lost(far, "no event reported its call to "+m.device)
 	}
 }
 
@@ -245,7 +245,7 @@ func (m *mapping) unparked() {
 // became: what became of the call isn't told, a snapshot will.
 func (m *mapping) became() {
 	m.renamed()
-	m.lost(m.device, "what became of its call isn't told")
+	m.lost(m.device, "no event reported the outcome of the device's call")
 }
 
 // remote tells what the other end did, unless it is told itself.
@@ -332,7 +332,7 @@ func (m *mapping) leftConference() {
 		e := m.add(fsmpb.EventType_CONNECTION_CLEARED, m.h.far)
 		e.Cause, e.HasLocal = releaseCause(m.call.ReleaseCause), false
 	}
-	m.lost(m.device, "who left the conference isn't told")
+	m.lost(m.device, "no event reported which party left the conference")
 }
 
 // forwarded: the other end, who had not answered, sent the call on; told by that one's

@@ -55,7 +55,7 @@ type channels struct {
 func (c *channels) open(ctx context.Context, priority int) (*xsi.EventChannel, error) {
 	return c.client.Open(ctx, xsi.Channel{
 		ChannelSetID: c.o.SetID, Priority: priority, Weight: firstWeight + c.o.Self, Expires: c.expires(), ApplicationID: c.o.ApplicationID,
-	}, xsi.ChannelOptions{Heartbeat: c.o.Heartbeat, Trouble: func(err error) { c.log.Warn("trouble with an event channel", "error", err) }})
+	}, xsi.ChannelOptions{Heartbeat: c.o.Heartbeat, Trouble: func(err error) { c.log.Warn("event channel error", "error", err) }})
 }
 
 // keep reads a channel, and another in its place if it ends, until the connection
@@ -104,7 +104,7 @@ func (c *channels) put(priority int, channel *xsi.EventChannel) context.Context 
 }
 
 // errUnlisted is why a channel is given up that its server still answers.
-var errUnlisted = errors.New("the channel set doesn't have the channel any more")
+var errUnlisted = errors.New("the channel is no longer in the channel set")
 
 // check looks with each heartbeat whether the channel set is there and has the link's
 // channels. A server that forgot it may answer heartbeats as before, and nothing comes any
@@ -118,7 +118,7 @@ func (c *channels) check() {
 		}
 		if c.compare(all) && c.subs.Count() > 0 {
 			// Another link has made the set anew, without what this one subscribed to.
-			c.End(fmt.Errorf("%w: another one is in its place", xsi.ErrChannelSetGone))
+			c.End(fmt.Errorf("%w: it was replaced", xsi.ErrChannelSetGone))
 		}
 	}
 }
@@ -217,7 +217,7 @@ func final(err error) bool {
 func (c *channels) lead() bool {
 	channel, err := c.open(c.Context(), leadPriority)
 	if err != nil {
-		c.End(fmt.Errorf("open a channel to lead with: %w", err))
+		c.End(fmt.Errorf("open the leader's event channel: %w", err))
 		return false
 	}
 	c.keep(leadPriority, channel)
@@ -230,7 +230,7 @@ func (c *channels) lead() bool {
 func (c *channels) fence(own *xsi.EventChannel) {
 	all, err := c.client.ChannelSet(c.Context(), c.o.SetID)
 	if err != nil {
-		c.log.Warn("can't list the channel set", "set", c.o.SetID, "error", err)
+		c.log.Warn("cannot list the channel set", "set", c.o.SetID, "error", err)
 		return
 	}
 	c.compare(all) // from now on a set without them is another one; nothing is subscribed yet
@@ -240,10 +240,10 @@ func (c *channels) fence(own *xsi.EventChannel) {
 			continue
 		}
 		if err := c.deleteAt(at, other.ChannelID); err != nil && !errors.Is(err, xsi.ErrNotFound) {
-			c.log.Warn("can't end the channel of a leader before", "channel", other.ChannelID, "error", err)
+			c.log.Warn("cannot delete a previous leader's event channel", "channel", other.ChannelID, "error", err)
 			continue
 		}
-		c.log.Info("channel of a leader before ended", "channel", other.ChannelID)
+		c.log.Info("deleted a previous leader's event channel", "channel", other.ChannelID)
 	}
 }
 
@@ -264,7 +264,7 @@ func (c *channels) deleteAt(server int, id string) error {
 func (c *channels) delete(ctx context.Context) {
 	for _, ch := range c.alive() {
 		if err := ch.Delete(ctx); err != nil && ctx.Err() == nil {
-			c.log.Debug("can't end a channel", "channel", ch.ID(), "error", err)
+			c.log.Debug("cannot delete an event channel", "channel", ch.ID(), "error", err)
 		}
 	}
 }

@@ -69,10 +69,10 @@ func (i *inbox) observe(device string, e *xsi.SubscriptionEvent, restarted bool)
 	var is sign
 	var what string
 	if kind == xsi.CallSubscription && !i.subs.wasAsked(device, now) && now.Sub(i.ledAt) > signWithin {
-		is, what = signUnasked, "a snapshot that nobody asked for"
+		is, what = signUnasked, "an unsolicited snapshot"
 	}
 	if restarted {
-		is, what = is|signAnew, "its events are numbered anew"
+		is, what = is|signAnew, "event sequence numbers restarted"
 	}
 	if resyncs(kind) {
 		is, what = is|signResync, string(kind)
@@ -80,8 +80,8 @@ func (i *inbox) observe(device string, e *xsi.SubscriptionEvent, restarted bool)
 	if is == 0 || !i.signs.note(device, is, now) {
 		return nil
 	}
-	reason := fmt.Sprintf("an Application Server failed: %d users within %v, at last %s: %s", signUsers, signWithin, device, what)
-	i.log.Warn("everything is compared with the switch anew", "reason", reason)
+	reason := fmt.Sprintf("an Application Server failed: %d users affected within %v, most recently %s: %s", signUsers, signWithin, device, what)
+	i.log.Warn("resyncing all devices", "reason", reason)
 	return driver.LostFact("", reason)
 }
 
@@ -117,10 +117,10 @@ func (vs *views) drifted(before map[string]bool) map[string]bool {
 		vs.InTurn(func() { // one by one: events go on
 			switch {
 			case vs.leftBehind(device):
-				vs.Tell(driver.LostFact(device, "a call that waits there went on, and it wasn't told"))
+				vs.Tell(driver.LostFact(device, "a queued call moved on without an event"))
 			case !vs.differs(device):
 			case before[device]:
-				vs.Tell(driver.LostFact(device, "the state has other calls than it was told of"))
+				vs.Tell(driver.LostFact(device, "the device's calls differ from those that its events reported"))
 			default:
 				now[device] = true
 			}

@@ -83,7 +83,7 @@ func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName
 		if errors.Is(err, xsi.ErrOverload) && vs.subs.Watches(device) {
 			vs.lookLater(device, name)
 		} else if ctx.Err() == nil && !refused(err) { // who lacks the service has it off
-			vs.log.Info("can't look at a service: its next change tells", "device", device, "service", name, "error", err)
+			vs.log.Info("cannot query a user service: its state is unknown until it changes", "device", device, "service", name, "error", err)
 		}
 		return
 	}

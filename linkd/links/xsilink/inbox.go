@@ -62,14 +62,14 @@ func (i *inbox) deliver(channel *xsi.EventChannel, d xsi.Delivery) {
 		i.take(arrival{channel: channel, event: doc, at: time.Now(), claim: claim})
 	case *xsi.ErrorEvent:
 		i.odd("error event")
-		i.log.Warn("the switch can't read what it got", "code", doc.ErrorCode, "message", doc.ErrorMessage)
+		i.log.Warn("the switch sent an error event", "code", doc.ErrorCode, "message", doc.ErrorMessage)
 	case nil:
 		i.odd("xml")
 		bad, ok := errors.AsType[*xsi.SyntaxError](d.Err)
 		if ok && bad.EventID != "" {
 			i.acks.answer(ack{channel, strings.Clone(bad.EventID), xsi.StatusDropEvent})
 		}
-		i.log.Warn("an event can't be read", "error", d.Err)
+		i.log.Warn("cannot decode an event", "error", d.Err)
 	}
 }
 
@@ -255,7 +255,7 @@ func (k *acks) send(a ack) {
 			return
 		}
 		if _, again := xsi.RetryAfter(err); !again || time.Since(began) >= ackLimit {
-			k.log.Debug("an event could not be answered: it will come again", "event", a.event, "error", err)
+			k.log.Debug("cannot acknowledge an event: the switch will resend it", "event", a.event, "error", err)
 			return
 		}
 		wait := pause

@@ -36,7 +36,7 @@ func (vs *views) checkMergers() {
 			delete(vs.merging, device)
 		case differed:
 			delete(vs.merging, device)
-			vs.Tell(driver.LostFact(device, "its calls differ after a transfer or conference"))
+			vs.Tell(driver.LostFact(device, "the device's calls differ after a transfer or conference"))
 		default:
 			vs.merging[device] = true
 		}

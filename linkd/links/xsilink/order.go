@@ -197,7 +197,7 @@ func (i *inbox) skip(device string, o *ordering) {
 		o.skipped[first-uint32(n)-1] = true
 	}
 	i.odd("gap")
-	i.log.Warn("events are missing: asking for a snapshot", "device", device, "missing", missing)
+	i.log.Warn("events are missing: requesting a snapshot", "device", device, "missing", missing)
 	o.last = before(first)
 	i.views.noteGap(device)
 	i.drain(device, o)
@@ -241,7 +241,7 @@ func (i *inbox) giveUp(device string, o *ordering) {
 		i.dismiss(a)
 	}
 	o.lower = make(map[uint32]arrival)
-	i.Tell(driver.LostFact(device, "events came too late"))
+	i.Tell(driver.LostFact(device, "events arrived too late"))
 }
 
 // event turns an event into facts, and answers it once they took effect. restarted
@@ -265,7 +265,7 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 		i.views.markOld()
 		i.Tell(failover)
 	case restarted && !a.event.Data.EventType().IsSnapshot():
-		i.Tell(driver.LostFact(device, "events are numbered anew"))
+		i.Tell(driver.LostFact(device, "event sequence numbers restarted"))
 	}
 	if len(facts) > 0 && facts[0].GetDeviceSnapshot() != nil {
 		i.subs.came(device)

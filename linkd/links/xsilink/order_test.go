@@ -146,7 +146,7 @@ func TestHeardWhole(t *testing.T) {
 	r.c.inbox.take(r.numbered(4, "old"))
 	r.wantNumbers()
 	if s := r.c.inbox.known.state("old"); s != eventDone {
-		t.Errorf("state %d: it was not answered", s)
+		t.Errorf("state %d: it was not acknowledged", s)
 	}
 }
 
@@ -243,7 +243,7 @@ func TestReplacedSubscription(t *testing.T) {
 	r.wantNumbers()
 	for _, id := range []string{"e8", "e9"} {
 		if s := r.c.inbox.known.state(id); s != eventDone {
-			t.Errorf("event %s of the old subscription: state %d, it was not answered", id, s)
+			t.Errorf("event %s of the old subscription: state %d, it was not acknowledged", id, s)
 		}
 	}
 	r.c.inbox.take(of("new", 2, "n2"))

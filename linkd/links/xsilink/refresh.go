@@ -110,7 +110,7 @@ func (s *subscriptions) came(device string) {
 	}
 }
 
-var errOther = errors.New("the device has another subscription by now")
+var errOther = errors.New("the device's subscription has been replaced")
 
 // renewNow gives a subscription its time anew.
 func (s *subscriptions) renewNow(ctx context.Context, device, id string) error {
@@ -122,10 +122,10 @@ func (s *subscriptions) renewNow(ctx context.Context, device, id string) error {
 	case err == nil:
 		s.granted(device, x)
 	case refused(err):
-		s.log.Warn("a subscription is gone: making it anew", "device", device, "error", err)
+		s.log.Warn("subscription refresh refused: subscribing again", "device", device, "error", err)
 		s.InTurn(func() { s.ended(device) })
 	case ctx.Err() == nil:
-		s.log.Warn("can't refresh a subscription", "device", device, "error", err)
+		s.log.Warn("cannot refresh a subscription", "device", device, "error", err)
 	}
 	return err
 }
@@ -180,7 +180,7 @@ func (s *subscriptions) auditNow() {
 	list, extras, err := s.list("")
 	if err != nil {
 		if s.Err() == nil {
-			s.log.Warn("can't list the subscriptions", "error", err)
+			s.log.Warn("cannot list the subscriptions", "error", err)
 		}
 		return
 	}
@@ -189,7 +189,7 @@ func (s *subscriptions) auditNow() {
 		if list[device].SubscriptionID == id || !s.is(device, id) {
 			continue // it is there, or was ended or replaced meanwhile
 		}
-		s.log.Warn("a subscription has vanished: making it anew", "device", device)
+		s.log.Warn("subscription missing on the switch: subscribing again", "device", device)
 		s.InTurn(func() { s.ended(device) })
 	}
 	for device, x := range list {
@@ -197,10 +197,10 @@ func (s *subscriptions) auditNow() {
 			continue
 		}
 		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil && !errors.Is(err, xsi.ErrSubscriptionGone) {
-			s.log.Warn("can't end a subscription that nobody wants", "device", device, "error", err)
+			s.log.Warn("cannot delete an unused subscription", "device", device, "error", err)
 			continue
 		}
 		s.adopt(device)
-		s.log.Info("ended a subscription that nobody wants", "device", device)
+		s.log.Info("deleted an unused subscription", "device", device)
 	}
 }

@@ -64,7 +64,7 @@ func (q *requests) carryOut(ctx context.Context, intent uint64, order func() (*d
 		q.InTurn(func() { q.noteTap(o) })
 		return r.result, nil
 	case !xsi.NotObeyed(err):
-		q.log.Warn("what came of a request isn't known", "intent", intent, "error", err)
+		q.log.Warn("request outcome unknown", "intent", intent, "error", err)
 		return nil, driver.ErrTimeout
 	case answered:
 		refusal := refuse(r.refusal(err))
@@ -149,7 +149,7 @@ func (r *request) lost(conns ...*fsmpb.SwitchConn) (lost bool) {
 			for _, h := range r.views.of(x.Device).of(x.Call) {
 				if h.old {
 					h.noControl, lost = true, true
-					r.Tell(driver.LostFact(x.Device, "a call can't be controlled any more"))
+					r.Tell(driver.LostFact(x.Device, "a call can no longer be controlled"))
 				}
 			}
 		}
@@ -336,7 +336,7 @@ func (r *request) confer(ctx context.Context) error {
 }
 
 // errNotHeld is why another call was neither begun nor taken up.
-var errNotHeld = errors.New("the active call can't be put on hold")
+var errNotHeld = errors.New("the active call cannot be put on hold")
 
 // aside puts a device's active call on hold before another one is begun or taken up:
 // whether BroadWorks does that by itself its public facts don't say. If the other one is
@@ -355,7 +355,7 @@ func (r *request) aside(ctx context.Context, other act) error {
 	err := other(r, ctx)
 	if err != nil && xsi.NotObeyed(err) {
 		if back := r.talk(xsi.Unthrottled(ctx)); back != nil {
-			r.log.Warn("a call stays on hold: it can't be taken back", "device", r.device, "error", back)
+			r.log.Warn("cannot retrieve a held call: it stays on hold", "device", r.device, "error", back)
 		}
 	}
 	return err

@@ -141,7 +141,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 		s.log.Warn("subscription refused", "device", device, "error", err)
 		return notMonitored(device), true
 	}
-	s.log.Warn("can't subscribe", "device", device, "error", err)
+	s.log.Warn("cannot subscribe", "device", device, "error", err)
 	return nil, false
 }
 
@@ -210,7 +210,7 @@ func (s *subscriptions) end(ctx context.Context, device string) {
 
 func (s *subscriptions) unsubscribe(ctx context.Context, device, id string) {
 	if err := s.took(time.Now(), s.client.Unsubscribe(ctx, id)); err != nil && ctx.Err() == nil {
-		s.log.Info("can't end a subscription: the next audit will", "device", device, "error", err)
+		s.log.Info("cannot delete a subscription: the next audit retries", "device", device, "error", err)
 	}
 }
 
@@ -247,7 +247,7 @@ func (s *subscriptions) learn() bool {
 			s.listed, s.single = list, err != nil
 			s.mu.Unlock()
 			if err != nil {
-				s.log.Info("the list of subscriptions is too long: asking for each device", "error", err)
+				s.log.Info("subscription list too long: querying each device", "error", err)
 			}
 			return true
 		}
@@ -256,7 +256,7 @@ func (s *subscriptions) learn() bool {
 			s.End(err)
 			return false
 		}
-		s.log.Warn("can't list the subscriptions", "error", err)
+		s.log.Warn("cannot list the subscriptions", "error", err)
 		if !s.Pause(wait) {
 			return false
 		}
@@ -292,7 +292,7 @@ func (s *subscriptions) list(user string) (list map[string]xsi.Subscription, ext
 			continue
 		}
 		if err := s.client.Unsubscribe(s.Context(), x.SubscriptionID); err != nil {
-			s.log.Warn("can't end a subscription that is not as it is wanted", "device", device, "error", err)
+			s.log.Warn("cannot delete a subscription that has the wrong settings", "device", device, "error", err)
 		}
 	}
 	return list, extras, nil

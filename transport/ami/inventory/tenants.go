@@ -29,7 +29,7 @@ func (rows Lists) OfTenant(contexts []string) (Lists, error) {
 	}
 	for _, name := range contexts {
 		if !own[context+name] {
-			return nil, fmt.Errorf("context %s has %w; these have: %s", name, ErrNoHints, cmp.Or(strings.Join(slices.Compact(slices.Sorted(slices.Values(known))), ", "), "none"))
+			return nil, fmt.Errorf("context %s has %w; contexts with hints: %s", name, ErrNoHints, cmp.Or(strings.Join(slices.Compact(slices.Sorted(slices.Values(known))), ", "), "none"))
 		}
 	}
 	queues := make(map[string]bool) // whether they have a member of the tenant; absent: none of any tenant

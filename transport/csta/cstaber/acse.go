@@ -124,7 +124,7 @@ func (d *Decoder) parseAssociation() *SyntaxError {
 		return err
 	}
 	if int(e.end) != len(d.src) {
-		return &SyntaxError{int(e.end), "bytes follow the message"}
+		return &SyntaxError{int(e.end), "unexpected data after the message"}
 	}
 	return d.element(d.unknown, -1, e, 0)
 }

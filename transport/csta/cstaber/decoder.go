@@ -108,7 +108,7 @@ func (d *Decoder) message() *SyntaxError {
 	case e.tag != 0 && d.form.accepts(e.tag):
 		return d.element(&d.form.field, -1, e, 2)
 	case d.strict && (e.tag != 0 && e.tag != tagNull || d.form.lacks(0) != nil):
-		return &SyntaxError{int(e.start), "the argument is not that of " + d.form.name}
+		return &SyntaxError{int(e.start), "the argument does not match " + d.form.name}
 	case e.tag != 0: // peers differ in how they write an empty result
 		return d.unlisted(e, 2)
 	}

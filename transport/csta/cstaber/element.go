@@ -105,7 +105,7 @@ func readElement[S bytestring](e *element, s S, at, limit int32, depth int) *Syn
 		}
 	}
 	if length > limit-i {
-		return &SyntaxError{int(at), "an element is longer than what contains it"}
+		return &SyntaxError{int(at), "an element is longer than its parent"}
 	}
 	e.content, e.stop, e.end = i, i+length, i+length
 	return nil

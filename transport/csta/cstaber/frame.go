@@ -50,7 +50,7 @@ func (e *FrameError) Error() string {
 	if len(e.Start) >= 2 && e.Start[0] == 0 && e.Start[1] == 0 {
 		return `the peer sends CSTA in XML, not BER: set encoding = "xml"`
 	}
-	return fmt.Sprintf("csta ber frame starting with % x: it is not a message of ACSE or ROSE, or too long", e.Start)
+	return fmt.Sprintf("csta ber frame starting with % x: not an ACSE or ROSE message, or too long", e.Start)
 }
 
 // ErrTooLong is a message that does not fit into a frame.

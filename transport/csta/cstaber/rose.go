@@ -59,7 +59,7 @@ func readEnvelope[S bytestring](v *envelope, s S) (err *SyntaxError) {
 		return err
 	}
 	if int(e.end) != len(s) {
-		return &SyntaxError{int(e.end), "bytes follow the message"}
+		return &SyntaxError{int(e.end), "unexpected data after the message"}
 	}
 	at, stop := e.content, e.stop
 	next := func() bool {

@@ -71,7 +71,7 @@ func (d *Decoder) Cut(message []byte, secrets, dialled bool) (Template, error) {
 		return Template{}, err
 	}
 	if isACSE(d.apdu) {
-		return Template{}, &SyntaxError{0, "a message of ACSE cannot be relayed"}
+		return Template{}, &SyntaxError{0, "an ACSE message cannot be relayed"}
 	}
 	c := cutter{Decoder: d, Template: Template{Name: d.form.name}, secrets: secrets, dialled: dialled}
 	d.out = binary.AppendVarint(append(d.out[:0], 0, d.apdu), d.code)

@@ -103,7 +103,7 @@ func read(text, purpose string, keyOf func(seed []byte) (crypto.Signer, error)) 
 	for _, seed := range all {
 		key, err := keyOf(seed)
 		if err != nil {
-			return nil, fmt.Errorf("make a key of the secret: %w", err)
+			return nil, fmt.Errorf("derive a key from the cluster secret: %w", err)
 		}
 		cert, err := certificate(key)
 		if err != nil {
@@ -123,16 +123,16 @@ func seeds(text, purpose string) (all [][]byte, err error) {
 		}
 		raw, err := hex.DecodeString(line)
 		if err != nil || len(raw) != size {
-			return nil, fmt.Errorf("a line is no secret: it has %d characters, and must have %d hexadecimal digits, as linkctl secret new prints them", len(line), 2*size)
+			return nil, fmt.Errorf("invalid secret: a line has %d characters instead of %d hexadecimal digits; generate one with linkctl secret new", len(line), 2*size)
 		}
 		seed, err := hkdf.Key(sha256.New, raw, nil, purpose, ed25519.SeedSize)
 		if err != nil {
-			return nil, fmt.Errorf("make a key of the secret: %w", err)
+			return nil, fmt.Errorf("derive a key from the cluster secret: %w", err)
 		}
 		all = append(all, seed)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("there is no secret: linkctl secret new makes one")
+		return nil, errors.New("the secret is empty: generate one with linkctl secret new")
 	}
 	return all, nil
 }
@@ -157,5 +157,5 @@ func (k *Keys) Believe(state tls.ConnectionState) error {
 			}
 		}
 	}
-	return errors.New("the other node has another secret: all nodes of a cluster need the same")
+	return errors.New("the other node has a different secret: all nodes of a cluster need the same one")
 }

@@ -39,7 +39,7 @@ func SetupNames() []string { return slices.Sorted(maps.Keys(setupNames)) }
 func ParseSetup(names ...string) (s Setup, err error) {
 	for _, name := range names {
 		if setupNames[name] == 0 {
-			return 0, fmt.Errorf("unknown Asterisk set-up %q: choose from %s", name, strings.Join(SetupNames(), ", "))
+			return 0, fmt.Errorf("unknown Asterisk setup %q: use one of %s", name, strings.Join(SetupNames(), ", "))
 		}
 		s |= setupNames[name]
 	}

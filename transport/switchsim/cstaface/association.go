@@ -264,7 +264,7 @@ func (a *association) watch() {
 		}
 		if a.f.s.Model.Now.Sub(a.heard) >= every && a.edition != 0 {
 			if a.misses >= 2 {
-				a.end("two keepalives without an answer", true)
+				a.end("two keepalives unanswered", true)
 				return
 			}
 			a.misses++

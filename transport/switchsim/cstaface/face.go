@@ -62,7 +62,7 @@ func (f *Face) Close() {
 	f.s.Look(func() {
 		for _, l := range f.links {
 			l.Port.Close()
-			l.each(0, func(a *association) { a.end("the switch ends", false) })
+			l.each(0, func(a *association) { a.end("the switch is shutting down", false) })
 		}
 	})
 }

@@ -61,7 +61,7 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		return true, f.changeStatus(x.Status)
 	case "rename":
 		if !x.Rename.Valid() {
-			return true, fmt.Errorf("rename calls: %q is none of off, distinct, swapped", x.Rename)
+			return true, fmt.Errorf("rename calls: %q is not one of off, distinct, swapped", x.Rename)
 		}
 		f.opt.Rename = x.Rename
 	case "clear":

@@ -17,7 +17,7 @@ const (
 	lastInvokeID  = 9998
 )
 
-var errFrame = errors.New("broken frame")
+var errFrame = errors.New("malformed frame")
 
 // readFrame reads one frame. An error that wraps errFrame means that the peer broke the framing; the bytes read are
 // returned with it.

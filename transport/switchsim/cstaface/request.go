@@ -90,13 +90,13 @@ func (a *association) judge(id int, n *xmltree.Node) string {
 		if slices.Contains(notSimulated, n.Name) {
 			return ""
 		}
-		return "the standard has no request " + n.Name
+		return "the standard defines no request " + n.Name
 	}
 	if err := shape.check(n, cstaName(a.edition), a.edition); err != nil {
 		return err.Error()
 	}
 	if id > lastInvokeID {
-		return "invoke ID 9999 is for events"
+		return "invoke ID 9999 is reserved for events"
 	}
 	return ""
 }
@@ -106,9 +106,9 @@ func (a *association) answered(id int, n *xmltree.Node, body []byte) {
 	name, ok := a.pending[id]
 	delete(a.pending, id)
 	if !ok {
-		a.violates(id, body, n.Name+" answers no request of ours")
+		a.violates(id, body, n.Name+" matches no pending request")
 	} else if n.Name != name+"Response" && n.Name != "CSTAErrorCode" {
-		a.violates(id, body, n.Name+" answers "+name)
+		a.violates(id, body, n.Name+" is not a valid response to "+name)
 	}
 }
 

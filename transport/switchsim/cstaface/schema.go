@@ -55,7 +55,7 @@ func seq(fields ...field) *shape        { return &shape{fields: fields} }
 func oneOf(fields ...field) *shape      { return &shape{fields: fields, choice: true} }
 
 func enum(values ...string) *shape {
-	return &shape{text: regexp.MustCompile("^(" + strings.Join(values, "|") + ")$"), what: "none of " + strings.Join(values, ", ")}
+	return &shape{text: regexp.MustCompile("^(" + strings.Join(values, "|") + ")$"), what: "not one of " + strings.Join(values, ", ")}
 }
 
 // textual is an element with text; a pattern says what it looks like, spaces around it apart.
@@ -98,7 +98,7 @@ func (s *shape) checkAttrs(n *xmltree.Node) error {
 			continue
 		}
 		if a.Name.Space != "" || !slices.Contains(s.attrs, a.Name.Local) {
-			return fmt.Errorf("%s has attribute %s, which the standard doesn't know there", n.Name, a.Name.Local)
+			return fmt.Errorf("%s has attribute %s, which the standard does not allow there", n.Name, a.Name.Local)
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func (s *shape) checkChoice(n *xmltree.Node, space string, edition int) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s has element %s, which is none of its choices", n.Name, n.Children[0].Name)
+	return fmt.Errorf("%s has element %s, which is not one of its choices", n.Name, n.Children[0].Name)
 }
 
 func (s *shape) checkSequence(n *xmltree.Node, space string, edition int) error {

@@ -8,15 +8,15 @@ import (
 
 // The common types of ECMA-323 that requests are made of.
 var (
-	tString  = textual(`.*`, "no text")
-	tFilled  = textual(`\S.*`, "no text")
-	tBoolean = textual(`(true|false|1|0)`, "no boolean")
-	tHex     = textual(`([0-9A-Fa-f]{2})*`, "no hexBinary")
-	tInteger = textual(`[+-]?[0-9]{1,18}`, "no integer")
+	tString  = textual(`.*`, "empty or invalid text")
+	tFilled  = textual(`\S.*`, "empty or invalid text")
+	tBoolean = textual(`(true|false|1|0)`, "not a boolean")
+	tHex     = textual(`([0-9A-Fa-f]{2})*`, "not hexBinary")
+	tInteger = textual(`[+-]?[0-9]{1,18}`, "not an integer")
 	tEmpty   = seq()
 	tAny     = &shape{any: true}
 
-	tDeviceID = textual(`\S.*`, "no device", "typeOfNumber", "mediaClass", "connectionRate", "bitRate", "delayTolerance",
+	tDeviceID = textual(`\S.*`, "not a device ID", "typeOfNumber", "mediaClass", "connectionRate", "bitRate", "delayTolerance",
 		"switchingSubDomainCCIEType", "switchingSubDomainInformationElements", "privateNumber", "privateName")
 	// ConnectionID is a choice of both parts or either; Holdline sends callID first.
 	tConnectionID = seq(opt("callID", tFilled), opt("deviceID", tDeviceID))

@@ -23,7 +23,7 @@ func (a *association) systemStatus(status string) *writer {
 // changeStatus tells every client of a status, unless its registration filters it out.
 func (f *Face) changeStatus(status string) error {
 	if !slices.Contains(statuses, status) {
-		return fmt.Errorf("change the status: %q is no systemStatus", status)
+		return fmt.Errorf("change the status: %q is not a systemStatus value", status)
 	}
 	f.status = status
 	if status == "overloadRelieved" || status == "messagesLost" {

@@ -211,11 +211,11 @@ func TestViolations_AreJudgedKeptAndAnswered(t *testing.T) {
 			{"<HoldCall><callToBeHeld><callID>1</callID></callToBeHeld></HoldCall>", `HoldCall is in namespace "", want "` + ns(6) + `"`, "invalidParameterValue"},
 			{"<DeflectCall NS><callToBeDiverted><callID>1</callID></callToBeDiverted><newDestination>1000</newDestination></DeflectCall>", `DeflectCall: newDestination has text "1000", want elements`, "invalidParameterValue"},
 			{"<RouteRegister NS><routingDevice>6000</routingDevice></RouteRegister>", "RouteRegister: routingDevice is unknown or out of order in edition 6", "invalidParameterValue"},
-			{"<EscapeService NS/>", "the standard has no request EscapeService", "serviceNotSupported"},
+			{"<EscapeService NS/>", "the standard defines no request EscapeService", "serviceNotSupported"},
 			{"<SystemStatus NS/>", "SystemStatus: systemStatus is required here, found the end", "invalidParameterValue"},
-			{"<SetAgentState NS><device>1000</device><requestedAgentState>agentReady</requestedAgentState></SetAgentState>", `SetAgentState: requestedAgentState: "agentReady" is none of loggedOn, loggedOff, notReady, ready, workingAfterCall`, "invalidParameterValue"},
-			{"<MakeCall NS><callingDevice>1900</callingDevice><calledDirectoryNumber>1901</calledDirectoryNumber><accountCode>123</accountCode></MakeCall>", `MakeCall: accountCode: "123" is no hexBinary`, "invalidParameterValue"},
-			{"<MonitorStart NS><monitorObject><deviceObject kind=\"x\">1900</deviceObject></monitorObject></MonitorStart>", "MonitorStart: monitorObject: deviceObject has attribute kind, which the standard doesn't know there", "invalidParameterValue"},
+			{"<SetAgentState NS><device>1000</device><requestedAgentState>agentReady</requestedAgentState></SetAgentState>", `SetAgentState: requestedAgentState: "agentReady" is not one of loggedOn, loggedOff, notReady, ready, workingAfterCall`, "invalidParameterValue"},
+			{"<MakeCall NS><callingDevice>1900</callingDevice><calledDirectoryNumber>1901</calledDirectoryNumber><accountCode>123</accountCode></MakeCall>", `MakeCall: accountCode: "123" is not hexBinary`, "invalidParameterValue"},
+			{"<MonitorStart NS><monitorObject><deviceObject kind=\"x\">1900</deviceObject></monitorObject></MonitorStart>", "MonitorStart: monitorObject: deviceObject has attribute kind, which the standard does not allow there", "invalidParameterValue"},
 		}
 		for _, tt := range bad {
 			c.next++

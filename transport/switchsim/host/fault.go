@@ -133,10 +133,10 @@ func (s *Switch) Break(f Fault) error {
 
 func (s *Switch) cause(f Fault) error {
 	if f.Link < 0 || f.Link > s.links {
-		return fmt.Errorf("cause fault %q: link %d doesn't exist, want 1 to %d, or 0 for all", f.Kind, f.Link, s.links)
+		return fmt.Errorf("inject fault %q: link %d does not exist, want 1 to %d, or 0 for all", f.Kind, f.Link, s.links)
 	}
 	if f.Seconds <= 0 && slices.Contains([]string{"hang", "refuse", "late"}, f.Kind) {
-		return fmt.Errorf("cause fault %q: seconds is %g, want more than 0", f.Kind, f.Seconds)
+		return fmt.Errorf("inject fault %q: seconds is %g, want more than 0", f.Kind, f.Seconds)
 	}
 	if f.Kind == "forget" {
 		return s.forget(f)
@@ -150,7 +150,7 @@ func (s *Switch) cause(f Fault) error {
 		known = known || knows
 	}
 	if !known {
-		return fmt.Errorf("cause a fault: there is none named %q; see --help for the list", f.Kind)
+		return fmt.Errorf("inject a fault: unknown fault %q; see --help for the list", f.Kind)
 	}
 	if f.Kind == "crash" && f.Restart {
 		return s.forget(Fault{Count: len(s.Model.Calls.All())})
@@ -164,7 +164,7 @@ func (s *Switch) forget(f Fault) error {
 	for _, name := range f.Calls {
 		c := s.Model.Calls.Live(model.ParseCallID(name))
 		if c == nil {
-			return fmt.Errorf("forget calls: there is no call %q now", name)
+			return fmt.Errorf("forget calls: no active call %q", name)
 		}
 		if !slices.Contains(gone, c) {
 			gone = append(gone, c)
@@ -191,7 +191,7 @@ type Loss struct {
 // Loss is what the fault says of how many are hit.
 func (f Fault) Loss() (Loss, error) {
 	if f.Percent < 0 || f.Percent > 100 || f.Next < 0 {
-		return Loss{}, fmt.Errorf("cause fault %q: percent is %g and next %d, want 0 to 100 and 0 or more", f.Kind, f.Percent, f.Next)
+		return Loss{}, fmt.Errorf("inject fault %q: percent is %g and next %d, want 0 to 100 and 0 or more", f.Kind, f.Percent, f.Next)
 	}
 	return Loss{f.Next, f.Percent}, nil
 }

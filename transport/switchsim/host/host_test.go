@@ -62,7 +62,7 @@ func TestBreak_AsksTheFaces(t *testing.T) {
 		t.Error(err)
 	}
 	for want, f := range map[string]Fault{
-		"none named": {Kind: "quake"}, "link 1": {Kind: "itch", Link: 1}, "seconds": {Kind: "hang"}, "no call": {Kind: "forget", Calls: []string{"1"}},
+		"unknown fault": {Kind: "quake"}, "link 1": {Kind: "itch", Link: 1}, "seconds": {Kind: "hang"}, "no active call": {Kind: "forget", Calls: []string{"1"}},
 	} {
 		if err := s.Break(f); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want an error with %q", f, err, want)

@@ -56,7 +56,7 @@ func (p *Port) Allow() {
 	if p.Relisten != nil {
 		l, err := p.Relisten(p.Number - 1)
 		if err != nil {
-			p.s.Logger.Warn("link can't be opened again, trying once more in a second", "link", p.Number, "error", err)
+			p.s.Logger.Warn("cannot reopen the link: retrying in one second", "link", p.Number, "error", err)
 			p.s.Model.After(time.Second, p.Allow)
 			return
 		}

@@ -52,11 +52,11 @@ type Moved struct {
 func (m *Model) Do(v Move) (Moved, error) {
 	move := moves[v.Action]
 	if move == nil {
-		return Moved{}, fmt.Errorf("make a move: there is no action %q; see --help for the list", v.Action)
+		return Moved{}, fmt.Errorf("unknown action %q; see --help for the list", v.Action)
 	}
 	c, err := move(m, v)
 	if err != nil {
-		return Moved{}, fmt.Errorf("make move %q of device %q: %w", v.Action, v.Device, err)
+		return Moved{}, fmt.Errorf("perform action %q on device %q: %w", v.Action, v.Device, err)
 	}
 	done := Moved{Seq: m.Seq}
 	if c != nil {

@@ -362,7 +362,7 @@ func serveSetAgent(q *request, u *user) error {
 		"Sign-In": "loggedOn", "Sign-Out": "loggedOff", "Available": "ready", "Unavailable": "notReady", "Wrap-Up": "workingAfterCall",
 	}[n.Value("agentACDState")]
 	if state == "" {
-		return q.bad("there is no agent state "+n.Value("agentACDState"), "Invalid state.")
+		return q.bad("unknown agent state "+n.Value("agentACDState"), "Invalid state.")
 	}
 	u.code = n.Value("agentUnavailableCode")
 	if _, err := q.m.Agents.Request(q.m.Agents.Of(u.device), u.device, "", state); err != nil {

@@ -182,7 +182,7 @@ func TestXsi_TakesWhatTheFieldSends(t *testing.T) {
 		if code, answer := r.raw(1, "POST "+eventsAt+"user/1901@pbx.example", basicAuth+xmlType, body); code != 200 {
 			t.Errorf("%d %s", code, answer)
 		}
-		if v := r.s.Violations(); len(v) != 1 || v[0].Reason != "event stands in the wrong place" {
+		if v := r.s.Violations(); len(v) != 1 || v[0].Reason != "event is out of order" {
 			t.Errorf("%+v", v)
 		}
 	})
@@ -209,14 +209,14 @@ func TestXsi_Violations(t *testing.T) {
 		}{
 			{"nobody", 1, "GET " + eventsAt + "versions", "", "", 401, ""},
 			{"a wrong password", 1, "GET " + eventsAt + "versions", "Authorization: Basic eDp5\r\n", "", 401, ""},
-			{"a path that isn't", 1, "GET " + eventsAt + "nothing", basicAuth, "", 404, "there is no such path"},
-			{"outside of everything", 1, "GET /", basicAuth, "", 404, "there is no such path"},
+			{"a path that isn't", 1, "GET " + eventsAt + "nothing", basicAuth, "", 404, "unknown path"},
+			{"outside of everything", 1, "GET /", basicAuth, "", 404, "unknown path"},
 			{"a heartbeat without a channel", 1, "PUT " + eventsAt + "channel//heartbeat", basicAuth, "", 404, ""},
 			{"a heartbeat of another channel", 1, "PUT " + eventsAt + "channel/x/heartbeat", basicAuth, "", 404, ""},
 			{"a heartbeat at the wrong XSP", 2, "PUT " + eventsAt + "channel/" + channel + "/heartbeat", basicAuth, "", 404, "the channel is at XSP 1"},
-			{"a heartbeat with a body", 1, "PUT " + eventsAt + "channel/" + channel + "/heartbeat", basicAuth, "x", 200, "a heartbeat has no body"},
-			{"a response at the wrong XSP", 2, responses, basicAuth + xmlType, ok("200", "OK"), 404, "a response went to an XSP that doesn't hold the channel"},
-			{"a response to nothing", 1, responses, basicAuth + xmlType, strings.Replace(ok("200", "OK"), event, "none", 1), 403, "there is no event none"},
+			{"a heartbeat with a body", 1, "PUT " + eventsAt + "channel/" + channel + "/heartbeat", basicAuth, "x", 200, "a heartbeat must not have a body"},
+			{"a response at the wrong XSP", 2, responses, basicAuth + xmlType, ok("200", "OK"), 404, "an event response was sent to an XSP that does not hold the channel"},
+			{"a response to nothing", 1, responses, basicAuth + xmlType, strings.Replace(ok("200", "OK"), event, "none", 1), 403, "unknown event none"},
 			{"a response with another status", 1, responses, basicAuth + xmlType, ok("201", "OK"), 400, "a response needs an eventID"},
 			{"a response without a reason", 1, responses, basicAuth + xmlType, ok("200", ""), 400, "a response needs an eventID"},
 			{"a response with more in it", 1, responses, basicAuth + xmlType, strings.Replace(ok("400", "x"), "</E", "<x/></E", 1), 200, "EventResponse has no x"},

@@ -102,7 +102,7 @@ func (x *channels) extend(c *channel) {
 func (x *channels) watch(c *channel) {
 	c.silence.Stop()
 	c.silence = x.f.s.Model.After(x.f.opt.EventTimeout, func() {
-		c.xsp.violated("", "no heartbeat came for "+x.f.opt.EventTimeout.String())
+		c.xsp.violated("", "no heartbeat received for "+x.f.opt.EventTimeout.String())
 		x.close(c)
 	})
 }

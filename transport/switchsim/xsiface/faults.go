@@ -82,7 +82,7 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		f.opt.Token = x.Token
 	case "terminate":
 		if !slices.Contains(reasons, x.Reason) {
-			return true, fmt.Errorf("terminate channels: there is no reason %q, want one of %q", x.Reason, reasons)
+			return true, fmt.Errorf("terminate channels: unknown reason %q, want one of %q", x.Reason, reasons)
 		}
 		for _, c := range f.channels.of(x) {
 			f.channels.terminate(c, x.Reason)
@@ -97,7 +97,7 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		}
 	case "cut":
 		if !x.Cut.Valid() {
-			return true, fmt.Errorf("cut the stream: %q is none of whole, anywhere", x.Cut)
+			return true, fmt.Errorf("cut the stream: %q is not one of whole, anywhere", x.Cut)
 		}
 		f.opt.Cut = x.Cut
 	default:
@@ -122,7 +122,7 @@ func (f *Face) answerWith(x host.Fault) error {
 		return nil
 	}
 	if x.HTTPStatus < 300 || x.HTTPStatus > 599 {
-		return fmt.Errorf("answer requests: status is %d, want 300 to 599, or 0 to end it", x.HTTPStatus)
+		return fmt.Errorf(`inject fault "answer": status is %d, want 300 to 599, or 0 to clear it`, x.HTTPStatus)
 	}
 	x.Device = ""
 	f.ruled = append(f.ruled, host.NewRule(x, f.s.Model.Now))

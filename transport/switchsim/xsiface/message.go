@@ -182,7 +182,7 @@ func (x *messages) unanswered(m *message) {
 	}
 	c := m.channel
 	x.f.counts.Unanswered++
-	c.xsp.violated("", "event "+m.id+" was not answered")
+	c.xsp.violated("", "event "+m.id+" was not acknowledged")
 	c.deaf = true
 	if s := c.set; !slices.ContainsFunc(s.channels, func(o *channel) bool { return !o.deaf }) {
 		for len(s.channels) > 0 {
@@ -215,10 +215,10 @@ func (x *messages) respond(at *xsp, id string, status int) error {
 	case m == nil && x.isAnswered[id]:
 		return nil // it came twice, and so does its response
 	case m == nil:
-		at.violated(id, "there is no event "+id)
+		at.violated(id, "unknown event "+id)
 		return forbidden("Event not found.")
 	case !slices.Contains(m.seenAt, at):
-		at.violated(id, "a response went to an XSP that doesn't hold the channel")
+		at.violated(id, "an event response was sent to an XSP that does not hold the channel")
 		return errNoChannel
 	case x.f.hit("loseacks"):
 		m.ackLost = true

@@ -98,7 +98,7 @@ func (x *xsp) answer(r *http.Request, body []byte) reply {
 		return reply{status: http.StatusUnauthorized, header: map[string]string{"WWW-Authenticate": `Basic realm="BroadWorks"`}}
 	}
 	if serve == nil {
-		x.violated(r.Method+" "+r.URL.Path, "there is no such path")
+		x.violated(r.Method+" "+r.URL.Path, "unknown path")
 		return notFound("Not found.").(*refusal).reply()
 	}
 	free := q.service == "heartbeat" || q.service == "eventresponse" // too many for limits and the log
@@ -228,7 +228,7 @@ func (q *request) document(root string) (*xmltree.Node, error) {
 		case at == last:
 			q.violates(root + " has two " + child.Name)
 		case at < last:
-			q.violates(child.Name + " stands in the wrong place")
+			q.violates(child.Name + " is out of order")
 		}
 		last = max(last, at)
 	}

@@ -53,7 +53,7 @@ func withChannel(do func(q *request, c *channel) error) service {
 
 func serveHeartbeat(q *request, c *channel) error {
 	if len(q.body) > 0 {
-		q.violates("a heartbeat has no body")
+		q.violates("a heartbeat must not have a body")
 	}
 	q.f.channels.beat(c)
 	return nil
@@ -244,7 +244,7 @@ func serveSetController(q *request) error {
 	state := n.Value("state")
 	switch {
 	case state != "ready" && state != "not ready":
-		return q.bad("there is no state "+state, "Invalid state.")
+		return q.bad("unknown state "+state, "Invalid state.")
 	case state == "ready" && len(q.f.channels.open) == 0:
 		return forbidden("The channel set is empty.")
 	}
