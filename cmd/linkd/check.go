@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/holdline/holdline/linkd"
@@ -12,14 +13,21 @@ func checkCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "check",
 		Usage:     "validate a configuration file",
-		ArgsUsage: "FILE",
+		ArgsUsage: "[FILE]",
 		Description: "Prints each error as file:line:column and exits with 2 if there are any, as when the node would not\n" +
 			"start. Probable mistakes are warnings. Also examines data_dir, the listen addresses and the files that\n" +
-			"FILE names, so run it on the node's host, as the user that runs the node.\n\nExample:\n  linkd check /etc/holdline/linkd.hcl",
-		Before:       exactly(1, "one FILE"),
+			"FILE names, so run it on the node's host, as the user that runs the node.\n\nExamples:\n  linkd check /etc/holdline/linkd.hcl\n" +
+			"  linkd check --config /etc/holdline/linkd.hcl",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "config", Aliases: []string{"c"}, Usage: "node configuration `FILE`, instead of the argument"}},
+		Before: func(c *cli.Context) error {
+			if c.IsSet("config") {
+				return exactly(0, "either FILE or --config FILE")(c)
+			}
+			return exactly(1, "one FILE, or --config FILE")(c)
+		},
 		OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
-			path := c.Args().First()
+			path := cmp.Or(c.String("config"), c.Args().First())
 			file, warnings, err := config.Review(path, func(file *config.Config) error { return linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter) })
 			if err != nil {
 				return err
