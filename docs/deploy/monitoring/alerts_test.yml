@@ -36,7 +36,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: holdline-east, instance: n1}
             exp_annotations:
-              summary: n1 doesn't answer
+              summary: n1 is unreachable
               description: Start linkd there, or open port 7600. Three nodes tolerate the loss of one.
       - {eval_time: 3m, alertname: HoldlineNobodyLeads}
 
