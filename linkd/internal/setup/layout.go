@@ -242,6 +242,18 @@ func (l *layout) checkUnused() error {
 	return nil
 }
 
+// checkServiceUnused fails if the printed commands would install a new node over this host's service.
+func (l *layout) checkServiceUnused(sys *System) error {
+	path := filepath.Join(sys.configDir, fileName)
+	for _, n := range l.written() {
+		if !l.inPlace && n != l.existing && sys.isLocal(n.host) && exists(path) {
+			return fmt.Errorf("%s is this host, which already has a node: to grow that node's cluster, list this host first and add --from %s; to start again, stop the node and empty %s and %s",
+				n.host, path, sys.configDir, sys.dataDir)
+		}
+	}
+	return nil
+}
+
 // checkReachable fails for a switch's loopback address if nodes run on other hosts.
 func (l *layout) checkReachable(address string) error {
 	if host, _ := splitAddress(address); isLoopback(host) && !l.inPlace {

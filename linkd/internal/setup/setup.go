@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,7 +80,7 @@ func (r *run) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := l.checkUnused(); err != nil {
+	if err := cmp.Or(l.checkUnused(), l.checkServiceUnused(r.sys)); err != nil {
 		return err
 	}
 	d := &draft{run: r, layout: l}
@@ -129,7 +130,7 @@ func (r *run) extend(ctx context.Context) error {
 			}
 		}
 	}
-	if err := l.checkUnused(); err != nil {
+	if err := cmp.Or(l.checkUnused(), l.checkServiceUnused(r.sys)); err != nil {
 		return err
 	}
 	if err := r.write(ctx, l, r.From, nil); err != nil {

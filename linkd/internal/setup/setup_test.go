@@ -158,6 +158,21 @@ func TestEachHostGetsItsOwnFiles(t *testing.T) {
 		"sudo install -b -g holdline -m 640 "+h.dir+"/holdline/n1/* /etc/holdline/", "'[2001:db8::2]:holdline-n2' && ssh -t 2001:db8::2 ")
 }
 
+func TestNewClusterDoesNotReplaceThisHostsNode(t *testing.T) {
+	h := newHost(t)
+	h.root = true
+	pbx := Seed{Asterisk: "192.0.2.5"}
+	h.must(Options{Seed: pbx})
+	before := h.files()
+	const hosts = "192.0.2.100,192.0.2.2,192.0.2.3"
+	err := h.run(Options{Hosts: hosts, Seed: pbx})
+	if err == nil || !maps.Equal(before, h.files()) {
+		t.Fatalf("a second cluster on the host of a node: error %v, want an error and no new file", err)
+	}
+	contains(t, err.Error(), "--from "+h.dir+"/etc/linkd.hcl")
+	h.must(Options{Hosts: hosts, From: "etc/linkd.hcl"})
+}
+
 func TestInputStaysText(t *testing.T) {
 	const odd = `${x} %{y} $${z} "'\ $(id) ` + "`id` e\u0301"
 	h := newHost(t)
