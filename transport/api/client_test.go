@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -281,7 +282,12 @@ func TestNotAnAPIPort(t *testing.T) {
 }
 
 func TestEndpoints(t *testing.T) {
+	socket, err := filepath.Abs("n1/data/linkd.sock")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for in, want := range map[string]string{
+		"n1/data/linkd.sock":    socket,
 		"10.0.0.1":              "10.0.0.1:7500",
 		"10.0.0.1:80":           "10.0.0.1:80",
 		" node1 ":               "node1:7500",

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 )
 
@@ -73,6 +74,10 @@ func parseEndpoint(s string, secure bool) (endpoint, error) {
 	if strings.HasPrefix(text, "/") {
 		return endpoint{addr: text}, nil
 	}
+	if !strings.Contains(text, "://") && strings.Contains(text, "/") && strings.HasSuffix(text, ".sock") {
+		path, err := filepath.Abs(text)
+		return endpoint{addr: path}, err
+	}
 	if !strings.Contains(text, "://") {
 		scheme := "http://"
 		if secure {
@@ -82,7 +87,7 @@ func parseEndpoint(s string, secure bool) (endpoint, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil {
-		return endpoint{}, fmt.Errorf("endpoint %q is not an address: use host:port", s)
+		return endpoint{}, fmt.Errorf("endpoint %q is not an address: use host:port, or [address]:port for IPv6", s)
 	}
 	switch {
 	case u.Scheme != "http" && u.Scheme != "https":
