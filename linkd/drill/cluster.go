@@ -112,6 +112,8 @@ app_listener "apps" {
   switch    = "pbx"
   strangers = "serve"
 }
+{{- end}}
+{{- if .Ports}}
 client "demo" {
   tokens = ["demo"]
 }
