@@ -103,7 +103,7 @@ func membersTable(s *screen, members []*apipb.Member) {
 	s.table("MEMBER SITE STATE VOTER APPLIED BEHIND HASH VERSION API ERROR", each(members, func(m *apipb.Member) []string {
 		a, _, b := progressOf(m)
 		hash := ""
-		if m.Hash != "" { // enough to see a difference: digits of the hash @ its entry
+		if m.Hash != "" && m.HashIndex > 0 { // enough to see a difference: digits of the hash @ its entry
 			hash = m.Hash[:min(8, len(m.Hash))] + "@" + number(m.HashIndex)
 		}
 		return []string{m.Id, m.Site, m.State, voterColumn(m), a, b, hash, m.Version, m.ApiAddress, m.Error}

@@ -115,6 +115,16 @@ func (v *statusView) verdict() error {
 	return statusError{exitUnhealthy, fmt.Sprintf("%s: %s", v.Health, plural(len(v.Findings), "problem"))}
 }
 
+// versionInEffect adds the cluster's version to a node's while an upgrade is unfinished. Version
+// 0.N has feature level N.
+func versionInEffect(version string, level uint64) string {
+	var minor uint64
+	if _, err := fmt.Sscanf(version, "0.%d.", &minor); err != nil || level == 0 || level >= minor {
+		return version
+	}
+	return fmt.Sprintf("%s, running as 0.%d until every node is upgraded", version, level)
+}
+
 func (v *statusView) text(s *screen) {
 	leader := "no leader"
 	if v.Leader != "" {
@@ -126,7 +136,7 @@ func (v *statusView) text(s *screen) {
 		s.linef("edges %s", v.EdgeHealth)
 	}
 	s.linef("calls %d  sessions %d  monitors %d  intents %d", v.Calls, v.Sessions, v.Monitors, v.Intents)
-	s.linef("reported by %s at Raft index %d, %s; version %s, feature level %d", v.applied.Node, v.applied.Index, v.applied.Time.local(), v.Version, v.Level)
+	s.linef("reported by %s at Raft index %d, %s; version %s", v.applied.Node, v.applied.Index, v.applied.Time.local(), versionInEffect(v.Version, uint64(v.Level)))
 	s.gap()
 	membersTable(s, v.Members)
 	if len(v.Switches) > 0 {

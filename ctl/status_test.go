@@ -120,3 +120,17 @@ func TestStatusOfAnOldNode(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusShowsAnUnfinishedUpgrade(t *testing.T) {
+	for level, want := range map[uint32]string{
+		11: "; version 0.12.0, running as 0.11 until every node is upgraded\n",
+		12: "; version 0.12.0\n",
+		0:  "; version 0.12.0\n", // the cluster has not formed
+	} {
+		f := newFake()
+		f.status.Version, f.status.Level = "0.12.0", level
+		if r := run(t, []string{serve(t, f)}, "status"); !strings.Contains(r.out, want) {
+			t.Errorf("at level %d, %q is missing from:\n%s", level, want, r.out)
+		}
+	}
+}

@@ -102,7 +102,7 @@ func (s *Switch) unmetForTLS(name string) *unmet {
 	case name != "tls_server_name" && !own.TLS:
 		return needs("tls = true in the switch block")
 	case !s.TLSApplied:
-		return &unmet{"until it is applied at feature level 12, because earlier releases ignored it",
+		return &unmet{"until it is applied with every node at version 0.12 or later, because earlier releases ignored it",
 			"check that the links use the switch's TLS port and that its certificate is valid, then run linkctl apply; or remove it"}
 	case name == "tls_key" && own.CertFile == "":
 		return needs("tls_cert")

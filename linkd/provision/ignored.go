@@ -33,7 +33,7 @@ func DeferTLS(v *fsm.State, file *config.Shared) (warnings []string) {
 	for i := range file.Switches {
 		if sw := &file.Switches[i]; sw.TLSApplied && v.Level() < levelSharedTLS {
 			sw.TLSApplied = false
-			warnings = append(warnings, fmt.Sprintf("tls and tls_server_name of switch %q have no effect below feature level %d: upgrade every node, and apply the file again", sw.Name, levelSharedTLS))
+			warnings = append(warnings, fmt.Sprintf("tls and tls_server_name of switch %q have no effect before version 0.%d: upgrade every node, and apply the file again", sw.Name, levelSharedTLS))
 		}
 	}
 	return warnings

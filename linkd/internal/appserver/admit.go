@@ -65,7 +65,7 @@ func (s *Server) serving(v *fsm.State) *problem {
 	case node.GetDrained():
 		return unavailable("node %s is drained: try another node", s.d.Node)
 	case v.Level() < fsm.LevelJournal:
-		return unavailable("the cluster is at feature level %d and this API needs %d: upgrade all nodes", v.Level(), fsm.LevelJournal)
+		return unavailable("the cluster runs as version 0.%d and this API needs 0.%d: upgrade all nodes", v.Level(), fsm.LevelJournal)
 	case !hasSwitch:
 		return unavailable("the cluster has no switch %s: add it with linkctl apply", s.o.Switch)
 	case !hasJournal:
