@@ -26,19 +26,25 @@ The help texts of [linkd](#linkd) and [linkctl](#linkctl). Every linkctl command
 var (
 	commandList = regexp.MustCompile(`(?m)^COMMANDS:\n((?: .*\n)+)`)
 	// The version differs between builds, and the rest would repeat under every command.
-	omitted = regexp.MustCompile(`(?m)^VERSION:\n.*\n|^ +--help, -h .*\n|^ +Global options:\n\s*\n(?: +--.*\n)+`)
-	// Blank lines and an empty list of options may remain.
-	blanks, noOptions = regexp.MustCompile(`\n\s*\n`), regexp.MustCompile(`OPTIONS:\s*$`)
+	omitted = regexp.MustCompile(`(?m)^VERSION:\n.*\n|^ +--help, -h .*\n|^ +Global options:\n\s*\n(?: +--.*\n)+| \[command options\]| \(default: false\)`)
+	summary = regexp.MustCompile(`^NAME:\n.*? - (.*)\n`)
+	titles  = regexp.MustCompile(`(?m)^(?:USAGE|DESCRIPTION|OPTIONS):\n|^   `)
+	blanks  = regexp.MustCompile(`\n\s*\n`)
 )
 
 // reference writes the help of a command and of all its subcommands.
 func reference(page *strings.Builder, help func(io.Writer, []string), command ...string) {
 	var out strings.Builder
 	help(&out, slices.Concat(command, []string{"--help"}))
-	text := blanks.ReplaceAllString(omitted.ReplaceAllString(out.String(), ""), "\n\n")
-	text = strings.TrimSpace(noOptions.ReplaceAllString(text, ""))
+	name := strings.Join(command, " ")
+	text := summary.ReplaceAllString(omitted.ReplaceAllString(out.String(), ""), "$1\n")
+	if len(command) > 1 { // its subcommands follow
+		text = commandList.ReplaceAllString(text, "")
+	}
+	text = strings.Replace(text, "USAGE:\n   "+name+"\n", "", 1) // without arguments, that is the heading
+	text = strings.TrimSpace(blanks.ReplaceAllString(titles.ReplaceAllString(text, ""), "\n\n"))
 	level := strings.Repeat("#", min(len(command)+1, 3))
-	page.WriteString("\n" + level + " " + strings.Join(command, " ") + "\n\n```text\n" + text + "\n```\n")
+	page.WriteString("\n" + level + " " + name + "\n\n```text\n" + text + "\n```\n")
 	if list := commandList.FindStringSubmatch(out.String()); list != nil {
 		for line := range strings.Lines(list[1]) {
 			reference(page, help, slices.Concat(command, strings.Fields(line)[:1])...)

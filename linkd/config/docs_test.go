@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"flag"
 	"maps"
 	"os"
@@ -47,17 +48,25 @@ const tableHead = "| Name | Values | Default | Description |\n|---|---|---|---|\
 
 var tableRows = regexp.MustCompile(`(?m)(?:^\|.*\n)+`)
 
-// table generates a block's table from the settings' tags, with the descriptions of the old one.
+// namedForms are the forms of values that the page defines once.
+var namedForms = map[string]string{"name": "name", "text": "text", "dn": "DN", "prefix": "network", "numbers": "numbers"}
+
+// table generates a block's table from the settings' tags. It keeps the old one's descriptions, and
+// its defaults for settings that are stored unset and get their value where they are used.
 func table(t *testing.T, path string, settings []setting.Field, old string) string {
-	described := make(map[string]string)
+	described, defaults := make(map[string]string), make(map[string]string)
 	for line := range strings.SplitSeq(old, "\n") {
 		if cells := strings.SplitN(strings.Trim(line, "| "), " | ", 4); len(cells) == 4 {
-			described[cells[0]] = cells[3]
+			defaults[cells[0]], described[cells[0]] = cells[2], cells[3]
 		}
 	}
 	text := tableHead
 	for _, f := range settings {
-		name, values, def := "`"+f.Name+"`", f.Allowed(), "none"
+		name := "`" + f.Name + "`"
+		values, def := cmp.Or(namedForms[f.Tag.Get("form")], f.Allowed()), cmp.Or(defaults[name], "none")
+		if def == "required" { // only the tag decides that
+			def = "none"
+		}
 		if f.IsList() {
 			values = "list: " + values
 		}
