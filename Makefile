@@ -56,7 +56,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -121,8 +121,11 @@ generate: ## make the committed generated code again
 	done
 	@$(BUF) generate fsm/fsmpb --template '{"version":"v2","plugins":[{"local":["go","run","github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto@v0.6.0"],"out":"fsm/fsmpb","opt":["paths=source_relative","features=marshal+size"]}]}'
 
-docs: ## regenerate the CLI reference, the settings tables and the linkctl examples
-	go test ./cmd/linkd ./linkd/config ./ctl -run 'TestCLIReference|TestSettingsReference|TestDocsShowRealOutput' -update
+docs: ## regenerate the CLI reference and the settings tables
+	go test ./cmd/linkd ./linkd/config -run 'TestCLIReference|TestSettingsReference' -update
+
+docs-examples: test-programs ## run the linkctl guide's examples on a real cluster, and store their output
+	PATH=$(CURDIR)/bin/test:$$PATH ctl/examples.sh
 
 fuzz: ## each fuzz test for FUZZTIME (20s)
 	@for dir in $$(grep -rl --include='*_test.go' '^func Fuzz' $(CODE) | xargs -n1 dirname | sort -u); do \

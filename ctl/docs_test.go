@@ -2,8 +2,6 @@ package ctl
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,80 +15,60 @@ import (
 
 const docs = "../docs/"
 
-var console = regexp.MustCompile("(?s)```console\n\\$ linkctl ([^\n]*)\n(.*?)```")
+var (
+	example      = regexp.MustCompile("(?s)```console\n\\$ linkctl ([^\n|]*)[^\n]*\n(.*?)```")
+	columnTitles = regexp.MustCompile(`(?m)^[A-Z-]+(?:  +[A-Z-]+)+$`)
+	tableColumns = regexp.MustCompile(`"([A-Z-]+(?: [A-Z-]+)+)"`)
+)
 
-// Every command in docs/guides/linkctl.md is run, and its output is what the page says.
-func TestDocsShowRealOutput(t *testing.T) {
+// The guide names every command, and its examples have the flags and columns that linkctl has.
+// examples.sh takes their output from a real cluster.
+func TestGuideMatchesTheCommands(t *testing.T) {
 	page, err := os.ReadFile(docs + "guides/linkctl.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	dns, err := os.ReadFile("testdata/dns.csv")
-	if err != nil {
-		t.Fatal(err)
-	}
-	path, err := filepath.Abs(docs + "guides/linkctl.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pbx, err := os.ReadFile("testdata/pbx.hcl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Chdir(t.TempDir())
-	if err := errors.Join(os.WriteFile("dns.csv", dns, 0o600), os.WriteFile("pbx.hcl", pbx, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-
-	shown := map[string]bool{}
-	fresh := console.ReplaceAllStringFunc(string(page), func(block string) string {
-		line := console.FindStringSubmatch(block)[1]
-		for name := range leaves(newApp(Std{})) {
-			if strings.HasPrefix(line+" ", name+" ") {
-				shown[name] = true
-			}
-		}
-		return fmt.Sprintf("```console\n$ linkctl %s\n%s```", line, session(t, line))
-	})
 	for name := range leaves(newApp(Std{})) {
-		if !shown[name] && name != "completion" && name != "secret new" {
-			t.Errorf("docs/guides/linkctl.md doesn't show linkctl %s", name)
+		if !strings.Contains(string(page), "linkctl "+name) {
+			t.Errorf("docs/guides/linkctl.md does not name linkctl %s", name)
 		}
 	}
-	if *update {
-		if err := os.WriteFile(path, []byte(fresh), 0o644); err != nil {
+	var tables [][]string
+	sources, _ := filepath.Glob("*.go") // the pattern is valid
+	for _, name := range sources {
+		source, err := os.ReadFile(name)
+		if err != nil {
 			t.Fatal(err)
 		}
-		return
+		for _, m := range tableColumns.FindAllStringSubmatch(string(source), -1) {
+			tables = append(tables, strings.Fields(m[1]))
+		}
 	}
-	if fresh != string(page) {
-		for i, line := range strings.Split(fresh, "\n") {
-			if had := strings.Split(string(page), "\n"); i >= len(had) || had[i] != line {
-				t.Fatalf("docs/guides/linkctl.md:%d is out of date (run make docs): %q, want %q", i+1, had[min(i, len(had)-1)], line)
+	checked := 0
+	for _, m := range example.FindAllStringSubmatch(string(page), -1) {
+		if r := run(t, []string{loopback.Address(t)}, strings.Fields(m[1])...); r.code != exitUnreachable {
+			t.Errorf("linkctl %s without a cluster: exit status %d, want %d: %s", m[1], r.code, exitUnreachable, r.err)
+		}
+		for _, titles := range columnTitles.FindAllString(m[2], -1) {
+			checked++
+			if !slices.ContainsFunc(tables, func(columns []string) bool { return isSubsequence(strings.Fields(titles), columns) }) {
+				t.Errorf("linkctl %s has no table %q: run make docs-examples", m[1], titles)
 			}
 		}
+	}
+	if checked < 8 {
+		t.Errorf("checked only %d tables", checked)
 	}
 }
 
-// session is what a terminal shows for one command line.
-func session(t *testing.T, line string) string {
-	f := newFake()
-	if strings.HasPrefix(line, "watch") {
-		out, _, _ := watched(t, f, "184202.1", strings.Fields(line)[1:], []any{event("184201.3", "call"), event("184202.1", "call")})
-		return out
+// isSubsequence allows for the empty columns that a table omits.
+func isSubsequence(part, whole []string) bool {
+	for _, s := range whole {
+		if len(part) > 0 && part[0] == s {
+			part = part[1:]
+		}
 	}
-	if strings.Contains(line, "--endpoints 10.0.0.3") { // shows what happens without a cluster
-		line = strings.Replace(line, "10.0.0.3", loopback.Address(t), 1)
-	}
-	if strings.Contains(line, "--ami 10.0.0.5:5038") {
-		line = strings.Replace(line, "10.0.0.5:5038", simulatedAsterisk(t), 1)
-	}
-	r := run(t, []string{serve(t, f)}, strings.Fields(line)...)
-	text := r.err + r.out
-	if r.code != exitOK {
-		text += fmt.Sprintf("[exit status %d]\n", r.code)
-	}
-	return regexp.MustCompile(`127\.0\.0\.1:\d{5}`).ReplaceAllString(text, "10.0.0.3:7500")
+	return len(part) == 0
 }
 
 // docs/reference/cli-json.md lists exactly the fields that the golden files have.
