@@ -19,6 +19,16 @@ func TestDeviceTableEscapesFormulas(t *testing.T) {
 	}
 }
 
+func TestDiscoverListsPhonesAndQueues(t *testing.T) {
+	t.Chdir(t.TempDir())
+	r := run(t, []string{serve(t, newFake())}, "dn", "discover", "--switch", "pbx1", "--ami", simulatedAsterisk(t), "--user", "holdline", "--password-file", "asterisk.password")
+	r.want(t, exitOK, "")
+	const want = "switch,id,kind,aliases\npbx1,1000,station,\npbx1,1001,station,\npbx1,1900,station,\npbx1,7000,acd,\n"
+	if r.out != want {
+		t.Errorf("got:\n%swant:\n%s", r.out, want)
+	}
+}
+
 // simulatedAsterisk starts one, writes its secret to asterisk.password, and returns its address.
 func simulatedAsterisk(t *testing.T) string {
 	port, err := net.Listen("tcp", "127.0.0.1:0")
