@@ -68,6 +68,9 @@ func (n *Members) checkEdge(a applicant, members []raft.Server) error {
 		}
 		return fmt.Errorf("edges need feature level %d, and the cluster is at %d: upgrade all nodes first (older: %s)", fsm.LevelEdges, v.Level(), strings.Join(older, ", "))
 	}
+	if a.Level < v.Level() {
+		return fmt.Errorf("edge %s supports feature level %d, and the cluster is at %d: upgrade it first", a.ID, a.Level, v.Level())
+	}
 	if slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == a.ID && m.Suffrage == raft.Voter }) {
 		return fmt.Errorf("node %s is a voter: give the edge another ID, or run linkctl members remove %[1]s first", a.ID)
 	}

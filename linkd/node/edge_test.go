@@ -48,6 +48,11 @@ func TestEdgeJoinsFromItsLevelAndIsNeverPromoted(t *testing.T) {
 			t.Error("the edge was added before its role was committed")
 		}
 
+		older := applicant{ID: "e2", Disk: "d2", Address: "e2", Blank: true, Edge: true, Level: fsm.MaxLevel - 1}
+		if err := lead.Members().admit(t.Context(), older); err == nil || !strings.Contains(err.Error(), "upgrade it first") || lead.isEdge("e2") {
+			t.Errorf("an edge that cannot apply the log: %v", err)
+		}
+
 		gone := "n1"
 		if lead.o.ID == gone {
 			gone = "n2"
