@@ -76,7 +76,7 @@ func (p *Port) detour(ctx context.Context, via, address string) net.Conn {
 	case <-ctx.Done():
 		return nil
 	}
-	c, err := p.tunnel(ctx, via, detourPrefix+address)
+	c, err := p.tunnel(ctx, p.cfg.Dial, via, detourPrefix+address)
 	if err != nil {
 		return nil
 	}
