@@ -19,7 +19,7 @@ import (
 
 const (
 	edgeID = "e1"
-	edgeIP = "10.0.2.1"
+	edgeIP = "10.0.7.1"
 )
 
 // edgeFaults strike the edge, one at most in an episode. They allow the voters' clients no longer gap.
