@@ -19,17 +19,17 @@ import (
 func dnDiscoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "discover",
-		Usage:     "write an Asterisk's phones and queues as CSV",
+		Usage:     "export the phones and queues of an Asterisk server as CSV",
 		ArgsUsage: "[FILE]",
 		Description: "Logs in to the Manager Interface itself, and needs no cluster. A numeric extension with a hint is a station,\n" +
-			"and its endpoints are aliases. So is an endpoint with a numeric name. A queue is an ACD device.\n" +
+			"and its endpoints are aliases. An endpoint with a numeric name is a station too. A queue is an ACD device.\n" +
 			"If tenants have the same extensions, select one tenant's contexts with --context.\n" +
 			"Review the file, because a trunk may have a numeric name, and then run linkctl dn import.\n\n" +
 			examples("linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "name of the switch, for the first column"},
 			&cli.StringFlag{Name: "ami", Usage: "`ADDRESS` of the Manager Interface"},
-			&cli.StringFlag{Name: "user", Usage: "user of manager.conf"},
+			&cli.StringFlag{Name: "user", Usage: "AMI user, as named in manager.conf"},
 			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret"},
 			&cli.StringSliceFlag{Name: "context", Usage: "only the tenant whose hints are in these dialplan `CONTEXTS`, separated by commas"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "ami-tls", Usage: "connect with TLS"},
@@ -53,7 +53,7 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	defer cancel()
 	rows, err := c.asteriskLists(ctx)
 	if err != nil {
-		return fmt.Errorf("read the lists of Asterisk at %s: %w", c.String("ami"), err)
+		return fmt.Errorf("list the phones and queues of Asterisk at %s: %w", c.String("ami"), err)
 	}
 	if rows, err = rows.OfTenant(c.StringSlice("context")); err != nil {
 		return usagef("%v", err)

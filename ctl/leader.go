@@ -23,7 +23,7 @@ func leaderCommand() *cli.Command {
 			{
 				Name:  "transfer",
 				Usage: "transfer leadership (planned switchover)",
-				Description: "The old leader reads its links until the new leader has claimed them, so no event is lost. A\n" +
+				Description: "The old leader reads its links until the new leader has taken them over, so no event is lost. A\n" +
 					"follower that is unfit to lead is refused (exit status 6). Naming the current leader succeeds.\n\n" +
 					examples("linkctl leader transfer", "linkctl leader transfer --to n2"),
 				Flags: []cli.Flag{

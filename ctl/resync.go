@@ -86,7 +86,7 @@ func (r *resyncRun) follow(ctx context.Context, q *apipb.ResyncRequest) error {
 		case err == nil && !r.unfinished():
 			return nil
 		case !seen:
-			return errors.New("the resync finished while linkctl was disconnected: linkctl status shows the number of unverified devices")
+			return errors.New("the resync finished while linkctl was disconnected: linkctl status shows how many devices are not resynced yet (UNVERIFIED)")
 		}
 		if broken != nil {
 			fmt.Fprintf(r.std.Err, "linkctl: %s; reconnecting\n", told(broken))

@@ -28,7 +28,7 @@ func sites(ctx context.Context, c *cmd) error {
 		applied: appliedOf(r.Applied), name: "sites", rows: r.Sites,
 		titles: "SITE STATE NODES SWITCHES DNS OUT-OF-SERVICE CALLS",
 		row: func(i *apipb.SiteInfo, _ when) []string {
-			state := "reached"
+			state := "reachable"
 			if i.CutOff {
 				state = "partitioned"
 			} else if len(i.Nodes) == 0 {

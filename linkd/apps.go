@@ -45,7 +45,7 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 	s := subscriber.New(d.c.Node.ID, needs, served{d}, served{d}, logger)
 	for _, w := range d.ownWebhooks() {
 		if err := w.Hold(s.Hold); err != nil {
-			logger.Warn("unprovisioned DNs not monitored", "error", err)
+			logger.Warn("cannot monitor the unprovisioned DNs that applications requested", "error", err)
 		}
 	}
 	deps := appserver.Deps{

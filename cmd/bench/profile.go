@@ -20,7 +20,7 @@ func profileCommand() *cli.Command {
 		Description: "--linkd names a program built from cmd/bench/linkdprofile. Read a profile with go tool pprof.\n\n" +
 			"Example:\n  bench profile --linkd bin/linkdprofile --parallel 1024",
 		Flags: append(common(),
-			&cli.IntFlag{Name: "parallel", Value: 1024, Usage: "calls in parallel, 1 to 1024; 0: the steady rate"},
+			&cli.IntFlag{Name: "parallel", Value: 1024, Usage: "calls in parallel, 1 to 1024; 0 = use the steady rate instead"},
 			&cli.IntFlag{Name: "steady", Value: 6000, Usage: "events/s of the steady rate"},
 			&cli.DurationFlag{Name: "length", Value: 10 * time.Second, Usage: "duration of the profile"},
 			&cli.StringFlag{Name: "of", Value: "profile", Usage: "`KIND` of profile, as /debug/pprof calls it: profile, mutex, block, allocs, heap, trace"},

@@ -15,28 +15,28 @@ func initCommand() *cli.Command {
 	}
 	return &cli.Command{
 		Name:  "init",
-		Usage: "write the secret and each node's configuration",
-		Description: "At a terminal it asks for what the flags leave open. It prints the next commands, and replaces no file.\n" +
+		Usage: "generate the cluster secret and each node's configuration file",
+		Description: "At a terminal it prompts for settings that the flags omit. It prints the next steps, and overwrites no file.\n" +
 			"The default is one node on this host. Lists are separated by commas.\n\nExamples:\n" +
 			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
 			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11",
 		Flags: []cli.Flag{
-			list(&o.Hosts, "hosts", "one voter on each of these `HOSTS`"),
-			&cli.IntFlag{Name: "nodes", Usage: "`N` voters on this host", DefaultText: "1", Destination: &o.Nodes},
-			list(&o.Edges, "edges", "one edge on each of these `HOSTS`"),
-			text(&o.From, "from", "add nodes to the cluster of this node's `FILE`"),
+			list(&o.Hosts, "hosts", "run one voting node on each of these `HOSTS`"),
+			&cli.IntFlag{Name: "nodes", Usage: "run `N` voting nodes on this host", DefaultText: "1", Destination: &o.Nodes},
+			list(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
+			text(&o.From, "from", "add nodes to an existing cluster, given a node's configuration `FILE`"),
 			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and one node /etc/holdline)"),
 			list(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
-			list(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, the best first"),
+			list(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 			list(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),
-			text(&o.User, "user", "`NAME` at the switch (Asterisk's default: holdline)"),
-			text(&o.PasswordFile, "password-file", "`FILE` with its password, or - for stdin; otherwise HOLDLINE_PASSWORD_PBX, a prompt, or for Asterisk a new one"),
-			text(&o.LoginFile, "login-file", "`FILE` with a complete CSTA login"),
+			text(&o.User, "user", "login `NAME` at the switch (default for Asterisk: holdline)"),
+			text(&o.PasswordFile, "password-file", "`FILE` with the login's password, or - for stdin (default: HOLDLINE_PASSWORD_PBX or a prompt; generated for a new Asterisk user)"),
+			text(&o.LoginFile, "login-file", "`FILE` with the vendor's CSTA login data, instead of --user"),
 			&cli.BoolFlag{Name: "tls", Usage: "connect to the switch with TLS", DisableDefaultText: true, Destination: &o.TLS},
 			text(&o.CAFile, "tls-ca", "`FILE` with the CA of the switch's certificate"),
-			&cli.BoolFlag{Name: "probe", Usage: "connect without asking, to discover Asterisk's DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "probe", Usage: "connect to the switch without confirmation, to discover Asterisk's DNs or choose CSTA settings; --probe=false never connects", DisableDefaultText: true},
 			text(&o.Profile, "profile", "`NAME` of a CSTA switch's profile"),
-			text(&o.Standby, "standby", "`MODE`: hot, warm or cold"),
+			text(&o.Standby, "standby", "`MODE` of the standby links: hot, warm or cold"),
 			list(&o.Context, "context", "Asterisk's dialplan `CONTEXT` for phones; selects a tenant"),
 			text(&o.Domain, "domain", "`DOMAIN` of BroadWorks user IDs (default: that of --user)"),
 			list(&o.DNs, "dns", "`NUMBERS` of phones, such as 1000-1099,2000"),

@@ -55,7 +55,7 @@ func agreed(in io.Reader, out io.Writer) bool {
 func rejoinCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "rejoin",
-		Usage: "set this node's data aside and rejoin the cluster",
+		Usage: "move this node's data to a backup directory and rejoin the cluster",
 		Description: "Use it on a node that was removed, was left out of a recovery, or has suspect data. It takes effect\n" +
 			"now if linkd is running, otherwise at the next start, once the other nodes have a healthy majority.\n\n" +
 			"Example:\n  linkd rejoin --config /etc/holdline/linkd.hcl",

@@ -51,7 +51,7 @@ func (s Secrets) Bind(ctx context.Context, log proposer.Log, state replica.Chang
 		}
 		bind := &fsmpb.PutToken{Token: &fsm.Token{Name: t.Name, Hash: t.Hash, Secrets: all}}
 		if _, err := log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_PutToken{PutToken: bind}}); err != nil && ctx.Err() == nil {
-			logger.Warn("token not bound to the cluster secret", "token", t.Name, "error", err)
+			logger.Warn("cannot bind a token to the cluster secret", "token", t.Name, "error", err)
 		}
 	}
 }

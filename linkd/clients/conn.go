@@ -108,7 +108,7 @@ var (
 	ErrIdle       = errors.New("the client's idle timeout expired")
 	errNoAnswer   = errors.New("heartbeats not answered")
 	ErrSuperseded = errors.New("the session moved to another connection")
-	errWanted     = errors.New("the client was asked to disconnect, and another connection has claimed its session")
+	errWanted     = errors.New("the client was asked to disconnect, and another connection has taken over its session")
 )
 
 func newConn(ctx context.Context, l *Listener, nc net.Conn) *Conn {
@@ -261,7 +261,7 @@ func (c *Conn) loop() error {
 		case <-c.evicted:
 			return errEvicted
 		case <-c.out.greedy:
-			return c.tooSlow("it has the largest share of this node's full send buffers")
+			return c.tooSlow("this node's send buffers are full, and this client uses the largest share")
 		case <-c.ctx.Done():
 			return errShutdown
 		}

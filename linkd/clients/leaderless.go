@@ -57,5 +57,5 @@ func (s *Session) certainRefusal(ask *fsmpb.ClientCommand) error {
 	default:
 		return nil
 	}
-	return &fsm.Refusal{Category: "operation", Value: value, Text: "the request cannot succeed"}
+	return &fsm.Refusal{Category: "operation", Value: value, Text: "the request names an unknown call or monitor, or an unsupported service"}
 }

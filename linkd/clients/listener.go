@@ -122,7 +122,7 @@ func (l *Listener) Serve(ctx context.Context, ln net.Listener) error {
 			return fmt.Errorf("listener %s: %w", l.place.Name, err)
 		default: // out of descriptors, say: others go on
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
-			l.log.Warn("connection not accepted", "error", err, "again_in", delay.String())
+			l.log.Warn("cannot accept a client connection", "error", err, "again_in", delay.String())
 			select {
 			case <-time.After(delay):
 			case <-ctx.Done():

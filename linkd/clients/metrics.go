@@ -46,7 +46,7 @@ func NewCount(r prometheus.Registerer, protocol, listener string) (*Count, error
 		replayed:    counter("replayed_events_total", "Events replayed to reconnecting clients."),
 		repeated:    counter("repeated_events_total", "Replayed events that this node had delivered before."),
 		lost:        counter("events_lost_total", "messagesLost notifications sent to clients."),
-		Encoded:     counter("events_encoded_total", "Events encoded, once for all of the node's clients that use the same edition."),
+		Encoded:     counter("events_encoded_total", "Events encoded. Each is encoded once per protocol edition, however many clients receive it."),
 		stripped:    counter("secrets_missing_total", "Relayed messages sent with empty secret values, because no node still had them."),
 		shed:        counter("shed_total", "Requests refused because of overload: Raft log commits were too far behind."),
 		Cut:         counter("events_cut_total", "Events sent without private or user data, because they were too long."),

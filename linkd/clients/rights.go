@@ -36,7 +36,7 @@ type Object struct {
 // Why a connection ends, beside what conn.go has.
 var (
 	ErrStranger = errors.New("unknown client")
-	ErrChanged  = errors.New("the client's block was deleted, or it now matches a different one")
+	ErrChanged  = errors.New("the client's block was deleted from the configuration, or the connection now matches another client block")
 )
 
 // ServesStrangers tells whether a listener serves clients that nobody named. Without a word

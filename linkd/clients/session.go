@@ -264,7 +264,7 @@ func (s *Session) Open(opened func(error)) {
 		return func() {
 			switch {
 			case err != nil:
-				c.Log.Warn("session not opened", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
+				c.Log.Warn("cannot open the client's session", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
 			case had == 0:
 				s.ID = id
 			case id != had && !s.stopping: // else its answer ends the connection
@@ -349,7 +349,7 @@ func (s *Session) notAttached(err error) {
 	}
 	s.state = unattached
 	if !errors.Is(err, ErrHeld) {
-		s.c.Log.Warn("session not attached", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
+		s.c.Log.Warn("cannot attach the client's session", "client", s.c.client.Name, "identity", s.c.client.Identity, "error", err)
 	}
 	for _, m := range s.queue {
 		s.settled(m.Request)

@@ -154,7 +154,7 @@ func (d *decoder) checkClients(c *Config) {
 		}
 		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs, "destinations": &cl.Destinations} {
 			if *list != nil && len(*list) == 0 {
-				d.errorf(d.at[list], "client %q has an empty %s list, which would allow all: omit the setting to allow all, or remove the client", cl.Name, name)
+				d.errorf(d.at[list], "client %q has an empty %s list: omit the setting to allow everything, or remove the client", cl.Name, name)
 			}
 		}
 	}
@@ -213,7 +213,7 @@ func (d *decoder) checkProtocol(s *Switch) {
 func (d *decoder) checkSwitch(s *Switch, switches map[string]bool) {
 	d.checkProtocol(s)
 	if own := s.cstaSettings(); s.CSTA() == nil && own != nil && own.Profile != "" {
-		d.errorf(d.at[&own.Profile], "switch %q has protocol = %q, and profiles are for CSTA switches: remove profile", s.Name, s.Protocol)
+		d.errorf(d.at[&own.Profile], "switch %q has protocol = %q, but profiles are for CSTA switches: remove profile", s.Name, s.Protocol)
 	}
 	d.checkCSTA(s, (*cstalink.Settings).Check)
 	d.checkIsland(s)

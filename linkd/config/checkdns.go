@@ -120,7 +120,7 @@ func (d *decoder) checkRanges(s *Switch) sortedRanges {
 		case len(r.From) != len(r.To):
 			d.errorf(d.at[&r.To], "%s: from and to need the same number of digits", r.title())
 		case r.From > r.To:
-			d.errorf(d.at[&r.To], "%s runs backwards: swap from and to", r.title())
+			d.errorf(d.at[&r.To], "%s is in descending order: swap from and to", r.title())
 		case r.Size() > maxRange:
 			d.errorf(d.at[&r.To], "%s holds %d numbers: at most %d are allowed", r.title(), r.Size(), maxRange)
 		}
@@ -149,7 +149,7 @@ func (d *decoder) checkDNCount(c *Config) {
 	for i := range c.Switches {
 		s := &c.Switches[i]
 		if total += s.countDNs(); total > MaxDNs {
-			d.errorf(d.at[s], "switch %q brings the file to %d DNs, and the limit is %d: narrow its ranges", s.Name, total, MaxDNs)
+			d.errorf(d.at[s], "with switch %q the file has %d DNs, and the limit is %d: narrow its ranges", s.Name, total, MaxDNs)
 			return
 		}
 	}

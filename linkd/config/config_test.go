@@ -208,7 +208,7 @@ func TestErrors(t *testing.T) {
 		{"one port for two", sip("pbxs = [\"10.0.2.5\"]\naddress = \":7400\""), `x.hcl:13:11: address of sip_listener "l" :7400 is already used by raft_listen: each needs its own`},
 		{"nobody to ask", "sip_check {\n  targets = []\n}", `x.hcl:11:13: sip_check has no targets: list the addresses that may be checked, or remove the block`},
 		{"client without identity", "client \"a\" {}", `x.hcl:10:1: client "a" cannot be identified: set addresses, certificates or applications`},
-		{"no right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = []\n}", `x.hcl:12:9: client "a" has an empty may list, which would allow all: omit the setting to allow all, or remove the client`},
+		{"no right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = []\n}", `x.hcl:12:9: client "a" has an empty may list: omit the setting to allow everything, or remove the client`},
 		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record" or "listen"`},
 		{"numbers backwards", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  dns = [\"1999-1000\"]\n}", `x.hcl:12:9: dns is "1999-1000", but must be a number, a range like 1000-1999, or a prefix like 70*`},
 		{"identity twice", "client \"a\" {\n  applications = [\"x\"]\n}\nclient \"b\" {\n  applications = [\"x\"]\n}", `x.hcl:14:18: client "b" has the application "x" of client "a": it must identify only one client`},
@@ -224,7 +224,7 @@ func TestErrors(t *testing.T) {
 		{"alias of another", pbx("p", "dn \"1\" {\n aliases = [\"2\"]\n}\ndn \"2\" {}"), `x.hcl:15:4: dn "2": "2" already names dn "1"`},
 		{"dn with a space", pbx("p", "dn \"1 2\" {}"), `x.hcl:12:4: number is "1 2", but must be 1 to 64 printable ASCII characters without spaces`},
 		{"range of different lengths", pbx("p", "dn_range {\n from = \"1\"\n to = \"22\"\n}"), `x.hcl:14:7: dn_range from 1 to 22: from and to need the same number of digits`},
-		{"range backwards", pbx("p", "dn_range {\n from = \"30\"\n to = \"22\"\n}"), `x.hcl:14:7: dn_range from 30 to 22 runs backwards: swap from and to`},
+		{"range backwards", pbx("p", "dn_range {\n from = \"30\"\n to = \"22\"\n}"), `x.hcl:14:7: dn_range from 30 to 22 is in descending order: swap from and to`},
 		{"large range", pbx("p", "dn_range {\n from = \"000000\"\n to = \"100000\"\n}"), `x.hcl:14:7: dn_range from 000000 to 100000 holds 100001 numbers: at most 100000 are allowed`},
 		{"ranges overlap", pbx("p", "dn_range {\n from = \"10\"\n to = \"20\"\n}\ndn_range {\n from = \"20\"\n to = \"30\"\n}"), `x.hcl:17:9: dn_range from 20 to 30 overlaps the one from 10 to 20 in line 12`},
 	} {

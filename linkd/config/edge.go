@@ -10,7 +10,7 @@ func (d *decoder) checkEdge(c *Config) {
 	id := c.Node.ID
 	for i := range c.Cluster.Peers {
 		if p := &c.Cluster.Peers[i]; p.ID == id {
-			d.errorf(d.at[p], "node %q is an edge, and peer blocks list the voters: remove peer %q from every file, and set raft_advertise = %q", id, id, p.Address)
+			d.errorf(d.at[p], "node %q is an edge, but peer blocks may list only voters: remove peer %q from every file, and set raft_advertise = %q", id, id, p.Address)
 			return
 		}
 	}

@@ -43,9 +43,9 @@ func TestEdgeListenersServeByDefault(t *testing.T) {
 
 func TestEdgeRejectsContradictorySettings(t *testing.T) {
 	for want, file := range map[string]string{
-		"peer blocks list the voters": strings.Replace(edgeFile, `"n1"`, `"e1"`, 1),
-		"set raft_advertise":          strings.Replace(edgeFile, `raft_advertise = "e:1"`, "", 1),
-		"holds no links":              edgeFile + "switch \"pbx\" {\n island = \"e1\"\n link \"a\" { address = \"h:3\" }\n}\n",
+		"peer blocks may list only voters": strings.Replace(edgeFile, `"n1"`, `"e1"`, 1),
+		"set raft_advertise":               strings.Replace(edgeFile, `raft_advertise = "e:1"`, "", 1),
+		"holds no links":                   edgeFile + "switch \"pbx\" {\n island = \"e1\"\n link \"a\" { address = \"h:3\" }\n}\n",
 	} {
 		if _, err := Parse("linkd.hcl", []byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)

@@ -49,7 +49,7 @@ func (d *decoder) checkDataDir(c *Config) store.Contents {
 	} else if err != nil {
 		d.errorf(at, "data_dir cannot be used: %v", err)
 	} else if data.Node != "" && data.Node != c.Node.ID {
-		d.errorf(at, "data_dir belongs to node %s, and this node is %s: correct node.id or data_dir", data.Node, c.Node.ID)
+		d.errorf(at, "data_dir belongs to node %s, but this node is %s: correct node.id or data_dir", data.Node, c.Node.ID)
 	} else if data.Joined && store.Condemned(c.Node.DataDir) == "" {
 		d.wrong(d.at[&c.Node.Role], store.CheckRole(data.Edge, c.IsEdge()))
 	}
@@ -133,7 +133,7 @@ func (d *decoder) checkAdmission(c *Config) {
 			return len(k.Addresses) > 0
 		}
 		if strangers != clients.ServeStrangers && !slices.ContainsFunc(c.Clients, admits) {
-			d.warnf(d.at[&l.Address], "%s %q admits no client of this file: add a client block with addresses, or with certificates on a listener that has a tls ca; a running cluster takes it from linkctl apply", block, l.Name)
+			d.warnf(d.at[&l.Address], "%s %q admits no client, because this file has no client block that applies to it: add a client block with addresses, or with certificates on a listener that has a tls ca; in a running cluster, run linkctl apply afterwards", block, l.Name)
 		}
 	}
 	for _, l := range c.ClientPorts() {
@@ -196,7 +196,7 @@ func (d *decoder) checkFileModes(c *Config) {
 	slices.Sort(files)
 	for _, path := range slices.Compact(files) {
 		if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o026 != 0 {
-			d.warnf(fileStart, "%s is secret, and other users can read or change it (mode %04o): chmod 600", path, info.Mode().Perm())
+			d.warnf(fileStart, "%s holds a secret, but other users can read or change it (mode %04o): chmod 600", path, info.Mode().Perm())
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestCostlyFilesAreRejectedCheaply(t *testing.T) {
 		"loops":                {value(rep("[for a in [1,2,3,4,5,6,7,8,9]:", 12) + "a" + rep("]", 12)), "must be a literal value"},
 		"exponent":             {value(`["${1e99999999}x"]`), "must be a literal value"},
 		"exponent in a string": {value(`["${"1e99999999" * 1}x"]`), "must be a literal value"},
-		"ranges":               {pbx("p", ranges), `switch "p" brings the file to 10000000 DNs, and the limit is 500000`},
+		"ranges":               {pbx("p", ranges), `with switch "p" the file has 10000000 DNs, and the limit is 500000`},
 		"DN blocks":            {pbx("p", rep("dn \"1\" {}\n", MaxDNs+1)), "more DNs than the limit of 500000"},
 		"other blocks":         {rep("a {}\n", 100_000), "more blocks than the limit of 20000"},
 		"size":                 {rep("\n", MaxBytes+1), "larger than the limit of 16 MiB"},

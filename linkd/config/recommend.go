@@ -16,7 +16,7 @@ func (c *Config) Recommendations() (lines []string) {
 	feed, _, _ := fsm.SizedLimits()
 	dns := c.Shared().CountDNs()
 	if set, needed := uint64(c.Limits.FeedRecords), feed.For(dns); set != 0 && set < needed && needed > feed.Base {
-		lines = append(lines, fmt.Sprintf("limits: remove feed_records or set it to %d for %d DNs, and run linkctl apply if the cluster exists, or clients that reattach after a failover can lose events (docs/reference/guarantees.md)", needed, dns))
+		lines = append(lines, fmt.Sprintf("limits: remove feed_records or set it to %d for %d DNs, and run linkctl apply if the cluster exists; with fewer records, clients that reattach after a failover can lose events (docs/reference/guarantees.md)", needed, dns))
 	}
 	return lines
 }

@@ -377,7 +377,7 @@ func (n *Process) Signal(s os.Signal) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.child == nil {
-		return errors.New("not started")
+		return errors.New("the process was not started")
 	}
 	return n.child.Signal(s)
 }

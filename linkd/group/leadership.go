@@ -136,7 +136,7 @@ func (g *Group) raiseLevel(ctx context.Context) error {
 		level := common(v)
 		_, err = g.proposer.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: level}}})
 		if err != nil && ctx.Err() == nil {
-			g.log.Warn("feature level not raised", "level", level, "error", err)
+			g.log.Warn("cannot raise the feature level", "level", level, "error", err)
 			clock.Sleep(ctx, time.Second)
 		}
 	}

@@ -66,7 +66,7 @@ func (g *Group) catchUp(ctx context.Context) {
 	lag := now.Sub(time.UnixMilli(g.replica.NowMS())).Round(time.Second)
 	advance := &fsmpb.Command{Kind: &fsmpb.Command_AdvanceClock{AdvanceClock: &fsmpb.AdvanceClock{ToMs: now.UnixMilli()}}}
 	if _, err := g.proposer.Propose(ctx, advance); err == nil {
-		g.log.Info("log time advanced to the majority's clocks", "by", lag)
+		g.log.Info("Raft log time advanced to match the clocks of a majority of nodes", "by", lag)
 	}
 }
 

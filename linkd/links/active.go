@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	errSuperseded   = errors.New("another leader claimed the switch")
+	errSuperseded   = errors.New("another leader has taken over the switch")
 	errOutOfService = errors.New("the switch reports that it is out of service")
 )
 

@@ -39,7 +39,7 @@ func (s *switchLeader) drive(ctx context.Context, a *activeLink) {
 	if a.epoch == 0 { // never claimed
 		a.sink.close()
 		l.close(a.conn, nil)
-		a.log.Info("link not claimed", "reason", err)
+		a.log.Info("cannot make this link the active link", "reason", err)
 		clock.Sleep(ctx, retryMin)
 		return
 	}
@@ -77,7 +77,7 @@ func (a *activeLink) readOn() {
 	l.draining = a
 	l.mu.Unlock()
 	m.draining.Add(1)
-	m.log.Info("reading the link until the next one is claimed", "link", l.name, "epoch", a.epoch)
+	m.log.Info("reading the previous link until the next one is active", "link", l.name, "epoch", a.epoch)
 	m.wg.Go(func() {
 		defer m.wake()
 		defer m.draining.Add(-1)

@@ -37,7 +37,7 @@ func (g gauges) Collect(to chan<- prometheus.Metric) {
 		tell(desc("requests_waiting", "Requests queued for the switch."), float64(l.Waiting))
 		tell(desc("round_trip_seconds", "Smoothed time from a request to its response."), l.RoundTrip.Seconds())
 		tell(desc("monitors", "Monitors that this connection holds on the switch."), float64(l.Monitors))
-		tell(desc("covered_devices", "Devices that this hot standby would continue without a gap."), float64(l.Covered))
+		tell(desc("covered_devices", "Devices that would lose no events in a failover to this hot standby."), float64(l.Covered))
 		tell(desc("relayed", "1 if the link is tunnelled through another node."), relayed)
 		tell(desc("silent_seconds", "Time since the switch stopped responding to requests; 0 if it responds."), l.Silent.Seconds())
 	}

@@ -150,7 +150,7 @@ func (h *hotStandby) countMismatches() {
 	l.info.Mismatches += more
 	l.mu.Unlock()
 	l.m.metrics.mismatches.WithLabelValues(l.name).Add(float64(more))
-	l.m.log.Warn("hot standby differs from the active link: the affected devices are not covered until the next probes", "link", l.name, "events", more)
+	l.m.log.Warn("hot standby differs from the active link: a failover could lose events of the affected devices until they match again", "link", l.name, "events", more)
 }
 
 // stepMonitors compares the monitors with the state if either has changed, unless that is

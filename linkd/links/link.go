@@ -240,7 +240,7 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-var errAnew = errors.New("the connection attempt was restarted")
+var errAnew = errors.New("the connection attempt was cancelled by a link restart")
 
 // attempt opens the connection, unless retryNow wants it done anew.
 func (l *link) attempt(ctx context.Context, c *config) (driver.Conn, error) {

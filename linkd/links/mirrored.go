@@ -191,7 +191,7 @@ func (a *activeLink) reportOutage(v *fsm.State, sw *fsm.Switch) {
 	a.link.vitals.overlapped = true // for a later claim of the same connection
 	a.link.mu.Unlock()
 	if keeps && hasJournal && sw.Epoch != 0 && !covered {
-		a.sink.send(driver.LostFact("", "no standby connection overlapped the last active link"))
+		a.sink.send(driver.LostFact("", "no standby connection was receiving events before the previous active link ended"))
 	}
 }
 
@@ -219,7 +219,7 @@ func (s *factSink) gap() string {
 	switch m, ok := s.buffer.(*mirrored); {
 	case !s.cover.needed, !ok && s.m.anchors(v):
 	case !ok || !m.overlapped(v):
-		return "no hot standby covered the change of link"
+		return "no hot standby was receiving events when the active link changed"
 	case m.Dropped():
 		return "the hot standby's events did not match the Raft log"
 	}

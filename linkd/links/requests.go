@@ -53,7 +53,7 @@ type refusal struct{ category, value string }
 func (e *refusal) Error() string { return e.category + "/" + e.value }
 
 var (
-	errNotVerified = errors.New("its call waits for a snapshot")
+	errNotVerified = errors.New("the request's call is waiting for a resync")
 	errNoLink      = &refusal{"systemResourceAvailibility", "networkOutOfService"}
 	errTooLate     = &refusal{"performanceManagement", "generic"}
 	errNoSecret    = &refusal{"operation", "generic"}

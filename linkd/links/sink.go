@@ -164,7 +164,7 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int) (covered
 	s.cover.reported = gap != ""
 	s.mu.Unlock()
 	if gap != "" {
-		s.m.log.Warn("events may have been lost before the link was claimed: clients receive messagesLost", "link", s.link, "reason", gap)
+		s.m.log.Warn("events may have been lost before the link became active: clients receive messagesLost", "link", s.link, "reason", gap)
 		s.send(driver.LostFact("", gap))
 	}
 	if inherited != nil {

@@ -58,7 +58,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
 	if err != nil {
-		return fmt.Errorf("claim link %s: %w", a.link.name, err)
+		return fmt.Errorf("make link %s the active link: %w", a.link.name, err)
 	}
 	a.epoch, a.leader.complete = claim.ID, false
 	a.inheritResumed(v, sw)

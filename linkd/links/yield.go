@@ -15,7 +15,7 @@ import (
 // every tunnel, before it assumes a limit.
 const limitFailures = 3
 
-var errYielded = errors.New("the leader needs this association")
+var errYielded = errors.New("closed to free an association for the leader's link")
 
 // reclaimAssociations requests the associations of nodes that cannot lead. An old leader that still
 // delivers events yields only if the switch itself has rejected this node.

@@ -40,7 +40,7 @@ func (a *ages) load(s *store.Store) error {
 		err = json.Unmarshal(notes, &a.disks)
 	}
 	if err != nil {
-		return fmt.Errorf("read the recorded disk generations of other nodes: %w", err)
+		return fmt.Errorf("read the recorded generation numbers of other nodes' data directories: %w", err)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func (n *place) getOn(ctx context.Context) {
 			}
 		}
 		if err != nil && ctx.Err() == nil {
-			n.log.Warn("cannot record the disk generations of other nodes", "error", err)
+			n.log.Warn("cannot record the generation numbers of other nodes' data directories", "error", err)
 		}
 	}
 }

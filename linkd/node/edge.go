@@ -20,7 +20,7 @@ import (
 // ignore a field and promote the node.
 const methodJoinEdge = "join-edge"
 
-var errNoEdges = fmt.Errorf("it runs a release without edges: upgrade all nodes to feature level %d first", fsm.LevelEdges)
+var errNoEdges = fmt.Errorf("it runs a release that does not support edge nodes: upgrade all nodes to feature level %d first", fsm.LevelEdges)
 
 func (a applicant) method() string {
 	if a.Edge {

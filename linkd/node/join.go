@@ -121,7 +121,7 @@ const (
 var (
 	errOut = errors.New("its data no longer belongs to this cluster: the node was removed or replaced, or the cluster was recovered without it")
 	// errOlder: a node of an older release lets everybody go on that is a member.
-	errOlder = errors.New("it runs an older release without disk IDs")
+	errOlder = errors.New("it runs an older release without data directory IDs")
 	errCopy  = errors.New("its data directory is an outdated copy, such as a restored or cloned image")
 )
 

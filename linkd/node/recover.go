@@ -35,7 +35,7 @@ func ReadRemains(s *store.Store) (_ *Remains, err error) {
 	r := new(Remains)
 	saved, err := s.Snapshots.List()
 	if err != nil {
-		return nil, fmt.Errorf("list the snapshots: %w", err)
+		return nil, fmt.Errorf("list the Raft snapshots: %w", err)
 	}
 	for _, meta := range saved { // the newest first
 		_, data, failed := s.Snapshots.Open(meta.ID)
@@ -49,7 +49,7 @@ func ReadRemains(s *store.Store) (_ *Remains, err error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the snapshots: %w", err)
+		return nil, fmt.Errorf("read the Raft snapshots: %w", err)
 	}
 	end, err := s.Logs.LastIndex()
 	if err != nil {

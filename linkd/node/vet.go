@@ -116,7 +116,7 @@ func (n *place) judge(verdict string) {
 		return
 	}
 	if err := n.o.Store.Judge(verdict); err != nil {
-		n.log.Error("cannot record the leader's verdict on this node's data", "error", err)
+		n.log.Error("cannot record whether the leader accepted this node's data", "error", err)
 	}
 	n.verdict.Store(&verdict)
 }

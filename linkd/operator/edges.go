@@ -9,7 +9,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-var errLostEdge = errors.New("the leader does not reach it")
+var errLostEdge = errors.New("the leader cannot reach it")
 
 // isLostEdge reports whether a node is an edge that the leader has lost. Status does not wait for it.
 func isLostEdge(n *fsm.Node) bool { return n.GetEdge() && n.GetCutOff() }
@@ -22,18 +22,18 @@ func (j *judgement) edge(m *apipb.Member, v *fsm.State) {
 		f.Edge = true
 		j.say(m.Id, f)
 	}
-	remove := "if it is gone for good, run linkctl members remove " + m.Id
+	remove := "if it is permanently gone, run linkctl members remove " + m.Id
 	if text := cmp.Or(j.contact(m), j.unreachedVoter(m)); text != "" {
-		say(EdgeUnreachable.Finding(Degraded, m.Id, remedy(text, "check that linkd runs there, and that it and the voters reach each other's Raft ports; "+remove), "(edge) %s", text))
+		say(EdgeUnreachable.Finding(Degraded, m.Id, remedy(text, "check that linkd is running there, and that it and the voters can reach each other's Raft ports; "+remove), "(edge) %s", text))
 	}
 	if n, ok := v.Node(m.Id); ok && n.Level < coreLevel(v) {
-		say(EdgeOutdated.Finding(Degraded, m.Id, "upgrade and start linkd there; "+remove, "(edge) holds the cluster at feature level %d, and the voters support %d", v.Level(), coreLevel(v)))
+		say(EdgeOutdated.Finding(Degraded, m.Id, "upgrade and start linkd there; "+remove, "(edge) keeps the cluster at feature level %d, although the voters support %d", v.Level(), coreLevel(v)))
 	}
 	if m.Error == "" && m.Behind >= farBehind {
-		say(NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it catches up", "(edge) is %d entries behind", m.Behind))
+		say(NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it is catching up", "(edge) is %d entries behind", m.Behind))
 	}
 	if leader := member(j.StatusResponse, j.Leader); m.Timing != "" && leader.Timing != "" && m.Timing != leader.Timing {
-		say(SettingsDiffer.Finding(OK, m.Id, "set the voters' timing in its file, and restart it", "(edge) has timing %q, and the leader has %q", m.Timing, leader.Timing))
+		say(SettingsDiffer.Finding(OK, m.Id, "set the voters' timing in its configuration file, and restart it", "(edge) has timing %q, and the leader has %q", m.Timing, leader.Timing))
 	}
 	for _, f := range m.Findings {
 		say(&apipb.Finding{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo})

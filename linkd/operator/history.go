@@ -191,7 +191,7 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 		e.How = ""
 	case e.How != "": // the last one leaves because of the one before
 	case c.Reconstructed && c.Cause == "switchingFunctionTerminated":
-		e.How = "no longer on the switch at a resync"
+		e.How = "cleared by a resync: the switch no longer had the call"
 	case c.Reconstructed:
 		e.How = "no monitored party remained"
 	case c.Type == fsmpb.EventType_CONNECTION_CLEARED, c.Type == fsmpb.EventType_FAILED:

@@ -18,8 +18,8 @@ func TestHowCallsEnd(t *testing.T) {
 	}
 	null := fsmpb.ConnectionState_NULL
 	for want, all := range map[string][]*fsmpb.CallChange{
-		"not answered, 1000 left (normalClearing)": {cleared("1000", "normalClearing", false, at("1000", null)), cleared("T1", "normalClearing", true)},
-		"no longer on the switch at a resync":      {cleared("1000", "switchingFunctionTerminated", true, at("1000", null))},
+		"not answered, 1000 left (normalClearing)":               {cleared("1000", "normalClearing", false, at("1000", null)), cleared("T1", "normalClearing", true)},
+		"cleared by a resync: the switch no longer had the call": {cleared("1000", "switchingFunctionTerminated", true, at("1000", null))},
 		// Its last device of ours transferred it: the two that are left are outside.
 		"no monitored party remained":      {cleared("T1", "transfer", true, at("T1", null)), cleared("T2", "transfer", true, at("T2", null))},
 		"Transferred: continued as call 2": {{Type: fsmpb.EventType_TRANSFERRED, Call: 1, Device: "1000", Cause: "transfer", ResultCall: 2}},

@@ -158,7 +158,7 @@ func (c claims) next(ctx context.Context, log proposer.Log, v *fsm.State, p *fsm
 		}
 		r, err := log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_TakeStep{TakeStep: &fsmpb.TakeStep{Plan: p.Id, Step: s.N}}})
 		if err == nil && r.ID > 0 {
-			logger.Warn("configuration change skipped some items: their names came into use in the meantime", "step", s.N, "left_out", r.ID, "advice", "linkctl apply --dry-run shows the remaining changes")
+			logger.Warn("configuration change skipped some items: clients began to use their DNs or names while it was being applied", "step", s.N, "left_out", r.ID, "advice", "linkctl apply --dry-run shows the remaining changes")
 		}
 		return err
 	}

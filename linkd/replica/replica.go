@@ -227,7 +227,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 func (r *Replica) Restore(rc io.ReadCloser) error {
 	defer rc.Close()
 	if err := r.machine.Restore(rc); err != nil {
-		return fmt.Errorf("restore the state from a snapshot: %w", err)
+		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
 	r.clock.Observe(r.machine.TimeMS())
 	r.mu.Lock()
@@ -250,7 +250,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 			s.replica.SetDoubt(err)
 		}
 		_ = sink.Cancel()
-		return fmt.Errorf("write snapshot %s: %w", sink.ID(), err)
+		return fmt.Errorf("write Raft snapshot %s: %w", sink.ID(), err)
 	}
 	return sink.Close()
 }

@@ -70,19 +70,19 @@ func audit(dir string, logs raft.LogStore, snaps raft.SnapshotStore, log hclog.L
 func usableSnapshot(snaps raft.SnapshotStore) (base raft.SnapshotMeta, corrupt []*raft.SnapshotMeta, err error) {
 	all, err := snaps.List()
 	if err != nil {
-		return base, nil, fmt.Errorf("list the snapshots: %w", err)
+		return base, nil, fmt.Errorf("list the Raft snapshots: %w", err)
 	}
 	for i, meta := range all {
 		// The metadata has no checksum, but its term and index are also in its name.
 		if !strings.HasPrefix(meta.ID, fmt.Sprintf("%d-%d-", meta.Term, meta.Index)) {
-			return base, nil, damaged(fmt.Errorf("snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
+			return base, nil, damaged(fmt.Errorf("Raft snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
 		}
 		_, data, err := snaps.Open(meta.ID)
 		if err == nil {
 			return *meta, all[:i], data.Close()
 		}
 		if !isCorruption(err) && !errors.Is(err, os.ErrNotExist) {
-			return base, nil, fmt.Errorf("open snapshot %s: %w", meta.ID, err)
+			return base, nil, fmt.Errorf("open Raft snapshot %s: %w", meta.ID, err)
 		}
 	}
 	return base, all, nil

@@ -132,7 +132,7 @@ func Open(dir string, opts Options) (_ *Store, err error) {
 	}
 	snaps, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsRetained, opts.Logger.Named("snapshot"))
 	if err != nil {
-		return nil, fmt.Errorf("open the snapshots: %w", err)
+		return nil, fmt.Errorf("open the Raft snapshots: %w", err)
 	}
 	if err := audit(dir, acked, snaps, opts.Logger); err != nil {
 		return nil, err
@@ -223,7 +223,7 @@ func (s *Store) Disk() (string, error) {
 		return s.RenameDisk()
 	}
 	if err != nil {
-		return "", fmt.Errorf("read the disk ID: %w", err)
+		return "", fmt.Errorf("read the data directory's unique ID: %w", err)
 	}
 	return string(name), nil
 }
@@ -232,7 +232,7 @@ func (s *Store) Disk() (string, error) {
 func (s *Store) RenameDisk() (string, error) {
 	name := strings.ToLower(rand.Text()[:8])
 	if err := s.Stable.Set([]byte(keyDisk), []byte(name)); err != nil {
-		return "", fmt.Errorf("store the disk ID: %w", err)
+		return "", fmt.Errorf("store the data directory's unique ID: %w", err)
 	}
 	return name, nil
 }
@@ -248,7 +248,7 @@ func (s *Store) Grow(applied uint64) (uint64, error) {
 		err = s.Stable.SetUint64([]byte(keyApplied), applied)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("increment the disk generation: %w", err)
+		return 0, fmt.Errorf("increment the data directory's generation number: %w", err)
 	}
 	return age + 1, nil
 }
@@ -276,7 +276,7 @@ func (s *Store) LogIsGone() (bool, error) {
 	}
 	saved, err := s.Snapshots.List()
 	if err != nil {
-		return false, fmt.Errorf("list the snapshots: %w", err)
+		return false, fmt.Errorf("list the Raft snapshots: %w", err)
 	}
 	first, err := s.Logs.FirstIndex()
 	if err != nil {
@@ -313,7 +313,7 @@ func (s *Store) Judge(verdict string) error { return s.Stable.Set([]byte(keyVerd
 func (s *Store) Verdict() (string, error) {
 	verdict, err := found(s.Stable.Get([]byte(keyVerdict)))
 	if err != nil {
-		return "", fmt.Errorf("read the leader's recorded verdict on this data: %w", err)
+		return "", fmt.Errorf("read whether a leader has rejected this data: %w", err)
 	}
 	return string(verdict), nil
 }

@@ -74,9 +74,9 @@ type Row struct {
 // What a row tells of.
 const (
 	Attached = "(a) client of every node"
-	Share    = "(b) strict T-Server, Holdline's share"
-	Whole    = "(b) strict T-Server, the whole"
-	Own      = "(b) strict T-Server, its own pauses once it could be served"
+	Share    = "(b) strict T-Server, excluding its own retry pauses"
+	Whole    = "(b) strict T-Server, total"
+	Own      = "(b) strict T-Server, its own retry pauses after a node was ready"
 	Newcomer = "    until a node reports normal to a new client"
 	GapEnded = "    from the request until the gap at (a) ended"
 	step     = "    until: "
@@ -184,7 +184,7 @@ func (o Options) measure(ctx context.Context, subject string, s Scenario) (_ []R
 			}
 		}
 		if err := o.once(ctx, st, s, &r); err != nil {
-			if failed = append(failed, fmt.Sprintf("time %d: %v", n+1, err)); ctx.Err() != nil || len(failed) == maxFailed {
+			if failed = append(failed, fmt.Sprintf("failover %d: %v", n+1, err)); ctx.Err() != nil || len(failed) == maxFailed {
 				return nil, errors.New(strings.Join(failed, "; "))
 			}
 			o.Say("  %2d: FAILED: %v; restarting", n+1, err)
@@ -200,7 +200,7 @@ func (o Options) measure(ctx context.Context, subject string, s Scenario) (_ []R
 // once waits until nothing is left of the time before, and takes the leader away.
 func (o Options) once(ctx context.Context, st stage, s Scenario, r *rows) error {
 	if err := bounded(ctx, settleLimit, st.settle); err != nil {
-		return fmt.Errorf("before: %w", err)
+		return fmt.Errorf("prepare the failover: %w", err)
 	}
 	// Heartbeats and pauses must not keep step with the strikes.
 	if err := pause(ctx, 100*time.Millisecond+rand.N(400*time.Millisecond)); err != nil {
@@ -221,11 +221,11 @@ func (o Options) start(ctx context.Context, subject string, s Scenario, dir stri
 	case "etcd":
 		return startEtcd(ctx, p, o.Rate)
 	}
-	return nil, errors.New("no such subject")
+	return nil, errors.New("unknown system to measure")
 }
 
 func bounded(ctx context.Context, limit time.Duration, f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
 	return f(ctx)
 }

@@ -108,7 +108,7 @@ func TestRowsKeepTheOrder(t *testing.T) {
 
 func TestReportSaysWhatIsWanted(t *testing.T) {
 	row := func(s Scenario, what string, ms measure.MS) Row {
-		return Row{Subject: "holdline", Scenario: s, What: what, Times: measure.Summary{N: 29, P95: ms}, Failed: []string{"time 7: nothing came"}}
+		return Row{Subject: "holdline", Scenario: s, What: what, Times: measure.Summary{N: 29, P95: ms}, Failed: []string{"failover 7: nothing came"}}
 	}
 	r := Report{Timing: map[string]string{"crash": "metro"}, LeftOut: []string{"no namespaces"}, Rows: []Row{
 		row(Crash, Attached, 99), row(Crash, Share, 301), row(Planned, Attached, 50), {Subject: "etcd", Scenario: Crash, What: Write},
@@ -143,7 +143,7 @@ func TestAnUnknownSubjectIsRefused(t *testing.T) {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	})
-	if err == nil || errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "longer") {
+	if err == nil || errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "timed out after 1ns") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -36,7 +36,7 @@ var wanted = []struct {
 }{
 	{Crash, Attached, "crash, client of every node, p95", 100},
 	{Crash, Newcomer, "crash, a node reports normal to a new client, p95", 1000},
-	{Crash, Share, "crash, strict T-Server, Holdline's share, p95", 300},
+	{Crash, Share, "crash, strict T-Server, excluding its own retry pauses, p95", 300},
 	{Planned, Attached, "planned, client of every node, p95", 50},
 	{Silent, Attached, "silent host, client of every node, p95", 500},
 }

@@ -200,7 +200,7 @@ func (c *Cluster) Covered(ctx context.Context, leader *Node) error {
 			return nil
 		}
 		if err := wait(ctx, 20*time.Millisecond); err != nil {
-			return fmt.Errorf("wait until a standby covers every device: %w", err)
+			return fmt.Errorf("wait until a hot standby monitors every device: %w", err)
 		}
 	}
 }

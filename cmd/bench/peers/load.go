@@ -32,10 +32,10 @@ const (
 
 // Kinds are all peers.
 var Kinds = []Kind{
-	{"raft", "hashicorp/raft, one entry an event", startRaft(1)},
-	{"raft-batched", "hashicorp/raft, up to 128 events an entry", startRaft(batchSize)},
-	{"etcd", "etcd, one put an event", startEtcd(1)},
-	{"etcd-batched", "etcd, up to 128 puts a transaction", startEtcd(batchSize)},
+	{"raft", "hashicorp/raft, one entry per event", startRaft(1)},
+	{"raft-batched", "hashicorp/raft, up to 128 events per entry", startRaft(batchSize)},
+	{"etcd", "etcd, one put per event", startEtcd(1)},
+	{"etcd-batched", "etcd, up to 128 puts per transaction", startEtcd(batchSize)},
 	{"nats", "NATS JetStream R3, sync always", startNATS},
 	{"etcd-relay", "a relay that keeps events in etcd", relayed(startEtcd(batchSize))},
 	{"nats-relay", "a relay that keeps events in NATS JetStream", relayed(startNATS)},

@@ -146,7 +146,7 @@ func (p *Process) Signal(s syscall.Signal) error {
 	cmd := p.cmd
 	p.mu.Unlock()
 	if cmd == nil {
-		return errors.New("not started")
+		return errors.New("the process was not started")
 	}
 	return cmd.Process.Signal(s)
 }

@@ -72,9 +72,9 @@ func RunFelt(ctx context.Context, o Options, f FeltOptions) (felt Felt, err erro
 	if _, err := rig.Open(ctx, f.Rate, settling, settling, quiet); err != nil {
 		return felt, err
 	}
-	o.Say("%d events/s, until every node has taken a snapshot, %v at most", f.Rate, f.AtMost)
+	o.Say("%d events/s, until every node has taken a Raft snapshot, %v at most", f.Rate, f.AtMost)
 	felt.Steady, err = rig.Open(ctx, f.Rate, f.AtLeast, f.AtMost, func(passed time.Duration, snapshots []int) {
-		o.Say("  %3.0f s, snapshots by node: %v", passed.Seconds(), snapshots)
+		o.Say("  %3.0f s, Raft snapshots by node: %v", passed.Seconds(), snapshots)
 	})
 	return felt, err
 }

@@ -48,21 +48,21 @@ func (r *Report) Finish() {
 	for _, q := range r.Ratios {
 		switch {
 		case q.Parallel == 1024 && q.Peer == "raft-batched":
-			want(report.Target{What: "events/s at 1,024 to raft, batched", Want: 0.5, Unit: " ×", Got: q.PerSecond})
+			want(report.Target{What: "events/s at 1,024 in flight relative to raft, batched", Want: 0.5, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1024 && q.Peer == "etcd":
-			want(report.Target{What: "events/s at 1,024 to etcd, one put an event", Want: 3.5, Unit: " ×", Got: q.PerSecond})
+			want(report.Target{What: "events/s at 1,024 in flight relative to etcd, one put per event", Want: 3.5, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1024 && q.Peer == "nats":
-			want(report.Target{What: "events/s at 1,024 to NATS", Want: 1, Unit: " ×", Got: q.PerSecond})
+			want(report.Target{What: "events/s at 1,024 in flight relative to NATS", Want: 1, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1024 && strings.HasSuffix(q.Peer, "-relay"):
-			want(report.Target{What: "events/s at 1,024 to " + title(q.Peer), Want: 1.5, Unit: " ×", Got: q.PerSecond})
+			want(report.Target{What: "events/s at 1,024 in flight relative to " + title(q.Peer), Want: 1.5, Unit: " ×", Got: q.PerSecond})
 		case q.Parallel == 1 && q.Peer == "raft":
-			want(report.Target{What: "p50 at 1 to raft, one entry an event", Want: 1.3, AtMost: true, Unit: " ×", Got: q.P50})
+			want(report.Target{What: "p50 at 1 in flight relative to raft, one entry per event", Want: 1.3, AtMost: true, Unit: " ×", Got: q.P50})
 		}
 	}
 	if f := r.Felt; f != nil {
 		if s := f.Steady; s.Events > 0 {
 			want(report.Target{What: fmt.Sprintf("p99 at %.0f events/s", s.PerSecond), Want: 15, AtMost: true, Unit: " ms", Got: float64(s.Latency.P99)})
-			want(report.Target{What: "p99.9 of the same, through snapshots", Want: 50, AtMost: true, Unit: " ms", Got: float64(s.Latency.P999)})
+			want(report.Target{What: "p99.9 at that rate, including Raft snapshots", Want: 50, AtMost: true, Unit: " ms", Got: float64(s.Latency.P999)})
 		}
 		if len(f.Bursts) > 0 {
 			want(report.Target{What: fmt.Sprintf("a burst of %d events absorbed", f.Bursts[0].Events), Want: 1000, AtMost: true, Unit: " ms", Got: float64(f.Absorbed)})

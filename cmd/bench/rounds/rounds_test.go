@@ -80,15 +80,15 @@ func TestReport(t *testing.T) {
 		got[g.What] = g.Reached
 	}
 	for what, want := range map[string]bool{
-		"events/s at 1,024 to raft, batched":                               false, // 0.48
-		"events/s at 1,024 to etcd, one put an event":                      true,
-		"events/s at 1,024 to NATS":                                        true,
-		"events/s at 1,024 to a relay that keeps events in etcd":           true,
-		"events/s at 1,024 to a relay that keeps events in NATS JetStream": false, // 1.33
-		"p50 at 1 to raft, one entry an event":                             true,
-		"p99 at 6000 events/s":                                             false, // 20 ms
-		"p99.9 of the same, through snapshots":                             false,
-		"a burst of 10000 events absorbed":                                 true,
+		"events/s at 1,024 in flight relative to raft, batched":                               false, // 0.48
+		"events/s at 1,024 in flight relative to etcd, one put per event":                     true,
+		"events/s at 1,024 in flight relative to NATS":                                        true,
+		"events/s at 1,024 in flight relative to a relay that keeps events in etcd":           true,
+		"events/s at 1,024 in flight relative to a relay that keeps events in NATS JetStream": false, // 1.33
+		"p50 at 1 in flight relative to raft, one entry per event":                            true,
+		"p99 at 6000 events/s":                         false, // 20 ms
+		"p99.9 at that rate, including Raft snapshots": false,
+		"a burst of 10000 events absorbed":             true,
 	} {
 		if reached, ok := got[what]; !ok || reached != want {
 			t.Errorf("%s: there %v, reached %v, want %v", what, ok, reached, want)
@@ -103,7 +103,7 @@ func TestReport(t *testing.T) {
 	}
 	for _, line := range []string{
 		"| Holdline | 900 | 1.20 | 12 | 24000 ~ | 40 | 400 |",
-		"| etcd, one put an event | 1.12 × | 1 × | 1 × | 6 × | 0.20 × | 0.20 × |",
+		"| etcd, one put per event | 1.12 × | 1 × | 1 × | 6 × | 0.20 × | 0.20 × |",
 	} {
 		if squeeze(line) == "" || !strings.Contains(squeeze(text.String()), squeeze(line)) {
 			t.Errorf("the tables lack\n%s\n%s", line, text.String())

@@ -91,10 +91,10 @@ func Tables(all []Result) []*report.Table {
 	}
 	full, tenth := by[Full], by[Tenth]
 	for _, name := range []string{Full, OneSwitch} {
-		atMost("backlog p95, "+name+" against small", 3, measure.Ratio(float64(by[name].Backlog.P95), float64(by[Small].Backlog.P95)), " ×")
+		atMost("backlog p95, "+name+" run relative to the small run", 3, measure.Ratio(float64(by[name].Backlog.P95), float64(by[Small].Backlog.P95)), " ×")
 	}
-	atMost("CPU per event, full against tenth", 1.3, measure.Ratio(full.CPUPerEvent, tenth.CPUPerEvent), " ×")
-	atMost("memory per agent, full against tenth", 1.3, measure.Ratio(float64(full.peak()*tenth.Agents), float64(tenth.peak()*full.Agents)), " ×")
+	atMost("CPU per event, full size relative to a tenth", 1.3, measure.Ratio(full.CPUPerEvent, tenth.CPUPerEvent), " ×")
+	atMost("memory per agent, full size relative to a tenth", 1.3, measure.Ratio(float64(full.peak()*tenth.Agents), float64(tenth.peak()*full.Agents)), " ×")
 	atMost("memory per node", 2048, float64(full.peak()), " MiB")
 	return []*report.Table{load, requests, crashes, faults, report.Targets(targets)}
 }

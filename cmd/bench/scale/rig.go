@@ -144,7 +144,7 @@ func (r *rig) await(ctx context.Context, missing func() string) error {
 		case what == "":
 			return nil
 		case time.Since(began) > patience:
-			return fmt.Errorf("after %v, %s", patience, what)
+			return fmt.Errorf("timed out after %v: %s", patience, what)
 		case time.Since(said) > 15*time.Second:
 			said = time.Now()
 			r.Say("waiting: %s", what)

@@ -122,7 +122,7 @@ func (s *Strict) use(l *Line) error {
 	return l.Run(Handlers{Event: s.o.Heard.Event, Status: func(status string) error {
 		switch status {
 		case "disabled", "initializing", "partiallyDisabled":
-			return fmt.Errorf("status %s", status)
+			return fmt.Errorf("the link reports system status %s", status)
 		}
 		return nil
 	}})

@@ -35,7 +35,7 @@ func Next(buf []byte) (f Frame, rest []byte, ok bool, err error) {
 	}
 	n := int(binary.BigEndian.Uint16(buf[2:4]))
 	if n < HeadLen {
-		return f, buf, false, fmt.Errorf("frame of %d octets", n)
+		return f, buf, false, fmt.Errorf("invalid frame length of %d octets", n)
 	}
 	if len(buf) < n {
 		return f, buf, false, nil

@@ -35,7 +35,7 @@ func typeOf(message []byte) ged188.Type { return ged188.Type(binary.BigEndian.Ui
 // readSaid tries the versions that write differently: a message doesn't say its own.
 func readSaid(message []byte) trace.Message {
 	if len(message) < ged188.HeaderLen {
-		return trace.Message{Name: "not a message"}
+		return trace.Message{Name: "malformed message"}
 	}
 	t := typeOf(message)
 	out := trace.Message{Name: t.String(), Answer: strings.HasSuffix(t.String(), "_CONF")}

@@ -111,7 +111,7 @@ func (a *Application) Run(ctx context.Context) {
 	}
 }
 
-var errNotOpen = errors.New("not opened")
+var errNotOpen = errors.New("the session was not opened")
 
 // session opens and listens until the connection ends.
 func (a *Application) session(ctx context.Context, address string) error {
@@ -194,7 +194,7 @@ func (a *Application) begin(conn net.Conn, in *bufio.Reader) error {
 		}
 	})
 	if m.Name != "OPEN_CONF" {
-		return fmt.Errorf("%s, status %d", m.Name, m.Numbers["StatusCode"])
+		return fmt.Errorf("OPEN_REQ was answered by %s with status %d", m.Name, m.Numbers["StatusCode"])
 	}
 	a.o.Logger.Info("open", "side", conn.RemoteAddr())
 	return nil

@@ -55,11 +55,11 @@ func readFrame(r io.Reader) (invoke string, message *element, err error) {
 		return "", nil, err
 	}
 	if head[0] != 0 || head[1] != 0 {
-		return "", nil, fmt.Errorf("format indicator %x", head[:2])
+		return "", nil, fmt.Errorf("invalid format indicator %x", head[:2])
 	}
 	n := int(binary.BigEndian.Uint16(head[2:4])) - len(head)
 	if n < 0 || n > 32767-len(head) {
-		return "", nil, fmt.Errorf("frame of %d bytes", n+len(head))
+		return "", nil, fmt.Errorf("invalid frame length of %d bytes", n+len(head))
 	}
 	body := make([]byte, n)
 	if _, err := io.ReadFull(r, body); err != nil {

@@ -58,13 +58,13 @@ func (l *link) associate() error {
 		return err
 	}
 	if e.name() != "SystemStatus" {
-		return fmt.Errorf("%s before SystemStatus", e.name())
+		return fmt.Errorf("received %s, but expected SystemStatus first", e.name())
 	}
 	if err := l.respond(invoke, "SystemStatusResponse"); err != nil {
 		return err
 	}
 	if s := e.at("systemStatus").text(); s != "normal" {
-		return fmt.Errorf("status %s", s)
+		return fmt.Errorf("the link reports system status %s", s)
 	}
 	if err := l.request("SystemRegister", "<requestTypes><systemStatus>true</systemStatus><requestSystemStatus>false</requestSystemStatus></requestTypes>", nil); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (l *link) associate() error {
 			return err
 		}
 		if s := e.at("systemStatus").text(); e.name() == "SystemStatus" && s == "disabled" { // it overtook the response
-			return fmt.Errorf("status %s", s)
+			return fmt.Errorf("the link reports system status %s", s)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func (l *link) read(t *TServer) error {
 				t.messagesLost(l)
 			case "disabled", "initializing", "partiallyDisabled":
 				if !t.o.Stays {
-					return fmt.Errorf("status %s", s)
+					return fmt.Errorf("the link reports system status %s", s)
 				}
 			}
 		default:

@@ -100,7 +100,7 @@ func (s *Server) authorise(q *request, credential string) *problem {
 			return p
 		}
 	case right == clients.MayControl:
-		return unauthorised("control needs a token: create one with linkctl token create --role application")
+		return unauthorised("call control needs a token: create one with linkctl token create --role application")
 	case s.mayBeFromPage(q.Request):
 		return unauthorised("a request from a web page, or to a host name that is not in host_names, needs a token")
 	}
@@ -191,7 +191,7 @@ func (s *Server) limitRate(q *request, stream bool) *problem {
 		s.rates.Add(key, limiter)
 	}
 	if !limiter.(*rate.Limiter).Allow() {
-		return fail(http.StatusTooManyRequests, "too_many_requests", "a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)
+		return fail(http.StatusTooManyRequests, "too_many_requests", "rate limit exceeded: a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)
 	}
 	return nil
 }

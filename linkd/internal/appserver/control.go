@@ -86,15 +86,15 @@ func readControl(q *request) (key string, body []byte, p *problem) {
 	if keys := q.Header.Values("Idempotency-Key"); len(keys) > 0 {
 		key = strings.TrimSuffix(strings.TrimPrefix(keys[0], `"`), `"`)
 		if len(keys) > 1 || key == "" || len(key) > maxKey || strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r > '~' }) {
-			return "", nil, invalid("Idempotency-Key: give one, of 1 to %d printable ASCII characters", maxKey)
+			return "", nil, invalid("the Idempotency-Key header must appear once and have 1 to %d printable ASCII characters", maxKey)
 		}
 	}
 	body, err := io.ReadAll(io.LimitReader(q.Body, maxBody+1))
 	switch {
 	case len(body) > maxBody:
-		return "", nil, fail(http.StatusRequestEntityTooLarge, "body_too_large", "a body has at most %d bytes", maxBody)
+		return "", nil, fail(http.StatusRequestEntityTooLarge, "body_too_large", "the request body exceeds the limit of %d bytes", maxBody)
 	case err != nil:
-		return "", nil, invalid("the body is incomplete")
+		return "", nil, invalid("the request body is incomplete")
 	case len(bytes.TrimSpace(body)) == 0:
 		body = []byte("{}")
 	}

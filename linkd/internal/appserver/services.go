@@ -24,7 +24,7 @@ func decode(body []byte, into any) *problem {
 	d.DisallowUnknownFields()
 	err := d.Decode(into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("the body has a JSON %s at byte %d, where it needs another type: see /v1/openapi.json", wrong.Value, wrong.Offset)
+		return invalid("the JSON %s at byte %d of the body has the wrong type for its field: see /v1/openapi.json", wrong.Value, wrong.Offset)
 	} else if err != nil {
 		return invalid("the body is invalid: %.200s", strings.TrimPrefix(err.Error(), "json: "))
 	}
@@ -46,7 +46,7 @@ func (a attached) callData() (*fsmpb.CallData, *problem) {
 	set := new(fsmpb.VariableSet)
 	for _, name := range slices.Sorted(maps.Keys(a)) {
 		if !isName(name) {
-			return nil, invalid("variable %.70q: a name has 1 to 64 printable ASCII characters without spaces", name)
+			return nil, invalid("variable name %.70q must be 1 to 64 printable ASCII characters without spaces", name)
 		}
 		set.Variables = append(set.Variables, &fsmpb.Variable{Name: name, Value: []byte(a[name])})
 	}
@@ -60,7 +60,7 @@ func command(r *fsmpb.Request) *fsmpb.KeyedRequest {
 // sendTo completes a request with its destination and data.
 func sendTo(r *fsmpb.Request, to string, data attached) (*fsmpb.KeyedRequest, *problem) {
 	if strings.TrimSpace(to) == "" || !isText(to) {
-		return nil, invalid("to: give the destination, in at most %d bytes", maxText)
+		return nil, invalid("to is required: the destination, at most %d bytes", maxText)
 	}
 	var p *problem
 	r.Destination = to
@@ -79,7 +79,7 @@ func makeCall(_ *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 		return nil, p
 	}
 	if !isName(b.DN) {
-		return nil, invalid("dn: give the DN that makes the call")
+		return nil, invalid("dn is required: the DN that makes the call")
 	}
 	r := &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: b.DN}
 	if b.AutoAnswer {
@@ -192,7 +192,7 @@ func transfer(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	case p != nil:
 		return nil, p
 	case (b.To == "") == (b.Call == ""), b.Call != "" && len(b.Data) > 0:
-		return nil, invalid("give either to, with optional data, or the consultation's ID as call")
+		return nil, invalid("specify either to (a destination, with optional data) or call (the ID of the consultation call)")
 	case b.Call != "":
 		return q.join(fsmpb.Service_TRANSFER_CALL, b.DN, b.Call)
 	}
@@ -216,7 +216,7 @@ func conference(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 		return nil, p
 	}
 	if b.Call == "" {
-		return nil, invalid("call: give the consultation's ID")
+		return nil, invalid("call is required: the ID of the consultation call")
 	}
 	return q.join(fsmpb.Service_CONFERENCE_CALL, b.DN, b.Call)
 }
@@ -242,7 +242,7 @@ func setData(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	case p != nil:
 		return nil, p
 	case data == nil:
-		return nil, invalid("give at least one variable")
+		return nil, invalid("at least one variable is required")
 	case len(own) == 0:
 		return nil, noCall(q.PathValue("id"))
 	}
@@ -265,7 +265,7 @@ func setAgent(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	case p != nil:
 		return nil, p
 	case agentStates[b.State] == "":
-		return nil, invalid("state: give one of %q", slices.Sorted(maps.Keys(agentStates)))
+		return nil, invalid("state must be one of %q", slices.Sorted(maps.Keys(agentStates)))
 	case !isName(q.PathValue("dn")) || !isText(b.Agent) || !isText(b.Group) || !isText(b.Reason):
 		return nil, invalid("the DN, agent, group or reason is too long or has control characters")
 	}

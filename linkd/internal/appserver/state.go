@@ -47,7 +47,7 @@ func (q *request) viewer(others ...string) (appevent.Viewer, *problem) {
 	for _, list := range values["dn"] {
 		for dn := range strings.SplitSeq(list, ",") {
 			if !isName(dn) {
-				return w, invalid("dn %.70q: give 1 to 64 printable characters without spaces, and write + as %%2B", dn)
+				return w, invalid("dn %.70q must be 1 to 64 printable characters without spaces; write + as %%2B", dn)
 			}
 			if refusal := q.client.May(q.v, q.sw, clients.MayMonitor, clients.Object{Device: dn}); refusal != nil {
 				return w, forbidden("%s", refusal.Text)
@@ -58,7 +58,7 @@ func (q *request) viewer(others ...string) (appevent.Viewer, *problem) {
 	slices.Sort(w.Devices)
 	w.Devices, w.Agents = slices.Compact(w.Devices), values["agent"]
 	if len(w.Devices)+len(w.Agents) > maxFilters || slices.Contains(w.Agents, "") {
-		return w, invalid("name at most %d DNs and agents, and no empty one", maxFilters)
+		return w, invalid("specify at most %d DNs and agents, none of them empty", maxFilters)
 	}
 	return w, nil
 }
@@ -124,7 +124,7 @@ func (s *Server) endedCalls(q *request) (any, *problem) {
 	values, limit := q.URL.Query(), defaultEnded
 	if values.Has("limit") {
 		if limit, _ = strconv.Atoi(values.Get("limit")); limit < 1 || limit > maxEnded {
-			return nil, invalid("limit: give 1 to %d", maxEnded)
+			return nil, invalid("limit must be 1 to %d", maxEnded)
 		}
 	}
 	// These cursors count calls, not events, so they have an origin of their own.
@@ -134,7 +134,7 @@ func (s *Server) endedCalls(q *request) (any, *problem) {
 		var ok bool
 		text = append(text, values["before"]...)
 		if at, ok = appevent.ParseCursor(text[0]); !ok || len(text) > 1 {
-			return nil, invalid("give either after or before, with a cursor of this list")
+			return nil, invalid("specify either after or before, with a cursor that this list returned")
 		}
 	}
 	page := &endedPage{Calls: []*appevent.Call{}, CursorTooOld: at.Origin != origin || at.Number < kept.Floor}

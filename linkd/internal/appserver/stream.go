@@ -111,7 +111,7 @@ func (t *stream) prepare() (reset string, p *problem) {
 	case header != "":
 		return appevent.ReasonUnknown, nil
 	case parameter != "":
-		return "", invalid("after: give the ID of an event, or the cursor of a list")
+		return "", invalid("after must be an event ID, or a cursor that a list returned")
 	}
 	return appevent.ReasonStart, nil
 }
@@ -131,7 +131,7 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open >= s.o.MaxStreams || s.streams[share] >= s.o.MaxStreamsPerClient {
-		return nil, fail(http.StatusTooManyRequests, "too_many_streams", "this listener serves %d streams, and %d per client", s.o.MaxStreams, s.o.MaxStreamsPerClient)
+		return nil, fail(http.StatusTooManyRequests, "too_many_streams", "too many event streams: this listener allows %d in total and %d per client", s.o.MaxStreams, s.o.MaxStreamsPerClient)
 	}
 	var holds []func()
 	letGo := func() {
@@ -144,7 +144,7 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 			f, ok := s.d.Hold(share, t.q.sw, topic.device)
 			if !ok {
 				letGo()
-				return nil, fail(http.StatusTooManyRequests, "too_many_streams", "this node monitors too many unprovisioned DNs, in all or for this client: provision them")
+				return nil, fail(http.StatusTooManyRequests, "too_many_streams", "this node has reached its limit of monitored unprovisioned DNs, in total or for this client: provision them")
 			}
 			holds = append(holds, f)
 		}
@@ -191,7 +191,7 @@ func (t *stream) awaitCursor(ctx context.Context) {
 	})
 }
 
-var errStale = errors.New("the node is behind or no longer serves, or the client's rights have changed")
+var errStale = errors.New("the node is lagging or no longer serving clients, or the client's rights have changed")
 
 // check reports whether the stream may go on. If not, its reader reconnects and is admitted again.
 func (t *stream) check(v *fsm.State) bool {

@@ -14,7 +14,7 @@ import (
 func (n *Node) download(rpc raft.RPC) {
 	data, err := io.ReadAll(rpc.Reader)
 	if err != nil {
-		rpc.Respond(&raft.InstallSnapshotResponse{}, fmt.Errorf("receive a snapshot: %w", err))
+		rpc.Respond(&raft.InstallSnapshotResponse{}, fmt.Errorf("receive a Raft snapshot: %w", err))
 		return
 	}
 	rpc.Reader = bytes.NewReader(data)
@@ -64,7 +64,7 @@ func (n *Node) install(rpc raft.RPC) (any, error) {
 // the snapshot.
 func (n *Node) forgetTail(q *raft.InstallSnapshotRequest) error {
 	if err := n.logs.StoreLog(&raft.Log{Index: q.LastLogIndex, Type: raft.LogNoop}); err != nil {
-		return fmt.Errorf("reset the log after a snapshot: %w", err)
+		return fmt.Errorf("reset the log after a Raft snapshot: %w", err)
 	}
 	// A heartbeat of a later term may have passed in between.
 	for as := *q; ; {
@@ -73,7 +73,7 @@ func (n *Node) forgetTail(q *raft.InstallSnapshotRequest) error {
 			return err
 		}
 		if as.Term == n.Raft().CurrentTerm() {
-			return fmt.Errorf("reset the log after a snapshot: entry %d was rejected", q.LastLogIndex)
+			return fmt.Errorf("reset the log after a Raft snapshot: entry %d was rejected", q.LastLogIndex)
 		}
 		as.Term = n.Raft().CurrentTerm()
 	}

@@ -33,7 +33,7 @@ type memberships struct {
 func (m *memberships) load(logs raft.LogStore, snaps raft.SnapshotStore) error {
 	saved, err := snaps.List()
 	if err != nil {
-		return fmt.Errorf("list the snapshots: %w", err)
+		return fmt.Errorf("list the Raft snapshots: %w", err)
 	}
 	next := uint64(1)
 	if len(saved) > 0 {

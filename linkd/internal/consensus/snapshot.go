@@ -12,7 +12,7 @@ import (
 // complete one at a time, and an own snapshot is discarded if an installation has ended since it
 // was taken.
 
-var errSuperseded = errors.New("superseded by the leader's snapshot")
+var errSuperseded = errors.New("superseded by the leader's Raft snapshot")
 
 // orderSnapshots returns the state machine that the library sees.
 func (n *Node) orderSnapshots(fsm raft.FSM) raft.FSM {

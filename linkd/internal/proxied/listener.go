@@ -73,7 +73,7 @@ func (l *listener) run() {
 		case l.pending <- struct{}{}:
 			l.running.Go(func() { l.admit(c); <-l.pending })
 		default:
-			l.reject(c, fmt.Errorf("%d connections already wait for their PROXY header", maxPending))
+			l.reject(c, fmt.Errorf("too many connections (%d) have not sent their PROXY header yet", maxPending))
 		}
 	}
 }

@@ -30,13 +30,13 @@ func (d *draft) discover(ctx context.Context) error {
 		return fmt.Errorf("list the phones of Asterisk at %s: %w", d.links[0], err)
 	}
 	if d.loggedIn = true; d.DNs != "" {
-		d.printf("The login works. The DNs are those of --dns.\n")
+		d.printf("Login succeeded. Using the DNs from --dns.\n")
 		return nil
 	}
 	tenant, err := d.selectTenant(lists, d.Context)
 	if err != nil && d.sys.Terminal != nil {
 		d.printf("  %v\n", err)
-		err = d.ask(ctx, question{prompt: "The tenant's contexts", essential: true, accept: func(answer string) (err error) {
+		err = d.ask(ctx, question{prompt: "Dialplan contexts of the tenant, separated by commas", essential: true, accept: func(answer string) (err error) {
 			tenant, err = d.selectTenant(lists, answer)
 			return err
 		}})
@@ -85,7 +85,7 @@ func (d *draft) adopt(devices []inventory.Device) {
 	taken := make(map[string]bool)
 	usable := func(name string) bool {
 		if taken[name] || len(config.DN{Number: name}.Warnings()) > 0 {
-			d.printf("Skipped %q, which cannot name a DN or already names another.\n", name)
+			d.printf("Skipped %q: it is not a valid DN or alias, or another DN already uses it.\n", name)
 			return false
 		}
 		taken[name] = true

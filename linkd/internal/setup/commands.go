@@ -87,7 +87,7 @@ func (r *run) printExtension(ctx context.Context, l *layout, c *config.Config) {
 		}
 		from, _ := filepath.Abs(r.From) // newLayout has found the working directory
 		sudo := r.sudo(filepath.Dir(from) == r.sys.configDir)
-		r.printf("Give %s its new peers, and restart it. Its clients are disconnected meanwhile:\n", n.id)
+		r.printf("Install the new peer list on %s, and restart it. Its clients are disconnected during the restart:\n", n.id)
 		r.printf("  %s%s\n", sudo, shell("cp", "-p", from, from+".old"))
 		r.printf("  %s%s\n", sudo, shell("cp", filepath.Join(n.dir, fileName), from))
 		if r.sys.systemd && from == filepath.Join(r.sys.configDir, fileName) {
@@ -97,9 +97,9 @@ func (r *run) printExtension(ctx context.Context, l *layout, c *config.Config) {
 		}
 	}
 	r.printStart(l)
-	r.printf("\nWait until the new nodes are listed; voters get their vote within seconds:\n  %s members\n", r.linkctl(c.Node.APISocket))
+	r.printf("\nWait until the new nodes are listed; new nodes are promoted to voters within seconds:\n  %s members\n", r.linkctl(c.Node.APISocket))
 	if len(l.nodes) > len(l.voters()) {
-		r.printf("\nAn edge serves only the cluster's clients. Add missing ones with linkctl apply (docs/guides/security.md).\n")
+		r.printf("\nAn edge admits only clients that have a client block in the cluster. Add missing blocks with linkctl apply (docs/guides/security.md).\n")
 	}
 }
 

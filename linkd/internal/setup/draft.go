@@ -57,7 +57,7 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	var given string
 	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, csta: d.CSTA, broadworks: d.BroadWorks} {
 		if addresses != "" && given != "" {
-			return invalid("give only one of --asterisk, --csta and --broadworks; add more switches later with linkctl apply")
+			return invalid("specify only one of --asterisk, --csta and --broadworks; add more switches later with linkctl apply")
 		} else if addresses != "" {
 			d.protocol, given = protocol, addresses
 		}
@@ -73,9 +73,9 @@ func (d *draft) askSwitch(ctx context.Context) error {
 	if err := d.checkFlagsApply(); err != nil {
 		return err
 	}
-	q := question{flag: d.protocol, given: given, prompt: "Its address, or several with the best first", accept: d.setLinks}
+	q := question{flag: d.protocol, given: given, prompt: "Switch address, or several in order of priority", accept: d.setLinks}
 	if d.protocol == asterisk {
-		if q.prompt = "Address of its Manager Interface (AMI)"; d.layout.inPlace {
+		if q.prompt = "Address of Asterisk's Manager Interface (AMI)"; d.layout.inPlace {
 			q.fallback = "127.0.0.1:5038"
 		}
 	}
@@ -129,7 +129,7 @@ func (d *draft) setLinks(text string) error {
 		}
 		address := joinAddress(host, port)
 		if err := d.layout.checkReachable(address); err != nil {
-			return invalid("%v: use an address that they can reach", err)
+			return invalid("%v: use an address that every node can reach", err)
 		}
 		d.links = append(d.links, address)
 	}
@@ -150,7 +150,7 @@ func (d *draft) askTLS(ctx context.Context) (err error) {
 	if !d.TLS {
 		return nil
 	}
-	return d.ask(ctx, question{flag: "tls-ca", given: d.CAFile, prompt: "File with the CA of its certificate, unless this host trusts it", accept: func(path string) error {
+	return d.ask(ctx, question{flag: "tls-ca", given: d.CAFile, prompt: "CA certificate file for the switch (empty: this host's trusted CAs)", accept: func(path string) error {
 		d.CAFile = path
 		return checkReadable(path)
 	}})
@@ -204,7 +204,7 @@ func (d *draft) askClients(ctx context.Context) error {
 	if len(d.clients) == 0 && d.Listeners == "" {
 		return nil
 	}
-	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Their protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) error {
+	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Client protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) error {
 		d.listeners = nil
 		for _, kind := range list(text) {
 			i := slices.IndexFunc(listenerKinds, func(l listener) bool { return l.Kind == kind })

@@ -57,7 +57,7 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 	o := r.Options
 	if r.interview && o.Hosts == "" && o.Nodes == 0 {
 		r.printf("Press Enter to accept the answer in brackets. No file is written before the last question.\n\n")
-		if err := r.ask(ctx, question{prompt: "Nodes: three hosts' addresses, or 1 or 3 on this host", fallback: "1", accept: func(answer string) (err error) {
+		if err := r.ask(ctx, question{prompt: "Nodes: the addresses of three hosts, or 1 or 3 for that many nodes on this host", fallback: "1", accept: func(answer string) (err error) {
 			if o.Nodes, o.Hosts = 0, answer; !strings.Contains(answer, ".") && isNumeric(answer) && answer != "0" {
 				o.Nodes, _ = strconv.Atoi(answer)
 				o.Hosts = ""
@@ -68,7 +68,7 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 			return nil, err
 		}
 		if o.Edges == "" && !l.inPlace {
-			err = r.ask(ctx, question{prompt: "Edges: clients' hosts that get a node of their own, if any", accept: func(answer string) (err error) {
+			err = r.ask(ctx, question{prompt: "Edges: addresses of client hosts that run a non-voting node, if any", accept: func(answer string) (err error) {
 				o.Edges = answer
 				l, err = newLayout(o, r.sys, nil)
 				return err
@@ -123,7 +123,7 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 	count := cmp.Or(len(hosts), o.Nodes)
 	switch {
 	case len(hosts) > 0 && o.Nodes != 0 && o.Nodes != len(hosts):
-		return invalid("--hosts names %d hosts, and --nodes is %d: give only one of them", len(hosts), o.Nodes)
+		return invalid("--hosts names %d hosts, and --nodes is %d: specify only one of them", len(hosts), o.Nodes)
 	case from != nil && count == 0 && o.Edges == "":
 		return invalid("--from needs --hosts or --nodes to add voters, or --edges")
 	case from != nil && count == 0:
@@ -133,11 +133,11 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 		}
 		return nil
 	case count != 0 && !slices.Contains([]int{1, 3, 5, 7}, count):
-		return invalid("a cluster has 1, 3, 5 or 7 voters, not %d: three survive the failure of one", count)
+		return invalid("a cluster must have 1, 3, 5 or 7 voters, not %d: three tolerate the failure of one", count)
 	case from != nil && (len(from.Cluster.Peers) > 1 || from.Cluster.Peers[0].ID != from.Node.ID):
-		return invalid("only a single node can grow with --hosts or --nodes, and %s has other peers: see docs/guides/operations.md", o.From)
+		return invalid("--from with --hosts or --nodes extends only a one-node cluster, but %s lists several peers: see docs/guides/operations.md", o.From)
 	case from != nil && count == 1:
-		return invalid("list all three hosts, the existing node's first")
+		return invalid("--hosts must list all three hosts, starting with the existing node's")
 	case from != nil:
 		here, _ = splitAddress(from.Cluster.Peers[0].Address)
 	}
@@ -178,7 +178,7 @@ func (l *layout) assignPorts(from *config.Config) error {
 		}
 		n.port = cmp.Or(n.port, base+n.shift)
 		if l.inPlace && slices.ContainsFunc(l.nodes[:i], func(o *node) bool { return o.port == n.port }) {
-			return invalid("two nodes on this host have port %d: give each its own", n.port)
+			return invalid("two nodes on this host use port %d: each needs its own", n.port)
 		}
 	}
 	return nil
@@ -236,7 +236,7 @@ func (l *layout) checkUnused() error {
 		if entries, err := os.ReadDir(n.dataDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("inspect the data directory: %w", err)
 		} else if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
-			return fmt.Errorf("%s has data, with which the node would ignore the new switch and clients: move it away, or choose another --dir", n.dataDir)
+			return fmt.Errorf("%s already contains data, so the node would ignore the new switch and client settings: move it away, or choose another --dir", n.dataDir)
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	passwordSources = "give --password-file, or set HOLDLINE_PASSWORD_PBX"
+	passwordSources = "specify --password-file, or set HOLDLINE_PASSWORD_PBX"
 	maxPassword     = 1024 // bytes
 )
 
@@ -38,7 +38,7 @@ var xmlLogins = map[string]string{
 func (d *draft) askLogin(ctx context.Context) error {
 	if d.LoginFile != "" {
 		if d.User+d.PasswordFile != "" {
-			return invalid("give either --login-file, or --user with its password")
+			return invalid("specify either --login-file, or --user with its password")
 		}
 		return checkReadable(d.LoginFile)
 	}
@@ -69,13 +69,13 @@ func (d *draft) setUser(user string) error {
 	_, domain, _ := strings.Cut(user, "@")
 	switch {
 	case !isPlainText(user) || len(user) > 255:
-		return invalid("a user name has up to 255 bytes of UTF-8, without control characters")
+		return invalid("the user name must be at most 255 bytes of UTF-8, without control characters")
 	case d.protocol == asterisk && (strings.ContainsAny(user, "[];") || strings.EqualFold(user, "general") || user != strings.TrimSpace(user)):
-		return invalid("%q cannot name a section of manager.conf", user)
+		return invalid("%q is not a valid AMI user name (a section name in manager.conf)", user)
 	case d.protocol == broadworks && user == "":
-		return invalid("BroadWorks needs a user")
+		return invalid("BroadWorks needs a login: specify --user")
 	case d.protocol == broadworks && cmp.Or(d.Domain, domain) == "":
-		return invalid("the domain of the users' IDs is unknown: write the user as name@domain, or give --domain")
+		return invalid("the domain of the users' IDs is unknown: write the user as name@domain, or specify --domain")
 	case d.protocol == broadworks:
 		d.Domain = cmp.Or(d.Domain, domain)
 	}
@@ -93,7 +93,7 @@ func (d *draft) askLoginFormat(ctx context.Context) error {
 			return err
 		}
 		if xmlLogins[name] == "" && !d.profileIsBER() {
-			return invalid("the format of this switch's login is unknown: name a profile that has one, or run linkd init with --login-file (docs/guides/switch-login.md)")
+			return invalid("the format of this switch's login is unknown: choose a profile that defines one, or run linkd init with --login-file (docs/guides/switch-login.md)")
 		}
 		if d.profileIsBER() && strings.Contains(d.User, ":") {
 			return invalid("with BER, a user name cannot contain a colon")
@@ -122,7 +122,7 @@ func (d *draft) obtainPassword(ctx context.Context) (err error) {
 	case text != "":
 		return d.setPassword(text)
 	case d.sys.Terminal != nil && d.protocol == asterisk:
-		err = d.askPassword(ctx, "Its secret (empty: generate one for a new user)")
+		err = d.askPassword(ctx, "AMI secret (empty: generate one for a new user)")
 	case d.sys.Terminal != nil:
 		for err == nil && d.password == "" {
 			err = d.askPassword(ctx, "Password")
@@ -156,7 +156,7 @@ func (d *draft) setPassword(text string) error {
 	case text == "":
 		return invalid("the password is empty")
 	case len(text) > maxPassword || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' }):
-		return invalid("a password is one line of up to %d bytes, without control characters", maxPassword)
+		return invalid("the password must be one line of at most %d bytes, without control characters", maxPassword)
 	case strings.HasSuffix(text, " ") || d.protocol == asterisk && text[0] == ' ':
 		return invalid("the password begins or ends with a space, which would be dropped")
 	}

@@ -64,7 +64,7 @@ func Run(ctx context.Context, o Options, sys *System) (err error) {
 		return r.extend(ctx)
 	}
 	if r.interview = r.Asterisk+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
-		return invalid("no switch is given, and there is no terminal for questions: use --asterisk, --csta or --broadworks, as in\n" +
+		return invalid("no switch is specified, and there is no terminal to prompt at: use --asterisk, --csta or --broadworks, as in\n" +
 			"  linkd init --asterisk 127.0.0.1 --user USER --password-file FILE --probe")
 	}
 	if r.scratch, err = os.MkdirTemp("", "linkd-init"); err != nil {
@@ -107,7 +107,7 @@ func (r *run) create(ctx context.Context) error {
 // extend adds voters or edges to the cluster of an existing node.
 func (r *run) extend(ctx context.Context) error {
 	if !reflect.ValueOf(r.Seed).IsZero() {
-		return invalid("--from takes the switch and the clients from its file: give only --hosts, --nodes, --edges and --dir")
+		return invalid("--from takes the switch and the clients from its file: specify only --hosts, --nodes, --edges and --dir")
 	}
 	c, err := config.Check(r.From)
 	if err != nil {

@@ -38,9 +38,15 @@ var refusals = strings.NewReplacer(
 	"are there; hand all over again", "arrived; send all of them again",
 	"it can't be one", "it is invalid",
 	"doesn't wait for its answer", "is not waiting for its response",
-	"is not the present one", "is not the current one",
+	"is not the present one", "was superseded by a newer connection",
 	"others hold its sessions, and were asked whether they are there", "other connections hold its sessions and are being probed",
 	"only the leader of the present term can tell", "only the current leader may report them",
+	"nodes reached:", "report the reachable nodes:",
+	"that is done in a log of its own", "an island needs its own Raft log",
+	"keyed request:", "request with an idempotency key:",
+	"give 1 to ", "use 1 to ",
+	"already, and no more are allowed", "clients already, which is the limit",
+	"and that needs", "and this request needs level",
 	" is over", " has ended",
 )
 

@@ -106,7 +106,7 @@ func (s *Subscriber) propose(ctx context.Context) bool {
 	defer cancel()
 	_, err := s.log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: s.node, Items: want}}})
 	if err != nil {
-		s.logger.Debug("subscriptions not stored yet", "error", err)
+		s.logger.Debug("application subscriptions not committed yet", "error", err)
 	}
 	return err == nil
 }

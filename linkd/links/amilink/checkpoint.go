@@ -126,7 +126,7 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 	}
 	known, complete := restore(notes, own.directory)
 	if !complete {
-		c.log.Warn("replicated call details are incomplete: the affected calls are taken from Asterisk's lists")
+		c.log.Warn("replicated call details are incomplete: the affected calls are rebuilt from Asterisk's channel list")
 	}
 	known.takeUnreplicated(own)
 	if o == nil {

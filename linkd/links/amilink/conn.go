@@ -105,12 +105,12 @@ func (c *Conn) start(ctx context.Context) error {
 	select {
 	case err := <-drawn:
 		if err != nil {
-			return fmt.Errorf("read Asterisk's lists (the user needs write = call): %w", err)
+			return fmt.Errorf("read Asterisk's channel and queue lists (the user needs write = call): %w", err)
 		}
 	case <-c.Done():
 		return c.Err()
 	case <-ctx.Done():
-		return fmt.Errorf("read Asterisk's lists: %w", context.Cause(ctx))
+		return fmt.Errorf("read Asterisk's channel and queue lists: %w", context.Cause(ctx))
 	}
 	c.checkPermissions()
 	c.Go(c.beat)

@@ -28,7 +28,7 @@ type lists struct {
 // maxSpan bounds the events that may come while the lists are read.
 const maxSpan = 1 << 16
 
-var errSpan = errors.New("the event buffer overflowed while Asterisk's lists were read")
+var errSpan = errors.New("the event buffer overflowed while Asterisk's channel and queue lists were read")
 
 // known are the IDs under which the state knows a device's calls.
 type known func(device string) []driver.Part

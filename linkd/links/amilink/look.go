@@ -70,7 +70,7 @@ func (c *Conn) startReading() {
 				case q.must || !whole || !errors.Is(err, ami.ErrRefused):
 					failed = cmp.Or(failed, err)
 				default:
-					c.log.Info("Asterisk does not provide a list: that state is unknown until an event reports it", "list", q.action.Name, "error", err)
+					c.log.Info("Asterisk rejected an AMI list action: that state is unknown until an event reports it", "list", q.action.Name, "error", err)
 				}
 			})
 			if err != nil {
@@ -133,8 +133,8 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 	c.checkpointSoon()
 	if !first {
 		c.odd("lists")
-		c.log.Warn("Asterisk's lists contradict its events: resyncing all devices")
-		c.Tell(driver.LostFact("", "Asterisk's lists contradict its events"))
+		c.log.Warn("Asterisk's status lists contradict its events: resyncing all devices")
+		c.Tell(driver.LostFact("", "Asterisk's status lists contradict its events"))
 	}
 }
 

@@ -71,6 +71,6 @@ func (c *Conn) guardTransfers(m *ami.Message) {
 
 func (c *Conn) setTransferContext(x *channel, context string) {
 	c.enforce(func(err error) {
-		c.log.Warn("transfer context not set", "channel", x.id, "error", err)
+		c.log.Warn("cannot set the channel's transfer context", "channel", x.id, "error", err)
 	}, setvar(x.id, transferVariable, context))
 }

@@ -117,7 +117,7 @@ func (vs *views) drifted(before map[string]bool) map[string]bool {
 		vs.InTurn(func() { // one by one: events go on
 			switch {
 			case vs.leftBehind(device):
-				vs.Tell(driver.LostFact(device, "a queued call moved on without an event"))
+				vs.Tell(driver.LostFact(device, "a call left its queue without an event"))
 			case !vs.differs(device):
 			case before[device]:
 				vs.Tell(driver.LostFact(device, "the device's calls differ from those that its events reported"))

@@ -217,7 +217,7 @@ func (m *mapping) conferenceOfSupervisor(x *xsi.Conference) bool {
 		return false // no monitored user has the call
 	}
 	if len(legs) < len(ids) {
-		m.lost(m.device, "the device's conference has a call without events")
+		m.lost(m.device, "no events were received for a call in the device's conference")
 	}
 	m.v.conference = &conference{members: ids, supervised: true, held: x.State == xsi.ConferenceHeld}
 	return true

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoHints reports a context that cannot select a tenant.
-var ErrNoHints = errors.New("no hints for phones")
+var ErrNoHints = errors.New("no dialplan hints for phones")
 
 // OfTenant returns the rows of the tenant whose hints are in some contexts; without contexts, all rows.
 // It fails if an extension would still stand for different phones.
