@@ -78,7 +78,7 @@ func TestALoadFailsOnAnyFault(t *testing.T) {
 				return [][]byte{frame, frame}
 			}
 			return [][]byte{frame}
-		}, "twice"},
+		}, "duplicated, out of order"},
 		"two events in the wrong order": {func() func(int, []byte) [][]byte {
 			var kept []byte
 			return func(n int, frame []byte) [][]byte {
@@ -91,7 +91,7 @@ func TestALoadFailsOnAnyFault(t *testing.T) {
 				}
 				return [][]byte{frame}
 			}
-		}(), "twice"},
+		}(), "duplicated, out of order"},
 		"an event that is lost": {func(n int, frame []byte) [][]byte {
 			if n == 20 {
 				return nil
