@@ -3,6 +3,7 @@ package drill
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -24,6 +25,17 @@ func (s *stage) statusShows(texts ...string) (out string) {
 	return out
 }
 
+// servez is the status code of a node's health check for proxies.
+func (s *stage) servez(n *Process) int {
+	s.t.Helper()
+	response, err := s.Cluster.HTTP.Get("http://" + n.HTTP + "/servez")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	return response.StatusCode
+}
+
 func TestEdgeLifeCycle(t *testing.T) {
 	onVirtualTime(t, SceneOptions{Rate: 5, Seed: 47, Edge: true, Serve: "any"}, func(t *testing.T, s *stage) {
 		edge, client := s.Cluster.Edge, s.EdgeTServer()
@@ -31,6 +43,9 @@ func TestEdgeLifeCycle(t *testing.T) {
 		for range 2 {
 			leader := s.leader()
 			leader.Kill()
+			if code := s.servez(edge); code != http.StatusOK {
+				t.Errorf("/servez responds with %d during a failover", code)
+			}
 			s.restart(leader)
 			s.statusShows("edges ok")
 		}
@@ -51,7 +66,7 @@ func TestEdgeLifeCycle(t *testing.T) {
 		s.ctl("members", "remove", edge.ID)
 		s.until("the removed edge stops serving", func(context.Context) bool {
 			st := s.status(edge)
-			return st.Switches[0].Status == "disabled"
+			return st.Switches[0].Status == "disabled" && s.servez(edge) == http.StatusServiceUnavailable
 		})
 		if out := s.statusShows(); strings.Contains(out, "edges") {
 			t.Errorf("status reports a removed edge:\n%s", out)
