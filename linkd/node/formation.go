@@ -88,6 +88,8 @@ func (n *place) form(ctx context.Context) error {
 		default:
 			if err = n.apply(ctx, false); err == nil {
 				return nil
+			} else if r := refusal(err); r != nil {
+				err = r // the same whichever node passed it on
 			}
 		}
 		if why := strings.ReplaceAll(err.Error(), "\n", "; "); why != said { // each reason once

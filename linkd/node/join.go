@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -70,14 +71,17 @@ func (n *place) apply(ctx context.Context, leaves bool) error {
 			answers <- err
 		})
 	}
+	var failures []error
 	for range others {
 		failed := <-answers
 		if failed == nil || refusal(failed) != nil && !leaves { // one that lets it go is enough
 			return failed
 		}
-		err = errors.Join(err, failed)
+		failures = append(failures, failed)
 	}
-	return err
+	// In a fixed order, because callers log each new reason.
+	slices.SortFunc(failures, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(failures...)
 }
 
 // refusal is what the leader itself said no with, if it did.
