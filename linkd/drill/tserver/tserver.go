@@ -283,7 +283,8 @@ func (t *TServer) snapshot(device string, e *element) {
 	}
 	t.update(func() {
 		m := t.monitors[device]
-		t.found(m.settled()) // any replay is over, and the snapshot includes the events in doubt
+		t.found(m.settled()) // the snapshot includes the events in doubt
+		m.window = false     // any replay is over
 		if m.synced {
 			for call, state := range parts {
 				if m.parts[call] != state {
