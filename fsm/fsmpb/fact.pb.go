@@ -2597,7 +2597,7 @@ type UpstreamMonitor struct {
 	// Level 11, on a relayed switch.
 	Data          []byte `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`              // private data of the MonitorStart
 	Private       []byte `protobuf:"bytes,11,opt,name=private,proto3" json:"private,omitempty"`        // private data of the response
-	Incomplete    bool   `protobuf:"varint,12,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // with stood: the standby may have missed events of the device
+	Incomplete    bool   `protobuf:"varint,12,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // the monitor does not continue the last one, although it stood or the switch redelivers
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2896,7 +2896,8 @@ type EventsLost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
-	Unrepaired    bool                   `protobuf:"varint,3,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"` // level 12: report the gap at once: a snapshot failed, or sequence numbers prove a loss
+	Unrepaired    bool                   `protobuf:"varint,3,opt,name=unrepaired,proto3" json:"unrepaired,omitempty"` // level 12: report the device's gap at once, because its snapshot failed
+	Missed        bool                   `protobuf:"varint,4,opt,name=missed,proto3" json:"missed,omitempty"`         // level 12: a gap, not just a doubt about the state; CSTA links have only gaps
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2948,6 +2949,13 @@ func (x *EventsLost) GetDevice() string {
 func (x *EventsLost) GetUnrepaired() bool {
 	if x != nil {
 		return x.Unrepaired
+	}
+	return false
+}
+
+func (x *EventsLost) GetMissed() bool {
+	if x != nil {
+		return x.Missed
 	}
 	return false
 }
@@ -3731,14 +3739,15 @@ const file_fact_proto_rawDesc = "" +
 	"\rrelayed_calls\x18\x05 \x03(\v2\x1a.holdline.fsm.v1.KnownCallR\frelayedCalls\"$\n" +
 	"\n" +
 	"LinkStatus\x12\x16\n" +
-	"\x06status\x18\x01 \x01(\tR\x06status\"\\\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\"t\n" +
 	"\n" +
 	"EventsLost\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x1e\n" +
 	"\n" +
 	"unrepaired\x18\x03 \x01(\bR\n" +
-	"unrepaired\"\x1d\n" +
+	"unrepaired\x12\x16\n" +
+	"\x06missed\x18\x04 \x01(\bR\x06missed\"\x1d\n" +
 	"\x05Probe\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\x06R\x05round\"\x8e\x03\n" +
 	"\aOutcome\x12\x16\n" +

@@ -2598,6 +2598,16 @@ func (m *EventsLost) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Missed {
+		i--
+		if m.Missed {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x20
+	}
 	if m.Unrepaired {
 		i--
 		if m.Unrepaired {
@@ -4216,6 +4226,9 @@ func (m *EventsLost) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Unrepaired {
+		n += 2
+	}
+	if m.Missed {
 		n += 2
 	}
 	n += len(m.unknownFields)

@@ -180,18 +180,16 @@ func (a *activeLink) continues(v *fsm.State) bool {
 	return a.before != nil || a.conn.Redelivers() || a.handedOver && old.GetUp() && a.m.mayRead(old)
 }
 
-// reportOutage reports to a switch's journal that no connection may have received some events. A
-// driver that keeps its events has only those since its connection opened, and its clients get no
-// messagesLost for the others. The resync that follows every claim repairs the live calls.
+// reportOutage begins a gap unless the connection is known to have overlapped the last active link. A
+// driver that keeps its events has only those since its connection opened.
 func (a *activeLink) reportOutage(v *fsm.State, sw *fsm.Switch) {
 	_, keeps := a.conn.(driver.Keeper)
-	_, hasJournal := v.Journal(a.sw)
 	a.link.mu.Lock()
 	covered := a.link.vitals.overlapped
 	a.link.vitals.overlapped = true // for a later claim of the same connection
 	a.link.mu.Unlock()
-	if keeps && hasJournal && sw.Epoch != 0 && !covered {
-		a.sink.send(driver.LostFact("", "no standby connection was receiving events before the previous active link ended"))
+	if keeps && v.Level() >= fsm.LevelContinuity && sw.Epoch != 0 && !covered {
+		a.sink.send(driver.MissedFact("", "no standby connection overlapped the last active link"))
 	}
 }
 

@@ -256,7 +256,7 @@ func RequestedState(r *fsmpb.Request) (s fsmpb.AgentState, known bool) {
 
 // reconstructLogOn emits the log-on or log-off that an agent event in a gap presupposes.
 func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb.Device {
-	if !d.EventsLost || src.DeviceID(src.Switch, e.Via) != d.Id || len(d.Owed) > 0 {
+	if !d.EventsLost || !src.TracksGaps() || src.DeviceID(src.Switch, e.Via) != d.Id || len(d.Owed) > 0 {
 		return d
 	}
 	same := func(a *fsmpb.Agent) bool { return e.AgentId == "" || a.AgentId == "" || a.AgentId == e.AgentId }

@@ -153,6 +153,9 @@ func (d *draft) applyEvent(e *fsmpb.CallEvent, dev string) Verdict {
 		d.put()
 	case Overtaken:
 		d.Counters.LateFacts++
+		if d.lagsBehind(e, state.ConnOf(d.c, dev)) {
+			d.noteLoss(dev)
+		}
 		d.putIfExists()
 	case Transition:
 		d.transition(e, dev, to)

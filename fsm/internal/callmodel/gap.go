@@ -16,9 +16,10 @@ import (
 //  3. The device's snapshot supplies the rest.
 //  4. ReportGap emits messagesLost for the device.
 //
-// Asterisk and BroadWorks prove continuity by event IDs, and are not tracked in this way.
+// Asterisk and BroadWorks prove continuity by event IDs, so their links say when there is a gap. Their
+// call IDs are never reused, so it needs only MissEvents, the snapshot and ReportGap.
 
-// TracksGaps reports whether the fact's switch has gaps of this kind.
+// TracksGaps reports whether a gap of the fact's switch takes the whole course.
 func (src *Source) TracksGaps() bool {
 	return src.Level >= state.LevelContinuity && state.SpeaksCSTA(src.Switches.At(src.Switch))
 }
@@ -33,19 +34,26 @@ func (src *Source) HasClients(d *fsmpb.Device) bool {
 // MonitorEnded notes in d, which the caller owns, that its monitor at the switch is gone. The gap is
 // repaired when there is one again.
 func (src *Source) MonitorEnded(d *fsmpb.Device) {
-	d.EventsLost = src.TracksGaps() && src.HasClients(d)
+	d.EventsLost = src.Level >= state.LevelMissedEvents && src.HasClients(d)
 	d.MonitoredEpoch = 0
 }
 
-// BeginGap notes that events of a device may be missing before the present fact.
+// BeginGap notes that nothing proves a CSTA device's events complete before the present fact.
 func (src *Source) BeginGap(device string) {
+	if src.TracksGaps() {
+		src.MissEvents(device)
+	}
+}
+
+// MissEvents begins a gap of a device, on any kind of switch.
+func (src *Source) MissEvents(device string) {
 	d, ok := src.DeviceByID(src.Switch, device)
-	if !ok || !src.TracksGaps() || !src.HasClients(d) {
+	if !ok || src.Level < state.LevelMissedEvents || !src.HasClients(d) {
 		return
 	}
 	src.VoidUnobservedIDs(src.devices.Edit(d, func(d *fsmpb.Device) {
 		d.EventsLost, d.Gap, d.VerifiedEpoch, d.Tries = true, src.Relayed(d.Switch), 0, 0
-		if d.Service == fsmpb.ServiceState_SERVICE_OUT && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
+		if src.TracksGaps() && d.Service == fsmpb.ServiceState_SERVICE_OUT && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH {
 			d.Service, d.WasOut = fsmpb.ServiceState_SERVICE_UNKNOWN, true
 		}
 	}))
@@ -93,13 +101,31 @@ func (src *Source) ReportGap(d *fsmpb.Device, reason string) {
 	if d.EventsLost {
 		src.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })
 	}
+	src.lossy = slices.DeleteFunc(slices.Clone(src.lossy), func(id string) bool { return id == d.Id })
 	src.EmitStatus(src.Switches.At(src.Switch), state.StatusMessagesLost, reason, d.Id)
 }
 
-// inGap reports whether a device's gap is still to be repaired.
+// noteLoss notes that a device's clients lack an event although its Asterisk or BroadWorks link has
+// seen no gap: the model needed a correction, or had to drop an event that others had overtaken.
+func (src *Source) noteLoss(device string) {
+	if src.Level >= state.LevelMissedEvents && !src.TracksGaps() && !slices.Contains(src.lossy, device) {
+		src.lossy = append(src.lossy, device)
+	}
+}
+
+// ReportLosses emits messagesLost for the devices of noteLoss, after the fact's other records.
+func (src *Source) ReportLosses() {
+	for _, id := range src.lossy {
+		if d, ok := src.DeviceByID(src.Switch, id); ok && !d.EventsLost && src.HasClients(d) {
+			src.ReportGap(d, "events of device "+id+" were lost or out of order")
+		}
+	}
+}
+
+// inGap reports whether a CSTA device's gap is still to be repaired.
 func (src *Source) inGap(device string) bool {
 	d, _ := src.DeviceByID(src.Switch, device)
-	return d.GetEventsLost()
+	return d.GetEventsLost() && src.TracksGaps()
 }
 
 // beginGapIfUnidentified begins a gap for a device whose event the model cannot apply because its calls have no

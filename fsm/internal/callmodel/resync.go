@@ -309,7 +309,7 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 
 // reconstruct emits the missing events that lead a party from state held to its present state.
 func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller bool) {
-	if d.TracksGaps() && d.inGap(p.device) && LeftAndReturned(held, p.state) {
+	if d.inGap(p.device) && LeftAndReturned(held, p.state) {
 		d.clear(p.device, CauseTerminated)
 		held = fsmpb.ConnectionState_NULL
 	}

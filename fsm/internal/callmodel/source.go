@@ -24,6 +24,8 @@ type Source struct {
 
 	via   string // the device whose monitor carried the call event; empty for other facts
 	audit bool   // the fact is a snapshot that stuck-call detection requested
+
+	lossy []string // see noteLoss
 }
 
 // Source returns the source of a fact of switch sw.

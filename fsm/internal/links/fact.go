@@ -1,6 +1,8 @@
 package links
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -46,16 +48,21 @@ func (t *Links) Accept(f *fsmpb.Fact) (*fsmpb.Link, state.Result) {
 // Lost applies a link's report of a gap, at one device or at all.
 func (t *Links) Lost(src *callmodel.Source, lost *fsmpb.EventsLost) {
 	switch {
-	case lost.Unrepaired && src.TracksGaps():
+	case lost.Unrepaired && t.Level >= state.LevelContinuity:
 		if d, _ := t.Device(src.Switch, lost.Device); d.GetEventsLost() {
 			src.ReportGap(d, lost.Reason)
 		}
 	case lost.Device != "":
-		src.BeginGap(t.DeviceID(src.Switch, lost.Device))
-		src.RequestSnapshots(t.DeviceID(src.Switch, lost.Device))
-		if d, ok := t.Device(src.Switch, lost.Device); ok && lost.Unrepaired && t.Level >= state.LevelSequenceGaps {
-			src.ReportGap(d, lost.Reason)
+		id := t.DeviceID(src.Switch, lost.Device)
+		if lost.Missed || src.TracksGaps() {
+			src.MissEvents(id)
 		}
+		src.RequestSnapshots(id)
+	case lost.Missed && t.Level >= state.LevelMissedEvents:
+		for _, d := range slices.Collect(t.DevicesOf(src.Switch)) {
+			src.MissEvents(d.Id)
+		}
+		t.eventsLost(src)
 	case src.Ordinal == 1 && t.Level >= state.LevelGaps: // the claim has already made everything unverified
 		t.EmitStatus(t.Switches.At(src.Switch), state.StatusMessagesLost, lost.Reason, "")
 	default:

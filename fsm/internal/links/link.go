@@ -249,8 +249,7 @@ func (t *Links) monitorsLost(src *callmodel.Source) {
 	t.unverifyCalls(sw)
 }
 
-// eventsLost begins a gap for all devices of a switch. Where gaps are not tracked, clients receive
-// messagesLost only for a device that its snapshots cannot settle.
+// eventsLost makes all devices of a switch unverified, and on a CSTA switch begins their gaps.
 func (t *Links) eventsLost(src *callmodel.Source) {
 	sw := src.Switch
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {

@@ -27,13 +27,13 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		return
 	}
 	if m.Up {
-		unproven := !t.Reported(d) && (!m.Stood || m.Incomplete) && src.TracksGaps()
+		unproven := !t.Reported(d) && !continues(src, d, m)
 		resumes := unproven && src.HasClients(d)
 		if unproven {
 			d.VerifiedEpoch = 0
 		}
 		if !t.Reported(d) {
-			d.EventsLost = false // BeginGap sets it again
+			d.EventsLost = false // MissEvents sets it again
 		}
 		if !t.relay.MonitorStarted(d, m) {
 			return
@@ -44,7 +44,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		}
 		d.Silent = 0
 		if t.devices.Put(d); resumes {
-			src.BeginGap(d.Id)
+			src.MissEvents(d.Id)
 			d, _ = t.DeviceByID(d.Switch, d.Id)
 		}
 		if t.Level >= state.LevelStandbyCallIDs {
@@ -71,6 +71,14 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		t.monitors.RejectPending(d, m.Category, m.Value)
 	}
 	t.devices.CleanUp(d.Switch, d.Id)
+}
+
+// continues reports whether a new monitor's events follow the device's last ones without a gap.
+func continues(src *callmodel.Source, d *fsmpb.Device, m *fsmpb.UpstreamMonitor) bool {
+	if src.TracksGaps() {
+		return m.Stood && !m.Incomplete
+	}
+	return src.Level < state.LevelMissedEvents || !m.Incomplete && !d.EventsLost
 }
 
 // monitorUnanswered handles a MonitorStart that the switch has not answered. The clients' monitors

@@ -180,20 +180,78 @@ func TestLaggingSubscriptionDoesNotRestartAConnection(t *testing.T) {
 	r.Want(`1 delivered A | A=alerting`)
 }
 
-func TestProvenLossIsReportedOnBroadWorks(t *testing.T) {
-	for _, c := range []struct {
-		level        uint32
-		proven, want bool
-	}{{state.LevelSequenceGaps, true, true}, {state.LevelSequenceGaps, false, false}, {state.LevelSequenceGaps - 1, true, false}} {
-		r := fsmtest.NewRig(t, "B")
-		r.Raise(c.level)
-		fsmtest.Data(r.M).Switches.At("pbx").Protocol = "broadworks"
-		r.Seen()
-		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "B", Unrepaired: c.proven}}})
-		got := slices.ContainsFunc(r.Seen(), func(x *fsmpb.Record) bool { return x.GetStatus().GetStatus() == state.StatusMessagesLost })
-		if got != c.want {
-			t.Errorf("level %d, proven %v: messagesLost = %v, want %v", c.level, c.proven, got, c.want)
-		}
-		r.WantVerified("B", false)
+func TestGapIsReportedAfterItsRepairOnBroadWorks(t *testing.T) {
+	lost := func(l *fsmpb.EventsLost) *fsmpb.Fact { return &fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: l}} }
+	monitor := func(m *fsmpb.UpstreamMonitor) *fsmpb.Fact {
+		m.Device = "B"
+		return &fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}}
 	}
+	var claim *fsmpb.Fact // stands for a failover
+	for name, c := range map[string]struct {
+		facts []*fsmpb.Fact
+		gap   bool
+	}{
+		"missing sequence number":   {[]*fsmpb.Fact{lost(&fsmpb.EventsLost{Device: "B", Missed: true})}, true},
+		"gap before the monitor":    {[]*fsmpb.Fact{claim, lost(&fsmpb.EventsLost{Missed: true}), monitor(&fsmpb.UpstreamMonitor{Up: true})}, true},
+		"failover before a repair":  {[]*fsmpb.Fact{lost(&fsmpb.EventsLost{Device: "B", Missed: true}), claim, monitor(&fsmpb.UpstreamMonitor{Up: true})}, true},
+		"subscription ended":        {[]*fsmpb.Fact{monitor(&fsmpb.UpstreamMonitor{Ended: true}), monitor(&fsmpb.UpstreamMonitor{Up: true})}, true},
+		"subscription replaced":     {[]*fsmpb.Fact{claim, monitor(&fsmpb.UpstreamMonitor{Up: true, Incomplete: true})}, true},
+		"subscription continued":    {[]*fsmpb.Fact{claim, monitor(&fsmpb.UpstreamMonitor{Up: true})}, false},
+		"numbered anew":             {[]*fsmpb.Fact{{Target: "B", Subscription: "s", Sequence: 1, Restarted: true}}, true},
+		"doubt about its own calls": {[]*fsmpb.Fact{lost(&fsmpb.EventsLost{Device: "B"})}, false},
+	} {
+		for _, level := range []uint32{state.LevelMissedEvents - 1, state.LevelMissedEvents} {
+			r := broadWorksRig(t, level, "B")
+			for _, f := range c.facts {
+				if f == claim {
+					r.Claim("two")
+					r.Change("B", func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+					r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: state.StatusNormal}}})
+				} else {
+					r.Fact(f)
+				}
+			}
+			if reportsLoss(r) {
+				t.Errorf("%s, level %d: messagesLost came before the snapshot", name, level)
+			}
+			r.Snapshot("B", r.Ordinal)
+			if got, want := reportsLoss(r), c.gap && level == state.LevelMissedEvents; got != want {
+				t.Errorf("%s, level %d: messagesLost = %v, want %v", name, level, got, want)
+			}
+		}
+	}
+}
+
+func TestLossWithoutAGapIsReportedOnBroadWorks(t *testing.T) {
+	for _, level := range []uint32{state.LevelMissedEvents - 1, state.LevelMissedEvents} {
+		r := broadWorksRig(t, level, "A", "C")
+		want := func(after string, loss bool) {
+			t.Helper()
+			if got, want := reportsLoss(r), loss && level == state.LevelMissedEvents; got != want {
+				t.Errorf("level %d, after %s: messagesLost = %v, want %v", level, after, got, want)
+			}
+		}
+		r.Say(`C: Delivered x/C calling=A called=C
+			C: ConnectionCleared x/C`)
+		want("events in order", false)
+		r.Fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: 1, Body: &fsmpb.Fact_Call{Call: r.Parse("A: Delivered x/A called=A")}})
+		want("an overtaken Delivered", true)
+		r.Snapshot("A", r.Ordinal)
+		want("a snapshot that clears a call", true)
+		r.Snapshot("A", r.Ordinal)
+		want("a snapshot that agrees", false)
+	}
+}
+
+// broadWorksRig has a client's monitor on the first device.
+func broadWorksRig(t *testing.T, level uint32, devices ...string) *fsmtest.Rig {
+	r := fsmtest.NewRig(t, devices...)
+	r.Raise(level)
+	fsmtest.Data(r.M).Switches.At("pbx").Protocol = "broadworks"
+	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Device: devices[0], Claimed: true})
+	return r
+}
+
+func reportsLoss(r *fsmtest.Rig) bool {
+	return slices.ContainsFunc(r.Seen(), func(x *fsmpb.Record) bool { return x.GetStatus().GetStatus() == state.StatusMessagesLost })
 }

@@ -21,9 +21,13 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	case t.Links.Obsolete(l.Switch, f):
 	case t.Txn.Level >= state.LevelRelay:
 		t.src.LearnSpelling(f)
+		if f.Restarted && f.Part <= 1 { // the switch numbers its events anew, which hides any that are missing
+			t.src.MissEvents(t.src.DeviceID(l.Switch, f.Target))
+		}
 		subject := t.Relay.Receive(f)
 		verdict := t.dispatchFact(&t.src, f)
 		t.Relay.Forward(f, subject, verdict)
+		t.src.ReportLosses()
 	default:
 		t.dispatchFact(&t.src, f)
 	}

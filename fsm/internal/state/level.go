@@ -139,8 +139,8 @@ const (
 	// LevelJournal: a switch to which a node subscribes has a journal of call records and webhook queues.
 	LevelJournal = 12
 
-	// LevelSequenceGaps: clients receive messagesLost when a switch's sequence numbers show a loss.
-	LevelSequenceGaps = 12
+	// LevelMissedEvents: clients of Asterisk and BroadWorks receive messagesLost after a gap.
+	LevelMissedEvents = 12
 
 	// LevelVoicemail: the feed reports that a mailbox has answered a call.
 	LevelVoicemail = 12

@@ -84,8 +84,8 @@ func (j *moveJudge) Check(p streams.Promise) streams.Verdict {
 		moves, received := j.moves[device], j.received[device]
 		if isSubsequence(moves, received) {
 			v.Compared += len(moves)
-		} else if v.Lost = true; p.NoLoss {
-			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: lost or reconstructed events\n  switch: %v\n  client: %v", device, j.d.name, moves, received))
+		} else if v.Lost = true; p.NoLoss || v.Notices == 0 {
+			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: lost events, %d messagesLost\n  switch: %v\n  client: %v", device, j.d.name, v.Notices, moves, received))
 		}
 	}
 	if len(v.Problems) == 0 {

@@ -80,7 +80,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	p.NoLinkage, p.ReusedIDs = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil, d.o.has(LowestIDs)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
-	case !want.quorum || island || e.switchFails() || d.o.Gaps:
+	case !want.quorum || island || e.switchFails() || d.o.Gaps || d.o.has(SlowHeartbeat) && !planned:
 	case d.lag > 0 && (d.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
 	case d.o.hot():
 		p.NoNotice = e.oneFailure() && !d.o.Island
@@ -98,5 +98,5 @@ func (d *domain) promise(want *expectation) streams.Promise {
 // keepalive finds a silent link; and a dead node may hold the switch's last association or monitor.
 func (w *world) boundsGap(want *expectation) bool {
 	_, worst := want.episode.allowedGap()
-	return want.quorum && !want.episode.switchFails() && (!w.o.limited() || want.episode.only(Drain, Transfer)) && (!w.o.has(Warm, Cold) || kinds[worst].gap <= detected)
+	return want.quorum && !want.episode.switchFails() && (!w.o.limited() || want.episode.only(Drain, Transfer)) && (!w.o.has(Warm, Cold, SlowHeartbeat) || kinds[worst].gap <= detected)
 }

@@ -51,7 +51,7 @@ var protocols = map[Protocol]*protocol{
 		setUp:  setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, restart: restartAsterisk,
 	},
 	BroadWorks: {
-		traits: []Trait{Cold, TwoLinks, Restarts},
+		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat},
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, restart: failApplicationServer,
 	},
 }
@@ -62,7 +62,7 @@ func Protocols() []Protocol { return slices.Sorted(maps.Keys(protocols)) }
 // Supported returns those of the traits that a switch of the protocol can have.
 func (p Protocol) Supported(traits []Trait) []Trait {
 	if protocols[p] == nil || protocols[p].csta {
-		return traits
+		return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t == SlowHeartbeat })
 	}
 	return slices.DeleteFunc(slices.Clone(traits), func(t Trait) bool { return t != Edge && !slices.Contains(protocols[p].traits, t) })
 }
@@ -132,11 +132,13 @@ func setUpAsterisk(d *domain, o switchsim.Options, ports []net.Listener) error {
 }
 
 // setUpBroadWorks has the far ends receive half of the transfers first, and half of the
-// transferred calls change their tracking IDs. The heartbeat finds a dead path before the switch
-// gives up on an event.
+// transferred calls change their tracking IDs. Unless it is slow, the heartbeat finds a dead path
+// before the switch gives up on an event.
 func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error {
 	settings, err := fixture.BroadWorksSettings(d.o.Dir)
-	settings = strings.Replace(settings, "broadworks {", "broadworks {\nheartbeat = \"3s\"", 1)
+	if !d.o.has(SlowHeartbeat) {
+		settings = strings.Replace(settings, "broadworks {", "broadworks {\nheartbeat = \"3s\"", 1)
+	}
 	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, d.o.Seed%2 == 0, 2*d.w.o.Nodes*len(ports)
 	if err = errors.Join(err, d.setUpEmulated(o, settings)); err != nil {
 		return err

@@ -24,9 +24,10 @@ const (
 	NoLinkage      Trait = "no-linkage"   // without the relay there are never linkage IDs
 	Restarts       Trait = "restarts"     // the switch restarts
 	LateMonitors   Trait = "late-monitors"
-	BusyQueue      Trait = "busy-queue" // a monitored queue has an event before each probe and each of its snapshots
-	Races          Trait = "races"      // calls change just before snapshot requests
-	Edge           Trait = "edge"       // an edge node with a client on its host
+	BusyQueue      Trait = "busy-queue"     // a monitored queue has an event before each probe and each of its snapshots
+	Races          Trait = "races"          // calls change just before snapshot requests
+	Edge           Trait = "edge"           // an edge node with a client on its host
+	SlowHeartbeat  Trait = "slow-heartbeat" // BroadWorks' default, which finds a dead path after 37.5 s
 )
 
 // choices are drawn independently. An empty trait is the default.
@@ -43,6 +44,7 @@ var choices = [][]Trait{
 	{"", BusyQueue},
 	{"", Races},
 	{"", "", Edge},
+	{"", SlowHeartbeat},
 }
 
 // DrawTraits returns the traits of a seed.

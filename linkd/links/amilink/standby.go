@@ -31,6 +31,7 @@ type kept struct {
 	mu     sync.Mutex // for Uncommitted, which runs out of turn
 	facts  []keptFact
 	claims [2]uint64 // the last two of the switch that were seen
+	shed   bool      // the last fact that was dropped for its age or for room was not known to be committed
 }
 
 type keptFact struct {
@@ -38,6 +39,11 @@ type keptFact struct {
 	at    time.Time // of its event
 	claim uint64    // of the switch, when it came
 	came  time.Time // on this node's clock
+}
+
+func (x keptFact) isCommitted(state driver.State) bool {
+	_, all := state.Heard(x.fact.Event)
+	return all
 }
 
 // eventID is the same on every connection, and no other event's: no two have the same text.
@@ -76,13 +82,16 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	for now.Sub(k.facts[old].at) > keepFor {
 		old++
 	}
+	if old > 0 {
+		k.shed = !k.facts[old-1].isCommitted(state)
+	}
 	k.facts = slices.Delete(k.facts, 0, old)
 }
 
 func (k *kept) forget() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.facts = nil
+	k.facts, k.shed = nil, false
 }
 
 func (k *kept) claim(state driver.State) uint64 {
@@ -97,10 +106,14 @@ func (k *kept) left(state driver.State) (facts []*fsmpb.Fact) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.claim(state)
-	for _, x := range k.uncommitted(state, k.claims[0]) {
+	left := k.uncommitted(state, k.claims[0])
+	for _, x := range left {
 		facts = append(facts, x.fact)
 	}
-	k.facts = nil
+	if k.shed && len(left) == len(k.facts) {
+		facts = append(facts, driver.MissedFact("", "the standby connection dropped events that were not committed"))
+	}
+	k.facts, k.shed = nil, false
 	return facts
 }
 
@@ -109,7 +122,7 @@ func (k *kept) left(state driver.State) (facts []*fsmpb.Fact) {
 // that connection began with Asterisk's lists, which knew them.
 func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
 	for i, x := range slices.Backward(k.facts) {
-		if _, all := state.Heard(x.fact.Event); all {
+		if x.isCommitted(state) {
 			return k.facts[i+1:]
 		}
 	}

@@ -39,9 +39,10 @@ func TestStandbyTellsWhatTheLogLacks(t *testing.T) {
 		"two are missing":                              {[]string{"a", "b"}, true, []string{"c", "d"}},
 		"one was told past another that means no more": {[]string{"c"}, true, []string{"d"}},
 		"none is known: another one led since":         {nil, true, []string{"c", "d"}},
-		"and died before it compared anything":         {nil, false, []string{"a", "b", "c", "d"}},
+		"and died before it compared anything":         {[]string{"old"}, false, []string{"a", "b", "c", "d"}},
+		"one that the log lacks was dropped":           {nil, false, []string{"a", "b", "c", "d", "gap"}},
 	} {
-		l := &log{claim: 3} // they count those of all switches
+		l := &log{claim: 3, heard: x.heard} // they count those of all switches
 		var k kept
 		k.keep(fact("old"), now.Add(-time.Hour), l)
 		k.keep(fact("a"), now, l)
@@ -50,9 +51,12 @@ func TestStandbyTellsWhatTheLogLacks(t *testing.T) {
 		k.keep(fact("c"), now, l)
 		k.keep(fact("d"), now, l)
 		l.claim += 2 // our own
-		l.heard, l.compared = x.heard, x.compared
+		l.compared = x.compared
 		var got []string
 		for _, f := range k.left(l) {
+			if f.GetLost().GetMissed() {
+				f.Event = "gap"
+			}
 			got = append(got, f.Event)
 		}
 		if !slices.Equal(got, x.want) {

@@ -97,3 +97,11 @@ func SnapshotFact(s *fsmpb.DeviceSnapshot) *fsmpb.Fact {
 func LostFact(device, reason string) *fsmpb.Fact {
 	return &fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device, Reason: reason}}}
 }
+
+// MissedFact is LostFact for a switch that redelivers events, when its link cannot show that it has
+// them all. Clients receive messagesLost after the snapshot.
+func MissedFact(device, reason string) *fsmpb.Fact {
+	f := LostFact(device, reason)
+	f.GetLost().Missed = true
+	return f
+}

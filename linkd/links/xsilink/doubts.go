@@ -82,7 +82,7 @@ func (i *inbox) observe(device string, e *xsi.SubscriptionEvent, restarted bool)
 	}
 	reason := fmt.Sprintf("an Application Server failed: %d users affected within %v, most recently %s: %s", signUsers, signWithin, device, what)
 	i.log.Warn("resyncing all devices", "reason", reason)
-	return driver.LostFact("", reason)
+	return driver.MissedFact("", reason)
 }
 
 // resyncs tells the events by which a server says that it lost updates.

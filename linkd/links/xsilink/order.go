@@ -201,9 +201,7 @@ func (i *inbox) skip(device string, o *ordering) {
 	o.last = before(first)
 	i.views.noteGap(device)
 	i.drain(device, o)
-	lost := driver.LostFact(device, "events of device "+device+" are missing")
-	lost.GetLost().Unrepaired = true // a snapshot cannot show a call that began and ended in the gap
-	i.Tell(lost)
+	i.Tell(driver.MissedFact(device, "events of device "+device+" are missing"))
 }
 
 // awaitGap gives what is missing its time.
@@ -241,7 +239,7 @@ func (i *inbox) giveUp(device string, o *ordering) {
 		i.dismiss(a)
 	}
 	o.lower = make(map[uint32]arrival)
-	i.Tell(driver.LostFact(device, "events arrived too late"))
+	i.Tell(driver.MissedFact(device, "events arrived too late"))
 }
 
 // event turns an event into facts, and answers it once they took effect. restarted

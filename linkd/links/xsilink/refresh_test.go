@@ -79,7 +79,7 @@ func TestMissingSequenceNumberIsReportedAsALoss(t *testing.T) {
 		r.snapshotOf1000(5)
 		time.Sleep(2 * gapWait)
 		r.c.InTurn(func() {
-			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetUnrepaired() }) {
+			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() }) {
 				t.Errorf("the facts are %v, want a loss that clients receive", r.facts)
 			}
 		})

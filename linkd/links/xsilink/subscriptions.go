@@ -136,6 +136,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	switch {
 	case err == nil:
 		s.put(device, made)
+		up.GetMonitor().Incomplete = true // it has none of the events before it
 		return up, true
 	case refused(err):
 		s.log.Warn("subscription refused", "device", device, "error", err)
