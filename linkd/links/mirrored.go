@@ -180,17 +180,23 @@ func (a *activeLink) continues(v *fsm.State) bool {
 	return a.before != nil || a.conn.Redelivers() || a.handedOver && old.GetUp() && a.m.mayRead(old)
 }
 
-// reportOutage begins a gap unless the connection is known to have overlapped the last active link. A
-// driver that keeps its events has only those since its connection opened.
-func (a *activeLink) reportOutage(v *fsm.State, sw *fsm.Switch) {
+// keptTooLittle reports whether the connection may lack events of the last active link's end. A driver
+// that keeps its events has only those since its connection opened.
+func (a *activeLink) keptTooLittle() bool {
 	_, keeps := a.conn.(driver.Keeper)
 	a.link.mu.Lock()
-	covered := a.link.vitals.overlapped
-	a.link.vitals.overlapped = true // for a later claim of the same connection
-	a.link.mu.Unlock()
-	if keeps && v.Level() >= fsm.LevelContinuity && sw.Epoch != 0 && !covered {
+	defer a.link.mu.Unlock()
+	return keeps && !a.link.vitals.overlapped && !a.handedOver
+}
+
+// reportOutage begins a gap unless the connection is known to have overlapped the last active link.
+func (a *activeLink) reportOutage(v *fsm.State, sw *fsm.Switch) {
+	if a.keptTooLittle() && v.Level() >= fsm.LevelContinuity && sw.Epoch != 0 {
 		a.sink.send(driver.MissedFact("", "no standby connection overlapped the last active link"))
 	}
+	a.link.mu.Lock()
+	defer a.link.mu.Unlock()
+	a.link.vitals.overlapped = true // for a later claim of the same connection
 }
 
 // needCover notes whether the coming claim leaves a gap that only a hot standby can fill.

@@ -38,8 +38,8 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	all := a.leader.complete // that the old epoch's connection was read until the claim, or its end
 	if old, ok := v.Link(sw.Link); ok && old.Up && old.Epoch == sw.Epoch && sw.Epoch != 0 {
 		reader = old.Node
-		if a.before == nil && !a.conn.Redelivers() && a.m.mayRead(old) {
-			if !a.reading { // else it stood by hot
+		if a.before == nil && (!a.conn.Redelivers() || a.keptTooLittle()) && a.m.mayRead(old) {
+			if !a.reading && !a.conn.Redelivers() { // else it stood by hot, or its driver keeps the events
 				a.sink.startBuffer(a.link, a.conn)
 				a.read()
 			}
@@ -184,7 +184,7 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 			return false, nil // no word of it will come
 		}
 		due := began.Add(wait)
-		if started := a.monitors.startAll(v); handingOver {
+		if started := a.conn.Redelivers() || a.monitors.startAll(v); handingOver {
 			due = due.Add(handoverTimeout)
 			if started && up.IsZero() {
 				up = time.Now()
