@@ -23,7 +23,7 @@ type merger struct {
 	before        []*fsmpb.Connection
 	list          []*fsmpb.NewConnection
 	stays         map[string]bool // devices in the result; looked up, never ranged over
-	omitsParty    bool            // see missedOldCall
+	omitsParty    bool            // see lacksOldCall
 	reconstructed bool            // the switch sent no event for it
 }
 

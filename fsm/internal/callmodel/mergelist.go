@@ -16,7 +16,7 @@ func (j *merger) parties() {
 	var parties []partyState
 	j.stays = make(map[string]bool)
 	stay := func(device, written string, st fsmpb.ConnectionState) {
-		if j.missedOldCall(device) {
+		if j.lacksOldCall(device) {
 			j.omitsParty = true
 		} else if !j.stays[device] {
 			j.stays[device] = true
@@ -99,13 +99,15 @@ func (j *merger) parties() {
 	}
 }
 
-// missedOldCall reports whether a gap has hidden a party's old call from its clients. The merger would
-// be illegal for them, so the party joins the result by a snapshot.
-func (j *merger) missedOldCall(device string) bool {
+// lacksOldCall reports whether a party's clients have none of the old calls: a gap has hidden it, or
+// the party's monitor is ahead of this one and has ended it. The merger would be illegal for them, so
+// only a snapshot adds the party to the result.
+func (j *merger) lacksOldCall(device string) bool {
 	if !j.TracksGaps() || j.Relayed(j.Switch) || j.reconstructed || !j.Watched(j.Switch, device) {
 		return false
 	}
-	return !j.HasNoGap(device) && !state.HasDevice(j.before, device) && !state.IsParty(j.e.Other, device)
+	ahead := device != j.e.Via && slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return j.calls.LeftRecently(state.ConnIn(c.Gone, device)) })
+	return (ahead || !j.HasNoGap(device)) && !state.HasDevice(j.before, device) && !state.IsParty(j.e.Other, device)
 }
 
 // becameNothing reports whether an item lists an old connection only.
