@@ -218,7 +218,7 @@ func (r *Replica) Configuration() raft.Configuration {
 // that stopped or is in doubt must not replace what it can be read anew from.
 func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	if err := cmp.Or(r.failure(), r.Doubt()); err != nil {
-		return nil, fmt.Errorf("Raft snapshot skipped, because the state is suspect: %w", err)
+		return nil, fmt.Errorf("skipped the Raft snapshot, because the state is suspect: %w", err)
 	}
 	return snapshot{r.machine.Snapshot(), r}, nil
 }

@@ -75,7 +75,7 @@ func usableSnapshot(snaps raft.SnapshotStore) (base raft.SnapshotMeta, corrupt [
 	for i, meta := range all {
 		// The metadata has no checksum, but its term and index are also in its name.
 		if !strings.HasPrefix(meta.ID, fmt.Sprintf("%d-%d-", meta.Term, meta.Index)) {
-			return base, nil, damaged(fmt.Errorf("Raft snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
+			return base, nil, damaged(fmt.Errorf("the Raft snapshot %s claims term %d and index %d", meta.ID, meta.Term, meta.Index))
 		}
 		_, data, err := snaps.Open(meta.ID)
 		if err == nil {

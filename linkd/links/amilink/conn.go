@@ -155,7 +155,7 @@ func (c *Conn) event(m *ami.Message) {
 	case "VarSet":
 		c.probed(m)
 	case "Shutdown":
-		c.End(errors.New("Asterisk is shutting down"))
+		c.End(errors.New("the Asterisk server is shutting down"))
 	}
 	if !c.listed.IsZero() {
 		c.missing.event(c.picture, m, c.heard)
