@@ -135,6 +135,10 @@ func (s *Session) Admit(r Right, reads bool) error {
 		work = Reading
 	case s.ID == 0:
 		work = Attaching
+	case r == MayMonitor:
+		// A client whose MonitorStart fails begins again with all its monitors, which adds to the
+		// load. It is slowed down instead: see busy.
+		return nil
 	}
 	if s.c.l.d.Pressure.Refuses(work) {
 		s.c.Count.shed.Inc()

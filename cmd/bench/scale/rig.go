@@ -72,7 +72,7 @@ func (r *rig) start(ctx context.Context) (err error) {
 		desks := (size.Desks + size.Switches - 1 - i) / size.Switches
 		sw := centre.Start(l, centre.Options{Agents: size.Agents / size.Switches, Rate: size.Rate / float64(size.Switches), Desks: desks, Began: r.began, Seed: uint64(i)})
 		a, b := newTServer(i*listeners, sw.Devices(), r.began), newTServer(i*listeners+1, sw.Devices(), r.began)
-		a.peer, b.peer = b, a
+		a.peer, b.peer, a.say, b.say = b, a, r.Say, r.Say
 		r.switches, r.tServers = append(r.switches, sw), append(r.tServers, a, b)
 		for slot := range desks {
 			r.desks = append(r.desks, &desk{sw: sw, slot: slot, port: i*listeners + 2})

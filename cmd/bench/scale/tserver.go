@@ -19,6 +19,7 @@ import (
 type tServer struct {
 	port  int // index into Node.Extra
 	peer  *tServer
+	say   func(format string, args ...any)
 	began time.Time
 	node  atomic.Pointer[holdline.Node]
 
@@ -94,12 +95,15 @@ func (t *tServer) serve(ctx context.Context, address string) bool {
 		case <-ctx.Done():
 		}
 	})
-	_ = line.Run(tserver.Handlers{Body: t.event, Status: func(status string) error {
+	err = line.Run(tserver.Handlers{Body: t.event, Status: func(status string) error {
 		if status == "messagesLost" {
 			t.locked(func() { t.faults.MessagesLost++ })
 		}
 		return nil
 	}})
+	if errors.Is(err, tserver.ErrRefused) {
+		t.say("a T-Server leaves %s: %v", address, err)
+	}
 	return true
 }
 

@@ -33,6 +33,9 @@ type Line struct {
 	ready   chan struct{} // closed when every monitor is up
 }
 
+// ErrRefused ends a line on which a MonitorStart has failed.
+var ErrRefused = errors.New("a monitor was refused")
+
 // Handlers are told what comes on a line, by its reader.
 type Handlers struct {
 	// Event gets each event of the load, with the time at which its last octet
@@ -178,7 +181,7 @@ func (l *Line) message(f wire.Frame, h Handlers) error {
 			return nil
 		}
 		if name == "CSTAErrorCode" {
-			return fmt.Errorf("a monitor was refused: %s", f.Body)
+			return fmt.Errorf("%w: %s", ErrRefused, f.Body)
 		}
 		l.pending[f.Invoke]--
 		if l.up++; l.up == l.wanted {

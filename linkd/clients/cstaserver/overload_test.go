@@ -156,6 +156,7 @@ func TestPressure(t *testing.T) {
 		waits(5 * time.Second)
 		c.send("0004", hold)
 		c.expect("0004 " + busy)
+		c.monitor("0006", "1000") // an attached client's monitors wait instead
 		if s := n.counted("shed_total", ""); s != 3 {
 			t.Errorf("%d counted", s)
 		}
