@@ -49,6 +49,11 @@ func Meant(s *State, sw, device string, states ...fsmpb.ConnectionState) uint64 
 	return requests.Meant(s.data(), sw, device, states...)
 }
 
+// LeastStuckAfter is a lower bound of StuckAfter for all devices.
+func LeastStuckAfter(s *State, state fsmpb.ConnectionState) int64 {
+	return StuckAfter(s, nil, state) / callmodel.StuckRange
+}
+
 // StuckAfter is how long, in ms, a device's connection may stay in a state without an event before
 // the switch is asked about it; 0 means no limit.
 func StuckAfter(s *State, d *Device, state fsmpb.ConnectionState) int64 {

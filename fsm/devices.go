@@ -16,6 +16,17 @@ func (s *State) DeviceID(sw, id string) string { return s.data().DeviceID(sw, id
 // Devices yields a switch's devices by ID, or those of all switches if sw is empty.
 func (s *State) Devices(sw string) iter.Seq[*Device] { return s.data().DevicesOf(sw) }
 
+// Aliased yields a switch's devices once for each of their aliases that has a prefix.
+func (s *State) Aliased(sw, prefix string) iter.Seq[*Device] {
+	return func(yield func(*Device) bool) {
+		for _, id := range state.Under(&s.data().Aliases, state.DeviceKey(sw, prefix)) {
+			if !yield(s.data().Devices.At(state.DeviceKey(sw, id))) {
+				return
+			}
+		}
+	}
+}
+
 // DevicesAfter is Devices, starting after device after of switch afterSwitch.
 func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
 	return func(yield func(*Device) bool) {

@@ -200,6 +200,9 @@ func (o *outbox) write(octets []byte) bool {
 func (o *outbox) Delivered() (fsm.Position, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if len(o.marks) == 0 {
+		return o.acked, false
+	}
 	// written is read before the kernel is asked: what it takes meanwhile counts
 	// as not arrived.
 	off := o.written

@@ -61,12 +61,13 @@ type Progress struct {
 
 	mu      sync.Mutex
 	reports map[*Report]struct{}
+	active  map[*Report]struct{} // those that may have sent > 0
 }
 
 // NewProgress makes a Progress. Run it.
 func NewProgress(log proposer.Log, logger hclog.Logger) *Progress {
 	return &Progress{
-		log: log, logger: logger, reports: make(map[*Report]struct{}),
+		log: log, logger: logger, reports: make(map[*Report]struct{}), active: make(map[*Report]struct{}),
 		soon: make(chan struct{}, 1), now: make(chan struct{}, 1),
 	}
 }
@@ -100,12 +101,16 @@ func (r *Report) Leave() {
 	r.p.mu.Lock()
 	defer r.p.mu.Unlock()
 	delete(r.p.reports, r)
+	delete(r.p.active, r)
 }
 
 // Sent says that events went out to the client.
 func (r *Report) Sent(events int) {
 	r.p.mu.Lock()
 	r.sent += events
+	if _, joined := r.p.reports[r]; joined {
+		r.p.active[r] = struct{}{}
+	}
 	much := r.sent >= ProgressBurst
 	r.p.mu.Unlock()
 	if much {
@@ -130,6 +135,7 @@ func (p *Progress) Run(ctx context.Context) {
 		}
 	}
 	for {
+		among := p.active
 		select {
 		case <-ctx.Done():
 			return
@@ -140,8 +146,9 @@ func (p *Progress) Run(ctx context.Context) {
 		case <-soon.C:
 			armed = false
 		case <-life.C:
+			among = p.reports
 		}
-		items, more := p.items(time.Now())
+		items, more := p.items(among, time.Now())
 		if more {
 			arm()
 		}
@@ -151,14 +158,15 @@ func (p *Progress) Run(ctx context.Context) {
 	}
 }
 
-// items collects what the log doesn't have. more says that it has to be looked
+// items collects what the log lacks of some reports. more says that they must be looked
 // at again soon.
-func (p *Progress) items(now time.Time) (items []*fsmpb.SessionProgress_Item, more bool) {
+func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fsmpb.SessionProgress_Item, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for r := range p.reports {
+	for r := range among {
 		life := now.Sub(r.alive) >= r.every
 		if r.sent == 0 && !life {
+			delete(p.active, r)
 			continue
 		}
 		at, pending := positionsOf(r.delivery)
@@ -176,7 +184,7 @@ func (p *Progress) items(now time.Time) (items []*fsmpb.SessionProgress_Item, mo
 		}
 		r.alive, r.sent = now, 0
 		if pending {
-			r.sent = 1
+			r.sent, p.active[r] = 1, struct{}{}
 		}
 		items = append(items, r.item(r.last))
 	}
@@ -212,6 +220,7 @@ func (p *Progress) again(items []*fsmpb.SessionProgress_Item) {
 		for _, i := range items {
 			if i.Session == r.session && i.Attachment == r.attachment {
 				r.last, r.sent, r.alive = positions{}, max(r.sent, 1), time.Time{}
+				p.active[r] = struct{}{}
 			}
 		}
 	}

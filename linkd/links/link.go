@@ -74,8 +74,8 @@ type config struct {
 	*fsm.Link
 	sw       *fsm.Switch
 	settings Settings
-	siblings map[string]bool // the links of its switch
-	way      string          // what is known of the only node that can open it; empty: any can
+	siblings []*fsm.Link // the links of its switch
+	way      string      // what is known of the only node that can open it; empty: any can
 }
 
 // sameConnection tells whether a connection that was opened as one config says is as the
@@ -96,7 +96,7 @@ func (c *config) sameTLS(o *config) bool {
 }
 
 func sameOptions(a, b []*fsmpb.Option) bool {
-	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool { return proto.Equal(a, b) })
+	return slices.EqualFunc(a, b, func(a, b *fsmpb.Option) bool { return a == b || proto.Equal(a, b) })
 }
 
 func newLink(m *Manager, name string) *link {
@@ -106,9 +106,9 @@ func newLink(m *Manager, name string) *link {
 // configure takes over the provisioned part of the link. A standby with another address or
 // other settings is opened anew. One that is driven goes on with the settings that it was
 // opened with, and is left for another link if its address or encryption changes.
-func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings map[string]bool) {
+func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings []*fsm.Link) {
 	c, before := &config{Link: provisioned, sw: sw, siblings: siblings, way: l.m.wayTo(sw)}, l.config.Load()
-	set := before == nil || !sameOptions(options(before.sw, before.Link), options(sw, provisioned))
+	set := before == nil || !sameOptions(before.sw.Settings, sw.Settings) || !sameOptions(before.Settings, provisioned.Settings)
 	if !set {
 		c.settings = before.settings
 	} else {
@@ -127,7 +127,9 @@ func (l *link) configure(sw *fsm.Switch, provisioned *fsm.Link, siblings map[str
 }
 
 // sibling tells whether a link leads to the same switch.
-func (l *link) sibling(name string) bool { return l.config.Load().siblings[name] }
+func (l *link) sibling(name string) bool {
+	return slices.ContainsFunc(l.config.Load().siblings, func(o *fsm.Link) bool { return o.Name == name })
+}
 
 func (l *link) priority() int32 { return l.config.Load().Priority }
 

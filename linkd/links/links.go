@@ -213,19 +213,18 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			}
 		}
 	}
-	seen := make(map[string]bool)
+	seen, ofSwitch := make(map[string]bool), make(map[string][]*fsm.Link)
+	for p := range v.Links() {
+		ofSwitch[p.Switch] = append(ofSwitch[p.Switch], p)
+	}
 	for p := range v.Links() {
 		sw, ok := v.Switch(p.Switch)
 		if !ok || !m.drives(sw, v) {
 			continue
 		}
 		seen[p.Name] = true
-		siblings := make(map[string]bool)
-		highest := true // among its switch's
-		for o := range v.Links() {
-			siblings[o.Name] = o.Switch == p.Switch
-			highest = highest && (o.Switch != p.Switch || o.Disabled || o.Priority <= p.Priority)
-		}
+		siblings := ofSwitch[p.Switch]
+		highest := !slices.ContainsFunc(siblings, func(o *fsm.Link) bool { return !o.Disabled && o.Priority > p.Priority })
 		l := m.link(p.Name)
 		if l != nil {
 			l.configure(sw, p, siblings)

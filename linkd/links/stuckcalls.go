@@ -55,12 +55,15 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 			continue
 		}
 		for _, x := range c.Connections {
+			quiet := time.Duration(logTime-max(c.ChangedMs, x.SinceMs)) * time.Millisecond
+			if quiet.Milliseconds() < fsm.LeastStuckAfter(v, x.State) {
+				continue // saves most lookups
+			}
 			d, ok := v.Device(a.sw, x.Device)
 			if !ok || d.VerifiedEpoch != a.epoch {
 				continue // nobody watches it, or it is being asked about
 			}
 			limit := time.Duration(fsm.StuckAfter(v, d, x.State)) * time.Millisecond
-			quiet := time.Duration(logTime-max(c.ChangedMs, x.SinceMs)) * time.Millisecond
 			if limit == 0 || quiet < limit {
 				continue
 			}

@@ -43,7 +43,7 @@ func DeferTLS(v *fsm.State, file *config.Shared) (warnings []string) {
 func Ignored(v *fsm.State, sw *fsm.Switch, files map[string]string) []config.Ignored {
 	one := switchOf(v, sw)
 	one.SetFiles(files)
-	for d := range v.Devices(sw.Name) {
+	for d := range v.Aliased(sw.Name, userid.Alias("")) {
 		if _, user := userid.Split(d.Aliases); user != "" {
 			one.DNs = []config.DN{{Number: d.Id, UserID: user}}
 			break

@@ -141,19 +141,20 @@ func (s *Data) watchedChanged(sw string, watched bool) {
 
 // members yields the devices of the groups under a prefix. It reports whether to go on.
 func (s *Data) members(prefix string, yield func(*fsmpb.Device) bool) bool {
-	for _, k := range Under(&s.roster, prefix) {
-		if !yield(s.Devices.At(k)) {
-			return false
-		}
-	}
-	return true
+	return s.membersExcept(prefix, "", yield)
 }
 
-// membersExcept is members without the groups under another prefix, which cost nothing.
+// membersExcept is members without the groups under another prefix, if that is not empty. The
+// tallies are few and list only groups with members, so the other groups cost nothing.
 func (s *Data) membersExcept(prefix, but string, yield func(*fsmpb.Device) bool) bool {
 	for group := range Under(&s.tallies, prefix) {
-		if !strings.HasPrefix(group, but) && !s.members(group, yield) {
-			return false
+		if but != "" && strings.HasPrefix(group, but) {
+			continue
+		}
+		for _, k := range Under(&s.roster, group) {
+			if !yield(s.Devices.At(k)) {
+				return false
+			}
 		}
 	}
 	return true

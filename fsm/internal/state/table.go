@@ -10,6 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// degree gives the trees nodes of at most 15 entries. The first write after a view copies every node
+// on its path, so small nodes leave less garbage than the library's default of 63 entries.
+const degree = 8
+
 // Table is an ordered map of immutable objects. A copy takes constant time and is unaffected by
 // later changes. The original tracks the keys that changed since they were last hashed.
 type Table[K cmp.Ordered, V Message] struct {
@@ -22,7 +26,7 @@ type Table[K cmp.Ordered, V Message] struct {
 }
 
 func newTable[K cmp.Ordered, V Message](key func(V) K, changed func(old, now V)) Table[K, V] {
-	return Table[K, V]{rows: Tree[K, any]{new(btree.Map[K, any])}, key: key, changed: changed, dirty: make(map[K]struct{})}
+	return Table[K, V]{rows: Tree[K, any]{btree.NewMap[K, any](degree)}, key: key, changed: changed, dirty: make(map[K]struct{})}
 }
 
 // adopt replaces the objects by a copy of another table's.
@@ -139,7 +143,7 @@ func (w Writer[K, V]) Clear() {
 // hashed.
 type Tree[K cmp.Ordered, V any] struct{ m *btree.Map[K, V] }
 
-func (x *Tree[K, V]) clear() { x.m = new(btree.Map[K, V]) }
+func (x *Tree[K, V]) clear() { x.m = btree.NewMap[K, V](degree) }
 
 func (x *Tree[K, V]) adopt(from any) { x.m = from.(*Tree[K, V]).m.Copy() }
 
