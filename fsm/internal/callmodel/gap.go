@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // On a CSTA switch, a device's events have a gap whenever its monitor starts again without proof of
@@ -73,6 +74,28 @@ func (src *Source) VoidUnobservedIDs(d *fsmpb.Device) {
 	src.calls.notify.Streams.GapBegan(d)
 }
 
+// VoidAllIDs voids the switch's IDs of all its calls, ended ones included, as a claim does. It precedes
+// a gap of every device within an epoch.
+func (src *Source) VoidAllIDs() {
+	if !src.TracksGaps() {
+		return
+	}
+	src.calls.notify.Streams.VoidAllIDs(src.Switch) // first, because it delivers held events
+	valid := func(n *fsmpb.CallName) bool { return n.Epoch != 0 }
+	for _, c := range state.OfSwitch(src.Calls.Values(), src.Switch) {
+		if slices.ContainsFunc(c.Names, valid) {
+			src.calls.Edit(c, voidCallIDs)
+		}
+	}
+	for _, b := range state.OfSwitch(src.Tombstones.Values(), src.Switch) {
+		if slices.ContainsFunc(b.Names, valid) {
+			b = proto.CloneOf(b)
+			b.Names = asHints(b.Names)
+			src.calls.tombstoneTable.Put(b)
+		}
+	}
+}
+
 // HasNoGap reports whether a device's monitor would have shown the end of any of its calls.
 func (src *Source) HasNoGap(device string) bool { return src.IsMonitored(device) && !src.inGap(device) }
 
@@ -87,13 +110,16 @@ func (src *Source) observed(c *fsmpb.Call) bool {
 	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.HasNoGap(x.Device) })
 }
 
-// voidCallIDs turns the switch's IDs of a call into hints: it may have ended, and another call may
-// have them now.
-func voidCallIDs(c *fsmpb.Call) {
-	c.Epoch, c.Names = 0, slices.Clone(c.Names)
-	for i, n := range c.Names {
-		c.Names[i] = &fsmpb.CallName{Link: n.Link, Call: n.Call}
+// voidCallIDs notes that a call may have ended, and that another may have its IDs now.
+func voidCallIDs(c *fsmpb.Call) { c.Epoch, c.Names = 0, asHints(c.Names) }
+
+// asHints returns a copy of call IDs that is valid in no epoch.
+func asHints(ids []*fsmpb.CallName) []*fsmpb.CallName {
+	hints := slices.Clone(ids)
+	for i, n := range hints {
+		hints[i] = &fsmpb.CallName{Link: n.Link, Call: n.Call}
 	}
+	return hints
 }
 
 // ReportGap emits messagesLost for a device, which ends its gap.
@@ -148,16 +174,12 @@ func (r *resync) report(d *fsmpb.Device) {
 	}
 }
 
-// leavesUnknownCall reports whether a device in a gap reports its exit from a call that it joined unseen,
-// under an ID that the model has for a call of others or an earlier one.
+// leavesUnknownCall reports whether a device in a gap reports its exit from a call that the model does
+// not have it in. It may have joined unseen, even if it has left an earlier call with that ID.
 func (src *Source) leavesUnknownCall(e *fsmpb.CallEvent) bool {
 	if !Clears(e.GetType()) || !src.inGap(src.via) || src.DeviceID(src.Switch, e.Subject.GetDevice()) != src.via {
 		return false
 	}
 	id := src.CallFor(src.Link.Name, e.Subject.GetCall())
-	if c, ok := src.Calls.Get(id); ok {
-		return !src.mayReport(c.Connections, c.Gone, src.via)
-	}
-	b, ended := src.Tombstones.Get(id)
-	return ended && !src.mayReport(nil, b.Gone, src.via)
+	return id != 0 && state.ConnOf(src.Calls.At(id), src.via) == nil
 }

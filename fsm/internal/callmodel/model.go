@@ -37,6 +37,8 @@ type Observers struct {
 		PartyRenamed(call uint64, name, device string)
 		// GapBegan reports that events of a device may be missing.
 		GapBegan(*fsmpb.Device)
+		// VoidAllIDs reports that from now on any of a switch's call IDs may mean another call.
+		VoidAllIDs(sw string)
 		// Repair follows the comparison of a device's calls with a snapshot, on a relayed switch.
 		Repair(Comparison)
 	}

@@ -239,6 +239,7 @@ func (t *Links) SystemStatus(src *callmodel.Source, status string) {
 // monitorsLost marks the link's monitors as gone, as "enabled" after a restart and "disabled" imply.
 func (t *Links) monitorsLost(src *callmodel.Source) {
 	sw := src.Switch
+	src.VoidAllIDs()
 	t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return d.MonitoredEpoch != 0 }, func(d *fsmpb.Device) {
 		src.MonitorEnded(d)
 		d.VerifiedEpoch, d.Tries = 0, 0
@@ -252,6 +253,7 @@ func (t *Links) monitorsLost(src *callmodel.Source) {
 // eventsLost makes all devices of a switch unverified, and on a CSTA switch begins their gaps.
 func (t *Links) eventsLost(src *callmodel.Source) {
 	sw := src.Switch
+	src.VoidAllIDs()
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {
 		if t.Reported(d) {
 			src.BeginGap(d.Id)

@@ -28,9 +28,15 @@ type reusingSwitch struct {
 	exits     map[string]bool      // by external number and device
 	trace     []string
 
-	internal bool              // monitored devices also call each other
-	gaps     int               // so far
-	ids      map[string]uint64 // the clients' call ID, by number and the gaps before the event
+	gapKind
+	gaps int               // so far
+	ids  map[string]uint64 // the clients' call ID, by number and the gaps before the event
+}
+
+// gapKind selects what a run includes.
+type gapKind struct {
+	internal bool   // monitored devices also call each other
+	status   string // by which the switch reports a gap on a link that stays; empty for a new claim
 }
 
 // switchCall is between a device and a far party: the call's number, or a monitored caller.
@@ -188,13 +194,23 @@ func (s *reusingSwitch) resync(device string) {
 	s.check()
 }
 
-// gap loses some events, and claims either link.
+// gap loses some events. Unless the link stays, it then claims either link.
 func (s *reusingSwitch) gap() {
 	s.gaps++
 	clear(s.monitored)
 	clear(s.snapshots)
 	for range s.rnd.IntN(8) {
 		s.act()
+	}
+	if s.status != "" {
+		s.trace = append(s.trace, s.status)
+		for _, device := range reusingDevices {
+			s.monitored[device] = s.status == state.StatusMessagesLost
+		}
+		for _, status := range []string{s.status, state.StatusNormal} {
+			s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: status}}})
+		}
+		return
 	}
 	link := []string{"one", "two"}[s.rnd.IntN(2)]
 	s.trace = append(s.trace, "claim "+link)
@@ -260,15 +276,26 @@ func (s *reusingSwitch) checkStable(e *fsmpb.RelayedEvent) {
 }
 
 func TestNoTwoCallsShareAnID(t *testing.T) {
-	playGaps(t, false, []uint64{22, 40, 46, 68, 85, 116, 126, 147, 163, 188, 204, 236, 264, 266, 296, 629, 693, 703, 757, 1498, 1906, 1993, 2022, 2196, 2266, 2329, 2377, 2397, 2560, 2737, 2974})
+	playGaps(t, gapKind{}, []uint64{22, 40, 46, 68, 85, 116, 126, 147, 163, 188, 204, 236, 264, 266, 296, 629, 693, 703, 757, 1498, 1906, 1993, 2022, 2196, 2266, 2329, 2377, 2397, 2560, 2737, 2974})
 }
 
 func TestLiveInternalCallsAreNotCleared(t *testing.T) {
-	playGaps(t, true, []uint64{6, 41, 170, 294})
+	playGaps(t, gapKind{internal: true}, []uint64{6, 41, 170, 294})
+}
+
+func TestGapsWithinAnEpoch(t *testing.T) {
+	for kind, seeds := range map[gapKind][]uint64{
+		{status: state.StatusEnabled}:                      {2, 12, 50, 59, 64, 65, 72, 74},
+		{status: state.StatusEnabled, internal: true}:      {223},
+		{status: state.StatusMessagesLost}:                 {253, 335},
+		{status: state.StatusMessagesLost, internal: true}: {1},
+	} {
+		t.Run(fmt.Sprint(kind.status, ",", kind.internal), func(t *testing.T) { playGaps(t, kind, seeds) })
+	}
 }
 
 // playGaps runs seeds that have each found a fault, or all below IDENTITY_SEEDS.
-func playGaps(t *testing.T, internal bool, seeds []uint64) {
+func playGaps(t *testing.T, kind gapKind, seeds []uint64) {
 	fsmtest.SingleRun(t, "it sets its own level")
 	if n, err := strconv.ParseUint(os.Getenv("IDENTITY_SEEDS"), 10, 64); err == nil {
 		seeds = nil
@@ -281,15 +308,15 @@ func playGaps(t *testing.T, internal bool, seeds []uint64) {
 			s := &reusingSwitch{
 				gapRig: newGapRig(t, ""), rnd: rand.New(rand.NewPCG(seed, 0)), calls: make([]*switchCall, 4),
 				monitored: map[string]bool{"100": true, "200": true, queue: true}, snapshots: map[string]*pendingSnapshot{}, known: map[uint64]knownCall{}, exits: map[string]bool{},
-				internal: internal, ids: map[string]uint64{},
+				gapKind: kind, ids: map[string]uint64{},
 			}
 			for range 200 {
 				switch n := s.rnd.IntN(100); {
 				case n < 3:
 					s.gap()
-				case n < 4, internal && n < 12: // held events are released before a snapshot comes
+				case n < 4, s.internal && n < 12: // held events are released before a snapshot comes
 					s.pass(2 * state.Second)
-				case n < 40, internal && n < 60:
+				case n < 40, s.internal && n < 60:
 					s.act()
 				default:
 					s.resync(reusingDevices[n%3])

@@ -20,10 +20,27 @@ func (t *Relay) GapBegan(d *fsmpb.Device) {
 			p := editPart(c, d.Id)
 			p.AfterGap, p.Stale = true, true
 			if c.Name != nil && !t.observed(c) {
-				c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call}
+				voidBinding(c)
 			}
 		})
 	}
+}
+
+// VoidAllIDs delivers a switch's held events while their call IDs are still valid, and then voids
+// all bindings.
+func (t *Relay) VoidAllIDs(sw string) {
+	for _, d := range slices.Collect(Holding(t.Data, sw)) {
+		t.release(d, true)
+	}
+	for _, c := range state.OfSwitch(t.RelayedCalls.Values(), sw) {
+		if c.Name.GetEpoch() != 0 {
+			t.edit(c, voidBinding)
+		}
+	}
+}
+
+func voidBinding(c *fsmpb.RelayedCall) {
+	c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call}
 }
 
 // observed reports whether a stream would have carried the end of a call: it has no gap, or its
