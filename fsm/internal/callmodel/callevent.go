@@ -15,9 +15,7 @@ func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
 		src.RequestSnapshots(src.via)
 	}
 	v := src.callEvent(e)
-	if v.Class == Unmatched || v.Class == Ambiguous {
-		src.beginGapIfUnidentified(src.via)
-	}
+	src.beginGapIfUnidentified(src.via, v.Class)
 	if src.Level >= state.LevelRelay && e.GetCalling().GetKind() == fsmpb.Party_RESTRICTED {
 		src.markWithheld(e)
 	}

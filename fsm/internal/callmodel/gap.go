@@ -154,10 +154,13 @@ func (src *Source) inGap(device string) bool {
 	return d.GetEventsLost() && src.TracksGaps()
 }
 
-// beginGapIfUnidentified begins a gap for a device whose event the model cannot apply because its calls have no
-// IDs yet. The relay would hold that event instead.
-func (src *Source) beginGapIfUnidentified(device string) {
-	if src.TracksGaps() && !src.Relayed(src.Switch) && len(src.unidentifiedCalls(device)) > 0 && !src.inGap(device) {
+// beginGapIfUnidentified begins a gap for a device whose event the model cannot apply because a call has no
+// ID yet: one of its own, or one that may be reaching it. The relay would hold that event instead.
+func (src *Source) beginGapIfUnidentified(device string, class Class) {
+	if class != Ambiguous && (class != Unmatched || len(src.unidentifiedCalls(device)) == 0) {
+		return
+	}
+	if src.TracksGaps() && !src.Relayed(src.Switch) && !src.inGap(device) {
 		src.BeginGap(device)
 	}
 }

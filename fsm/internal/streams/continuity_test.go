@@ -82,6 +82,14 @@ func TestIDOfACallThatEndedBeforeAGapIsVoid(t *testing.T) {
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
 }
 
+func TestRestartBehindALinkVoidsTheIDOfAnEndedCall(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: ConnectionCleared x/100 local=null")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: state.StatusEnabled}}})
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "200", Up: true}}})
+	r.Copies("200: Diverted x/300 local=connected").Pass(state.Second)
+	r.want("200: delivered* 2/200", "200: established* 2/200", "200: diverted 2/300")
+}
+
 func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()
@@ -193,6 +201,16 @@ func TestModelIdentifiesACallByContinuity(t *testing.T) {
 	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
 	r.Seen()
 	r.Say("100: ConnectionCleared y/+1").Want("1 renamed x>y\n1 connectioncleared +1 | +1=null 100=connected")
+}
+
+func TestStartThatTheModelCannotAssignIsAGap(t *testing.T) {
+	r := newGapRig(t, "")
+	r.SetRelay(false).Say("100: Originated x/100 calling=100")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
+	r.Say("200: Delivered y/200 calling=100 called=200").Seen()
+	r.Snapshot("100", r.Ordinal, "y:connected calling=100 parties=100:connected,200:alerting")
+	r.Snapshot("200", r.Ordinal, "y:alerting calling=100 parties=100:connected,200:alerting")
+	r.want("200: messagesLost")
 }
 
 func TestSnapshotOvertakesTheEndOfACallWithoutAnID(t *testing.T) {
