@@ -108,7 +108,7 @@ func (w *world) checkClients(want *expectation) {
 			case want == nil:
 			case lost == c.leg.lost:
 				w.compareClient(c, fresh, want)
-			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.expired:
+			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.mayLose:
 				w.fail("%s received messagesLost although its events could be replayed", c.Name())
 			}
 			c.leg.lost = lost

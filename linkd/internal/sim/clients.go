@@ -63,7 +63,7 @@ type extraClient struct {
 	listener listener
 	host     *clientHost
 	rnd      *rand.Rand
-	expired  bool // in this episode
+	mayLose  bool // in this episode its session expired, or it left a connection on which it had responded to no probe
 	leg      clientLeg
 }
 
@@ -159,7 +159,7 @@ func (w *world) follow(c *extraClient) {
 	}
 	time.Sleep(upTo(2 * time.Second))
 	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
-	switch c.expired = habit == Expires; habit {
+	switch c.mayLose = habit == Expires; habit {
 	case Slow, Closes, HalfOpen:
 		c.host.stall(lag)
 		if time.Sleep(lag - step); habit == HalfOpen {
@@ -167,6 +167,7 @@ func (w *world) follow(c *extraClient) {
 			defer time.Sleep(5 * time.Second)
 		}
 		if habit != Slow {
+			c.host.locked(func() { c.mayLose = len(c.host.current.responses) <= 1 })
 			c.host.disconnect(0)
 		}
 	case Away:
