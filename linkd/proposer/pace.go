@@ -6,13 +6,15 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// An entry costs three nodes as much as ten events do, whatever it holds. So while the
-// log has no break, events go together: one entry is on its way, and the next
-// begins a few milliseconds after it did. What comes alone, and what somebody waits for,
-// goes at once.
+// An entry costs three nodes as much as ten events do, whatever it holds. While events arrive
+// without a break, they therefore share entries: one entry is in flight, and the next begins a
+// few milliseconds after it did. A lone event and a request go at once.
 const (
-	pace    = 4 * time.Millisecond // from one entry to the next
-	unpaced = 8                    // entries in a row that go at once: a takeover, a call's copies
+	pace     = 4 * time.Millisecond  // from one entry to the next, at least
+	slowPace = 20 * time.Millisecond // at most
+	enough   = 24                    // commands that outweigh the cost of their entry
+	busyPart = 5                     // smaller entries are in flight for a fifth of the time
+	unpaced  = 8                     // entries in a row that go at once: a takeover, a call's copies
 )
 
 // patient says whether a command can wait for others: a call's event, any relayed event, or tidying up.
@@ -34,7 +36,8 @@ func patient(c *fsmpb.Command) bool {
 // holds mu.
 func (p *Proposer) queued(it *item) {
 	p.urgent = p.urgent || !it.patient
-	if !p.pacing() || p.flying > 0 && !p.timed && p.o.Distant != nil && p.o.Distant() {
+	p.gathered++
+	if !p.pacing() || p.gathered == enough || p.gathered == 1 && p.flying > 0 && p.o.Distant != nil && p.o.Distant() {
 		p.poke()
 	}
 }
@@ -51,21 +54,32 @@ func (p *Proposer) due(distant bool) bool {
 	if p.flying > 0 && !distant {
 		return false
 	}
-	left := pace - time.Since(p.began)
-	if left > 0 && !p.timed {
-		time.AfterFunc(left, p.poke)
+	gap := pace
+	if p.gathered < enough && !distant {
+		gap = min(max(busyPart*p.flight, pace), slowPace)
 	}
-	p.timed = left > 0
+	left := gap - time.Since(p.began)
+	if left > 0 {
+		p.timer.Reset(left)
+	}
 	return left <= 0
 }
 
-// begun notes that an entry is on its way. The caller holds mu.
-func (p *Proposer) begun() {
+// begun notes that an entry of n commands is on its way. The caller holds mu.
+func (p *Proposer) begun(n int) {
+	if p.pacing() && n == 1 {
+		p.row = 0 // waiting gained nothing: the sender awaits each commit
+	}
 	p.flying++
-	p.timed = false
 	p.row++
-	p.began = time.Now()
+	p.began, p.gathered = time.Now(), 0
 	p.urgent = p.waiting() > 0 // more than an entry holds
+}
+
+// landed notes how long an entry was in flight. The caller holds mu.
+func (p *Proposer) landed(took time.Duration) {
+	p.flying--
+	p.flight += (min(took, slowPace) - p.flight) / 8
 }
 
 // waiting is how many commands aren't on their way. The caller holds mu.

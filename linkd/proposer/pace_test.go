@@ -33,8 +33,40 @@ func TestPace(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *fakeRaft, *Proposer, Stream){
 		"events without a break share entries": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
 			flow(t, s, 6000, time.Second/6000)
-			if n := len(r.entries); n > 260 {
+			if n := len(r.entries); n < 230 || n > 260 {
 				t.Errorf("6,000 events within a second took %d entries, want one in %v", n, pace)
+			}
+		},
+		"small entries are the rarer the more they cost": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {
+			for _, c := range []struct{ commit, gap time.Duration }{
+				{time.Millisecond, 5 * time.Millisecond}, {3 * time.Millisecond, 15 * time.Millisecond}, {10 * time.Millisecond, slowPace},
+			} {
+				time.Sleep(time.Second)
+				r.slower = c.commit - time.Millisecond
+				flow(t, s, 1000, time.Millisecond) // for the average
+				before := s.Applied()
+				r.mu.Lock()
+				r.entries = nil
+				r.mu.Unlock()
+				flow(t, s, 1000, time.Millisecond)
+				r.mu.Lock()
+				n, want := len(r.entries), int(time.Second/c.gap)
+				r.mu.Unlock()
+				if events := s.Applied() - before; n < want-2 || n > want+2 || events < 980 {
+					t.Errorf("with commits of %v, a second had %d entries of %d events; want %d of 1,000", c.commit, n, events, want)
+				}
+			}
+		},
+		"a sender that awaits each commit is not paced after a flow": func(t *testing.T, _ *fakeRaft, _ *Proposer, s Stream) {
+			flow(t, s, 1000, time.Second/6000)
+			began := time.Now()
+			for range 100 {
+				for flow(t, s, 1, 0); s.Applied() < s.Last(); {
+					time.Sleep(100 * time.Microsecond)
+				}
+			}
+			if took := time.Since(began); took > 120*time.Millisecond {
+				t.Errorf("100 events in turn took %v, want about 1 ms each", took)
 			}
 		},
 		"relayed agent events share them too": func(t *testing.T, r *fakeRaft, _ *Proposer, s Stream) {

@@ -70,10 +70,12 @@ type Proposer struct {
 	paused  bool          // after a failure, until the pause is over
 	wake    chan struct{} // one slot
 
-	row    int       // entries since there was nothing to do
-	began  time.Time // the last of them
-	timed  bool      // Run will be poked when the next is due
-	urgent bool      // what waits can't wait for others
+	row      int           // entries since there was nothing to do
+	began    time.Time     // the last of them
+	gathered int           // commands queued since then
+	flight   time.Duration // moving average of an entry's time in flight
+	timer    *time.Timer   // fires when the next entry is due
+	urgent   bool          // what waits can't wait for others
 
 	handed raft.ServerAddress      // to whom the last hand-over went
 	recall context.CancelCauseFunc // ends it
@@ -86,7 +88,7 @@ func New(o Options) *Proposer {
 	if o.EntryBytes == 0 {
 		o.EntryBytes = 256 << 10
 	}
-	p := &Proposer{o: o, wake: make(chan struct{}, 1)}
+	p := &Proposer{o: o, wake: make(chan struct{}, 1), timer: time.NewTimer(0)}
 	p.texts = textsOf(new(fsmpb.Command).ProtoReflect().Descriptor(), make(map[protoreflect.FullName]*texts))
 	p.secrets, _ = lru.New(maxSecrets) // fails for sizes below 1 only
 	return p
@@ -193,6 +195,7 @@ func (p *Proposer) Run(ctx context.Context) {
 		}
 		select {
 		case <-p.wake:
+		case <-p.timer.C:
 		case <-ctx.Done():
 			flights.Wait()
 			p.close()
@@ -269,7 +272,7 @@ func (p *Proposer) take() (batch []*item, leading bool) {
 	}
 	switch {
 	case len(batch) > 0:
-		p.begun()
+		p.begun(len(batch))
 	case p.flying == 0:
 		p.row = 0
 	}
@@ -289,8 +292,9 @@ func (p *Proposer) launch(ctx context.Context, batch []*item, leading bool, flig
 		commit = func() ([]fsm.Result, error) { return resultsOf(future) }
 	}
 	flights.Go(func() {
+		began := time.Now()
 		results, err := commit()
-		p.land(ctx, batch, results, err)
+		p.land(ctx, batch, results, err, time.Since(began))
 	})
 }
 
@@ -309,12 +313,12 @@ func resultsOf(entry raft.ApplyFuture) ([]fsm.Result, error) {
 }
 
 // land settles a batch: answers on success, another try on failure.
-func (p *Proposer) land(ctx context.Context, batch []*item, results []fsm.Result, err error) {
+func (p *Proposer) land(ctx context.Context, batch []*item, results []fsm.Result, err error, took time.Duration) {
 	if err == nil && len(results) != len(batch) {
 		err = fmt.Errorf("%d results for %d commands", len(results), len(batch))
 	}
 	p.mu.Lock()
-	p.flying--
+	p.landed(took)
 	p.stats.Batches++
 	p.stats.Commands += uint64(len(batch))
 	if err != nil {

@@ -28,6 +28,7 @@ type fakeRaft struct {
 	taken   []uint64                              // ordinals in the order in which they took effect
 	fail    func(n int) (err error, applied bool) // for the n-th entry
 	n       int
+	slower  time.Duration // than the usual millisecond per entry
 	last    chan struct{} // the entry before is applied
 }
 
@@ -59,7 +60,7 @@ func (r *fakeRaft) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 		if before != nil {
 			<-before
 		}
-		time.Sleep(time.Millisecond) // the disk, in virtual time
+		time.Sleep(time.Millisecond + r.slower) // the disk, in virtual time
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		defer close(f.done)
