@@ -36,8 +36,8 @@ func checkCommand() *cli.Command {
 			if len(warnings) > 0 {
 				verdict = "valid, with warnings"
 			}
-			fmt.Fprintf(c.App.Writer, "%s: node %s of %d peers, %d listeners, %d switches: %s\n",
-				path, file.Node.ID, len(file.Cluster.Peers), len(file.ClientPorts()), len(file.Switches), verdict)
+			fmt.Fprintf(c.App.Writer, "%s: node %s of %s, %s, %s: %s\n", path, file.Node.ID, counted(len(file.Cluster.Peers), "peer", "peers"),
+				counted(len(file.ClientPorts()), "listener", "listeners"), counted(len(file.Switches), "switch", "switches"), verdict)
 			for _, warning := range warnings {
 				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", path, warning)
 			}
@@ -47,4 +47,11 @@ func checkCommand() *cli.Command {
 			return nil
 		},
 	}
+}
+
+func counted(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprint(n, " ", many)
 }
