@@ -90,6 +90,12 @@ func TestRestartBehindALinkVoidsTheIDOfAnEndedCall(t *testing.T) {
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: diverted 2/300")
 }
 
+func TestCallersNextCallUnderTheSameIDIsAnother(t *testing.T) {
+	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected\n100: Established x/+1 calling=100 called=+1 local=connected").reclaim(nil)
+	r.Snapshot("200", r.Ordinal, "x:alerting calling=100 called=200 parties=100:connected,200:alerting")
+	r.want("200: delivered* 2/200", "200: messagesLost")
+}
+
 func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()
