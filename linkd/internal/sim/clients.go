@@ -63,7 +63,7 @@ type extraClient struct {
 	listener listener
 	host     *clientHost
 	rnd      *rand.Rand
-	mayLose  bool // in this episode its session expired, or it left a connection on which it had responded to no probe
+	mayLose  bool // in this episode its session expired, or it stalled before its first response to a probe
 	leg      clientLeg
 }
 
@@ -161,13 +161,13 @@ func (w *world) follow(c *extraClient) {
 	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
 	switch c.mayLose = habit == Expires; habit {
 	case Slow, Closes, HalfOpen:
+		c.host.locked(func() { c.mayLose = len(c.host.current.responses) <= 1 })
 		c.host.stall(lag)
 		if time.Sleep(lag - step); habit == HalfOpen {
 			defer w.net.silence(both(c.host.stack.ip, append(w.machines[0].peers(), w.machines[0].ip)...)...)()
 			defer time.Sleep(5 * time.Second)
 		}
 		if habit != Slow {
-			c.host.locked(func() { c.mayLose = len(c.host.current.responses) <= 1 })
 			c.host.disconnect(0)
 		}
 	case Away:
