@@ -64,6 +64,7 @@ func (src *Source) applyMatch(m callMatch) Verdict {
 		src.refuteCallID(e)
 		src.RequestSnapshots(dev, e.Via)
 		v.Deferred = true
+	case Overtaken: // its device is being rechecked, in case no other copy follows
 	case Ambiguous:
 		src.Counters.Ambiguous++
 		src.refuteCallID(e)

@@ -76,6 +76,7 @@ const (
 	// Example: "A: Held x/A" twice.
 	Redundant
 	// Overtaken: the event would take its connection back to the start of the call. It is counted.
+	// In step 1, also a copy that precedes the start of its call on a lagging monitor.
 	// Example: "A: ServiceInitiated x/A" after B's monitor has reported the answer.
 	Overtaken
 	// Transition: the connection changes state, and the event is emitted.
@@ -171,6 +172,8 @@ func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
 	case m.call != nil:
 	case src.startsInProgress(e, m.device):
 		m.class = InProgress
+	case !CanStartCall(e.Type) && src.overtookSubject(e, m.device):
+		m.class = Overtaken
 	case !CanStartCall(e.Type) || !state.ValidName(m.device):
 		m.class = Unmatched
 	default:
@@ -184,6 +187,18 @@ func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
 		}
 	}
 	return m
+}
+
+// overtookSubject reports whether a copy with an unknown call ID comes from a monitor that is already
+// suspected to be ahead, as after overtookController. The subject's monitor has no gap, so it will carry
+// the start of the call, and its own copy.
+func (src *Source) overtookSubject(e *fsmpb.CallEvent, dev string) bool {
+	if !src.TracksGaps() || src.Relayed(src.Switch) || dev == e.Via {
+		return false
+	}
+	d, _ := src.DeviceByID(src.Switch, e.Via)
+	ahead := d.GetVerifiedEpoch() == recheckEpoch || len(d.GetDoubts()) > 0
+	return ahead && src.HasNoGap(dev) && src.HasNoGap(e.Via) && len(src.unidentifiedCalls(dev, e.Via)) == 0
 }
 
 // effectOn is step 2, for an event about dev's connection in c.

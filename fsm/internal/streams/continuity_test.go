@@ -350,7 +350,8 @@ func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
 	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
 	r.Raise(state.LevelContinuity)
 	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
-	r.Say("200" + transfer).Want("")
+	r.Say("200" + transfer + "\n200: Established y/300").Want("")
+	r.Snapshot("200", r.Ordinal, "y:connected parties=200:connected,300:connected").Want("")
 	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
 	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 200=connected 100=null 300=alerting")
 }
