@@ -162,6 +162,18 @@ func (r *rig) operate(ctx context.Context, leader *holdline.Node, res *Result) e
 	return nil
 }
 
+// behind names a T-Server that has not received all of its backlog; it is empty if there is none.
+func behind(observers []*tServer) (who string) {
+	for _, t := range observers {
+		t.locked(func() {
+			if !t.outage.over {
+				who = "a T-Server on node " + t.node.Load().ID + " has a backlog"
+			}
+		})
+	}
+	return who
+}
+
 // crash kills the leader and starts it again. The next crash does not wait for the resync, unless
 // that is to be timed.
 func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, reattach time.Duration, err error) {
@@ -183,18 +195,14 @@ func (r *rig) crash(ctx context.Context, resync bool, res *Result) (backlog, rea
 	if err == nil {
 		err = r.desksOpen(ctx)
 	}
+	if err == nil { // on an edge nobody reattaches, so the backlog can take longest
+		err = r.await(ctx, func() string { return behind(observers) })
+	}
 	if err != nil {
 		return 0, 0, err
 	}
 	for _, t := range observers {
-		t.locked(func() {
-			if backlog = max(backlog, t.outage.delivered-t.outage.crash); t.outage.resumed == 0 {
-				err = fmt.Errorf("a T-Server on node %s has received no event since", t.node.Load().ID)
-			}
-		})
-	}
-	if err != nil {
-		return 0, 0, err
+		t.locked(func() { backlog = max(backlog, t.outage.delivered-t.outage.crash) })
 	}
 	if resync {
 		if err := r.await(ctx, func() string { _, _, missing := r.leading(ctx, true); return missing }); err != nil {

@@ -36,7 +36,10 @@ type tServer struct {
 }
 
 // outage follows a crash. Its backlog is all that the switch sent before delivery resumed.
-type outage struct{ crash, resumed, delivered time.Duration }
+type outage struct {
+	crash, resumed, delivered time.Duration
+	over                      bool // a later event has followed the backlog
+}
 
 // inFlight is how long after SIGKILL an event might still get through the dying process.
 const inFlight = 5 * time.Millisecond
@@ -147,6 +150,7 @@ func (t *tServer) event(body []byte, at time.Time) {
 	if m.Sent <= o.resumed {
 		o.delivered = now
 	}
+	o.over = o.resumed != 0 && m.Sent > o.resumed
 }
 
 func sleep(ctx context.Context, d time.Duration) error {
