@@ -140,7 +140,7 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 	}
 	if c, ok := j.Calls.Get(id); ok {
 		n, linked := findCallID(c.Names, j.Link.Name, name), j.Level >= state.LevelMergerByLinkage && matchLinkage(c, name) > 0
-		doubtful := state.ConnOf(c, j.controller) == nil || j.inGap(j.e.Via) // and identifyOldCall has not confirmed it
+		doubtful := state.ConnOf(c, j.controller) == nil || j.inGap(j.e.Via) || j.inGap(j.controller) // and identifyOldCall has not confirmed it
 		if n != nil && n.Epoch != j.NameEpoch() && doubtful && !linked {
 			return nil
 		}

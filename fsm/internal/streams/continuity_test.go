@@ -319,6 +319,17 @@ func TestModelledMergerAroundAGap(t *testing.T) {
 			}
 		}
 	})
+	t.Run("takes no old call of a controller in a gap", func(t *testing.T) {
+		r := start(t)
+		r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+		r.Change("100", func(d *fsmpb.Device) { d.MonitoredEpoch, d.EventsLost = 0, true }) // its monitor is refused
+		r.Say("200: Delivered y/200 calling=100 called=200").Seen()
+		for _, rec := range r.Say("200: Transferred x/100 second=y/100 other=200 list=y/+2<x/+2,y/200<y/200").Seen() {
+			if rec.GetCall().GetCall() == 1 {
+				t.Errorf("the call from before the gap is named in %v", rec)
+			}
+		}
+	})
 	t.Run("keeps the call for a party in a gap", func(t *testing.T) {
 		r := start(t)
 		r.Change("200", func(d *fsmpb.Device) { d.EventsLost = true })
