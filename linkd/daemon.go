@@ -340,11 +340,17 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	if err := n.Leave(leave); err != nil {
 		d.log.Warn("shutting down without a planned switchover", "error", err)
 	}
-	d.shift.Load().links.WaitHandedOver(leave)
+	d.waitHandedOver(leave)
 	if errors.Is(context.Cause(ctx), errAnew) {
 		return errAnew
 	}
 	return nil
+}
+
+func (d *Daemon) waitHandedOver(ctx context.Context) {
+	if s := d.shift.Load(); s != nil { // nil while it starts
+		s.links.WaitHandedOver(ctx)
+	}
 }
 
 // register tells the cluster about this node, then calls it ready.
@@ -423,7 +429,7 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 	o := node.Options{
 		ID: c.Node.ID, Site: c.Node.Site, Listener: raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.dialer(),
 		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.sick, SpoilState: d.faults.SpoilState,
-		Unfit: d.unfit, Renounce: d.renounce,
+		Unfit: d.unfit, Renounce: d.renounce, WaitHandedOver: d.waitHandedOver,
 		Standing: func() int {
 			if d.node.Drained(d.c.Node.ID) {
 				return -1 // whoever else could lead comes first

@@ -95,6 +95,9 @@ func (n *place) renounce(ctx context.Context, unfit string) error {
 				return err
 			}
 		}
+		if n.o.WaitHandedOver != nil { // once removed, it would never see the claim, and keep its clients waiting
+			n.o.WaitHandedOver(ctx)
+		}
 		return n.apply(ctx, true)
 	})
 }

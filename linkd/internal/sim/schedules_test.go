@@ -95,6 +95,14 @@ func TestSwitchRestartsTwice(t *testing.T) {
 	mustHold(t, Options{Seed: 1, Episodes: []Episode{{{SwitchRestart, 0, 0, 3000, 1}, {SwitchRestart, 1, 1000, 3000, 1}}}})
 }
 
+func TestRejoiningLeaderStaysAMemberUntilItsLinkIsClaimed(t *testing.T) {
+	r := mustHold(t, Options{Seed: 1, Strict: true, Traits: []Trait{Warm}, Episodes: []Episode{{{Join, 0, 0, 100, 0}}}})
+	history := strings.Join(r.History[r.LastEpisode:], "\n")
+	if claimed, removed := strings.Index(history, "link claimed"), strings.Index(history, "setting its data aside"); claimed < 0 || removed < claimed {
+		t.Errorf("the old leader was removed before the claim:\n%s", history)
+	}
+}
+
 // The node beside the switch comes back, and is refused its monitors.
 func TestNoMoveForProximityWithoutMonitors(t *testing.T) {
 	r := mustHold(t, Options{Seed: 1, Strict: true, Delay: 15 * time.Millisecond, Traits: []Trait{TwoMonitors}, Episodes: []Episode{
