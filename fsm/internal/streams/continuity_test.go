@@ -411,3 +411,19 @@ func TestLaggingMergerDoesNotBringBackAPartyThatLeft(t *testing.T) {
 	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
 	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 100=null 300=alerting")
 }
+
+func TestLaggingStreamKnowsTheNewPartyOfItsTransfer(t *testing.T) {
+	const transfer = ": Transferred x/100 second=y/100 other=300 list=x/200<x/200,x/300<y/300"
+	r := newGapRig(t, fsmtest.RelayedTalking).reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "x:connected far=200").Snapshot("200", r.Ordinal, "x:connected far=100").Snapshot("300", r.Ordinal)
+	r.Copies(`100: Held x/100 local=hold
+		100: Originated y/100 calling=100 called=300 local=connected
+		300: Delivered y/300 calling=100 called=300 local=alerting
+		100` + transfer + ` local=null
+		300` + transfer + ` local=alerting
+		300: Established x/300 local=connected
+		300: ConnectionCleared x/300 local=null
+		200` + transfer + ` local=connected`).Seen()
+	r.Copies("200: Established x/300 local=connected")
+	r.want("200: established 1/300")
+}

@@ -279,9 +279,24 @@ func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string)
 		p.State, p.Written, p.Others = st, cmp.Or(p.Written, written), nil
 		if state.Present(p) {
 			p.Others = othersIn(t.Calls.At(c.Model), via)
+			t.addListed(p, e, controller)
 		}
 		if follows {
 			t.extendBinding(c)
 		}
 	})
+}
+
+// addListed notes the monitored parties that a merger lists and the model lacks. If this stream lags,
+// they may have left the model's call already.
+func (t *Relay) addListed(p *fsmpb.RelayedPart, e *fsmpb.CallEvent, controller string) {
+	if !t.src.TracksGaps() {
+		return
+	}
+	for _, i := range e.Connections {
+		id := t.PartyID(t.src.Switch, i.GetNewConnection().GetDevice())
+		if id != p.Device && id != controller && t.Watched(t.src.Switch, id) && otherState(p, id) == fsmpb.ConnectionState_NULL {
+			setOther(p, id, fsmpb.ConnectionState_STATE_UNKNOWN)
+		}
+	}
 }
