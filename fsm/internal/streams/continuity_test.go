@@ -96,6 +96,13 @@ func TestCallersNextCallUnderTheSameIDIsAnother(t *testing.T) {
 	r.want("200: delivered* 2/200", "200: messagesLost")
 }
 
+func TestAnswerThatCannotWaitForTheSnapshotKeepsTheCallersID(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting").reclaim(nil)
+	r.Copies("100: Established y/100 calling=+1 called=100 local=connected").Pass(state.Second)
+	r.Snapshot("100", r.Ordinal, "y:connected calling=+1 parties=+1:connected,100:connected")
+	r.want("100: established 1/100", "100: messagesLost")
+}
+
 func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()

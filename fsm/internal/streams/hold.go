@@ -103,7 +103,7 @@ func (t *Relay) holdsExit(d *fsmpb.Device, name string) bool {
 
 // bindEndedCall identifies the call of an event that no snapshot explained, because the call had ended
 // by then: it is the device's only call that the model has lost too. After a gap it may as well be
-// a call that began unseen, so the ID or the event's subject must agree.
+// a call that began unseen, so the ID, the event's subject or the caller of a ringing call must agree.
 func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 	name := e.GetSubject().GetCall()
 	if !state.ValidName(name) || t.knows(name) {
@@ -117,7 +117,9 @@ func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 		}
 		knownParty := otherState(state.PartIn(c, d.Id), subject) != fsmpb.ConnectionState_NULL || subject != d.Id && subject != "" && subject == c.Calling
 		sameID := c.Name.GetCall() == name && (subject == d.Id || knownParty) && !t.hasOtherCaller(c, e)
-		return sameID || ended && knownParty
+		ringing := state.PartIn(c, d.Id).State == fsmpb.ConnectionState_ALERTING
+		answers := ringing && e.Type == fsmpb.EventType_ESTABLISHED && subject == d.Id && c.Calling != "" && state.IsDevice(e.Calling) && !t.hasOtherCaller(c, e)
+		return sameID || answers || ended && knownParty
 	}
 	found := slices.DeleteFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool { return t.current(c) || !fits(c) })
 	if len(found) == 1 && !callmodel.CanStartCall(e.Type) {
