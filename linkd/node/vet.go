@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
@@ -51,14 +52,14 @@ func (n *place) belongs(ctx context.Context) bool {
 	case <-ctx.Done():
 		return false
 	}
-	asked, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	if unfit := n.unfit(); unfit != "" {
-		if err := n.renounce(asked, unfit); err != nil && ctx.Err() == nil {
+		if err := n.renounce(ctx, unfit); err != nil && ctx.Err() == nil {
 			n.tellOutside(fmt.Sprintf("%s; it will set its data aside and rejoin once the other nodes have a quorum without it: %v", unfit, err))
 		}
 		return false
 	}
+	asked, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	err := n.apply(asked, false)
 	refused := refusal(err)
 	switch {
@@ -87,18 +88,27 @@ func (n *place) belongs(ctx context.Context) bool {
 	return !n.isBarred()
 }
 
+// claimWait is how long a rejoining node waits for its successor's claim of the links.
+const claimWait = 5 * time.Second
+
 // renounce has this node's data set aside if the cluster lets it go. A leader hands over first.
 func (n *place) renounce(ctx context.Context, unfit string) error {
 	return n.o.Renounce(unfit, func() error {
 		if n.Late().State() == raft.Leader {
-			if err := n.Leave(ctx); err != nil {
+			leave, cancel := context.WithTimeout(ctx, patience)
+			defer cancel()
+			if err := n.Leave(leave); err != nil {
 				return err
 			}
 		}
 		if n.o.WaitHandedOver != nil { // once removed, it would never see the claim, and keep its clients waiting
-			n.o.WaitHandedOver(ctx)
+			wait, cancel := context.WithTimeout(ctx, claimWait)
+			defer cancel()
+			n.o.WaitHandedOver(wait)
 		}
-		return n.apply(ctx, true)
+		asked, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		return n.apply(asked, true)
 	})
 }
 
