@@ -183,13 +183,16 @@ func (p *Policy) ownWorth(now time.Time, c *Cluster) (w worth) {
 	for _, sw := range c.Switches {
 		since, beaten := p.beaten[sw.Name]
 		var missing time.Duration
-		others := false
+		others, proven := false, false
 		for _, m := range c.Others {
 			missing, others = max(missing, m.Report[sw.Name].Uncommitted), others || has(&m, sw)
+			proven = proven || m.Report[sw.Name].Proven
 		}
+		// Where standbys have anchors, a new link has a gap even if no event is missing.
+		intact := sw.Served || missing == 0 && !sw.Inherited && !proven
 		own := c.Leader.Report[sw.Name]
 		w.add(sw, own, sw.Served || has(&c.Leader, sw) || others && (!beaten || now.Sub(since) < connectWait && !c.Leader.Drained),
-			sw.Served || missing == 0 && !sw.Inherited, own.Standby >= max(sw.Down, min(missing, sw.Down+aligned))+settle)
+			intact, own.Standby >= max(sw.Down, min(missing, sw.Down+aligned))+settle)
 	}
 	return w
 }

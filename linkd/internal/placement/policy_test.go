@@ -47,6 +47,13 @@ func TestDecide(t *testing.T) {
 		"no events are missing, so the leader may reconnect": {
 			change: func(c *Cluster, _ *Policy) { lost(c) }, want: Move{"n2", "n2", Reach, false}, after: connectWait,
 		},
+		"no events are missing, but only a standby can prove it": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0].Served, c.Leader.Report = false, Report{"pbx": {}}
+				c.Others[0].Report, c.Others[1].Report = gap, Report{"pbx": {Standby: time.Hour, Proven: true}}
+			},
+			want: Move{"n3", "n3", Cover, false},
+		},
 		"nobody reaches the switch": {
 			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = Report{}, Report{} },
 		},

@@ -40,10 +40,11 @@ const (
 	Join      Kind = "join"       // linkd rejoin: the node leaves and joins as a new member
 	ClockStep Kind = "clock-step" // the wall clock is off by a minute to a year
 	Drain     Kind = "drain"
-	Transfer  Kind = "transfer"  // of leadership, to the node or to any
-	LinkDrop  Kind = "link-drop" // the switch closes one of its two links
-	LinkMute  Kind = "link-mute" // the open connections to the first link carry nothing more
-	Reconnect Kind = "reconnect" // the client's connection is reset
+	Transfer  Kind = "transfer"   // of leadership, to the node or to any
+	LinkDrop  Kind = "link-drop"  // the switch closes one of its two links
+	LinkMute  Kind = "link-mute"  // the open connections to the first link carry nothing more
+	LinkReset Kind = "link-reset" // the node's connections to the switch are reset
+	Reconnect Kind = "reconnect"  // the client's connection is reset
 
 	Bandwidth Kind = "bandwidth" // each connection carries 8 to 256 kB/s
 	Comeback  Kind = "comeback"  // a crash, or in odd variants a restart, after which the node takes leadership
@@ -97,6 +98,7 @@ var kinds = map[Kind]kind{
 	Transfer:  {inject: transfer, gap: planned, harmless: true},
 	LinkDrop:  {inject: dropLink, gap: detected, harmless: true, apart: true},
 	LinkMute:  {inject: muteLink, gap: 3 * time.Second, harmless: true, apart: true},
+	LinkReset: {inject: resetLinks, gap: detected, apart: true},
 	Reconnect: {inject: reconnect, gap: planned, harmless: true},
 
 	Bandwidth: {inject: bandwidth, gap: timedOut, apart: true},

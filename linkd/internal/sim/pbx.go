@@ -89,6 +89,8 @@ func dropLink(_ context.Context, m *machine, variant int) {
 	}
 }
 
+func resetLinks(_ context.Context, m *machine, _ int) { m.w.net.reset(both(m.ip, switchIP)...) }
+
 func muteLink(ctx context.Context, m *machine, _ int) {
 	first := func(c *conn) bool {
 		return slices.ContainsFunc([]net.Addr{c.LocalAddr(), c.RemoteAddr()}, func(a net.Addr) bool { return a.String() == m.w.linkAddress(0) })

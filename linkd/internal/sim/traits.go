@@ -81,6 +81,7 @@ func (o *Options) hot() bool { return !o.Gaps && !o.has(Warm, Cold) && !o.limite
 
 // switchKinds lists the faults of the switch and its links that the traits allow.
 func (o *Options) switchKinds() (all []Kind) {
+	all = append(all, LinkReset)
 	if o.links() > 1 {
 		all = append(all, LinkDrop, LinkMute)
 	}
