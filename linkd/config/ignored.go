@@ -88,7 +88,7 @@ func (s *Switch) unmetInSwitch(name string) *unmet {
 		return s.unmetForTLS(name)
 	case name == "protocol_version" && s.Protocol == "broadworks":
 		return &unmet{"outside the broadworks block", "move it there"}
-	case name == "application" && s.Protocol == "asterisk", named(setting.Fields(reflect.ValueOf(own).Elem()), name).Name != "":
+	case name == "application" && s.Protocol == "asterisk", name == "monitor_lag", named(setting.Fields(reflect.ValueOf(own).Elem()), name).Name != "":
 		return s.otherProtocol()
 	}
 	return nil

@@ -30,8 +30,9 @@ type anchoring struct {
 }
 
 func (s *factSink) startAnchoring(l *link, conn driver.Conn, v *fsm.State) *anchor.Buffer {
-	sw, _ := v.Switch(l.config.Load().Switch)
-	a := &anchoring{sink: s, link: l, conn: conn, buffer: anchor.New(sw, s.link, s.limit)}
+	c := l.config.Load()
+	sw, _ := v.Switch(c.Switch)
+	a := &anchoring{sink: s, link: l, conn: conn, buffer: anchor.New(sw, s.link, s.limit, c.settings.MonitorLag)}
 	s.m.wg.Go(func() { a.run(s.ctx) })
 	return a.buffer
 }

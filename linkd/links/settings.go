@@ -64,6 +64,9 @@ type Settings struct {
 	// machine reads it. Without a default tag it is stored only when set, so nodes of older
 	// releases do not see it otherwise.
 	MonitorAll bool `hcl:"monitor_all"`
+	// MonitorLag is how far a monitor's events can be behind the switch's responses. Like MonitorAll,
+	// it is stored only when set.
+	MonitorLag time.Duration `hcl:"monitor_lag" range:"0s..5s"`
 
 	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.
 	TLSApplied bool `option:"tls_applied"`

@@ -227,7 +227,7 @@ func (a *activeLink) settledAt(up, limit time.Time) time.Time {
 	now := time.Now()
 	due := up.Add(handoverSettle)
 	a.sink.beforeClaim(func(b buffer) {
-		if !now.Before(due) && now.Before(up.Add(maxSettle*handoverSettle)) && b.Unsettled() {
+		if !now.Before(due) && now.Before(up.Add(maxSettle*handoverSettle+a.settings.MonitorLag)) && b.Unsettled() {
 			due = now.Add(10 * time.Millisecond)
 		}
 	})

@@ -47,7 +47,7 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"site": {`"s"`, all}, "island": {`"n1"`, "csta"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
 		"request_timeout": {`"1s"`, all}, "connect_timeout": {`"1s"`, all}, "reconnect_max": {`"1s"`, all}, "resync_rate": {"5", all}, "spares": {"2", all},
 		"failback": {`"manual"`, all}, "failback_after": {`"1s"`, all}, "restart_delay": {`"1s"`, all}, "call_gap": {`"1s"`, all}, "device_gap": {`"1s"`, all},
-		"linger": {`"1s"`, all}, "stuck_calls": {`"ignore"`, all}, "monitor_all": {"true", all}, "monitor_release": {`"1s"`, all},
+		"linger": {`"1s"`, all}, "stuck_calls": {`"ignore"`, all}, "monitor_all": {"true", all}, "monitor_release": {`"1s"`, all}, "monitor_lag": {`"1s"`, "csta"},
 		"tls": {"true", all}, "tls_server_name": {`"x"` + secure, all}, "tls_ca": {`"x"` + secure, all},
 		"tls_cert": {"\"x\"\ntls_key = \"x\"" + secure, all}, "tls_key": {"\"x\"\ntls_cert = \"x\"" + secure, all},
 		"application": {`"x"` + explicit, "csta broadworks"}, "edition": {"3", "csta"}, "filter": {`"true_passes"`, "csta"}, "association": {`"explicit"`, "csta"},

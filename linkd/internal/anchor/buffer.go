@@ -18,7 +18,8 @@ const maxSpareTexts = 1024
 // the Raft log. It is not safe for concurrent use.
 type Buffer struct {
 	sw, link string
-	limit    int // of size
+	limit    int           // of size
+	lag      time.Duration // the agreement that covers a device
 
 	streams   map[string]*stream // by device: those with a monitor on this connection
 	searching map[string]*stream // those without a final anchor
@@ -43,9 +44,13 @@ type stamps struct {
 	monitors, names uint64
 }
 
-// New returns a buffer for a connection of a link to sw. It is full at limit events.
-func New(sw *fsm.Switch, link string, limit int) *Buffer {
-	b := &Buffer{sw: sw.GetName(), link: link, limit: limit, streams: make(map[string]*stream), searching: make(map[string]*stream)}
+// New returns a buffer for a connection of a link to sw. It is full at limit events. lag is how
+// far the switch's monitors are known to lag, up to MaxLag.
+func New(sw *fsm.Switch, link string, limit int, lag time.Duration) *Buffer {
+	b := &Buffer{
+		sw: sw.GetName(), link: link, limit: limit, lag: max(lag, MinAgreement),
+		streams: make(map[string]*stream), searching: make(map[string]*stream),
+	}
 	b.follow(sw)
 	return b
 }

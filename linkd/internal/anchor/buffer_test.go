@@ -183,3 +183,20 @@ func TestOnlyTheBacklogIsParsed(t *testing.T) {
 		}
 	})
 }
+
+// The active link's monitor lags, so the rounds agree although an event from before the standby's
+// monitor is still to come.
+func TestKnownLagDelaysCover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lag = 3 * time.Second
+		s := newStandby(t, "b")
+		s.Buffer = anchor.New(s.sw, "b", 100, lag)
+		s.Add(monitorUp("1000"))
+		if s.rounds(lag - time.Second); s.Covered() != 0 {
+			t.Error("the device is covered before the lag has passed")
+		}
+		if s.rounds(time.Second); s.Covered() != 1 {
+			t.Error("the device is not covered after the lag")
+		}
+	})
+}

@@ -20,7 +20,7 @@ func (b *Buffer) Covered() int { return len(b.streams) - b.uncovered() }
 // Covers reports whether a claim would leave no gap for a device that clients want.
 func (b *Buffer) Covers(v *fsm.State) bool {
 	for device, s := range b.searching {
-		if d, _ := v.Device(b.sw, device); v.Wanted(d) && !s.covered() {
+		if d, _ := v.Device(b.sw, device); v.Wanted(d) && !s.covered(b.lag) {
 			return false
 		}
 	}
@@ -46,7 +46,7 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 	}
 	differ := make(map[string]bool)
 	for device, s := range b.searching {
-		if s.gap = !s.covered(); s.gap {
+		if s.gap = !s.covered(b.lag); s.gap {
 			differ[device] = true
 		}
 		b.settle(device, s, s.guess(b.callIDs()))

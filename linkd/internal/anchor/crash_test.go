@@ -171,7 +171,7 @@ func crash(seed uint64, c conditions, v *fsm.State, sw *fsm.Switch) (anchored, m
 	fence := standby.release(claim) + hop
 
 	link := []string{"a", "b"}[seed%2]
-	b, m := anchor.New(sw, link, 10000), mirror.New(link, 10000)
+	b, m := anchor.New(sw, link, 10000, 0), mirror.New(link, 10000)
 	anchored, mirrored = new(tally), new(tally)
 	var plan agenda
 	activeMonitor, standbyMonitor := map[string]stalls{}, map[string]stalls{}

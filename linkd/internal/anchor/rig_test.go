@@ -88,7 +88,7 @@ type standby struct {
 func newStandby(t *testing.T, link string) *standby {
 	s := new(standby)
 	s.v, s.sw = activeState(t, "1000", "1001")
-	s.Buffer = anchor.New(s.sw, link, 100)
+	s.Buffer = anchor.New(s.sw, link, 100, 0)
 	s.Add(monitorUp("1000"))
 	s.Add(monitorUp("1001"))
 	return s

@@ -24,7 +24,7 @@ func (b *Buffer) Unsettled() bool { return b.uncovered() > 0 }
 
 func (b *Buffer) uncovered() (n int) {
 	for _, s := range b.searching {
-		if !s.covered() {
+		if !s.covered(b.lag) {
 			n++
 		}
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// MinAgreement is how long rounds must have agreed on an offset before a device is covered.
+	// MinAgreement is how long rounds must have agreed on an offset before a device is covered,
+	// unless the switch's monitors are known to lag by more.
 	MinAgreement = 250 * time.Millisecond
 	// MaxLag is how long a response is assumed to overtake an event at most. An offset on which
 	// rounds have agreed for this long is final.
@@ -51,10 +52,10 @@ type search struct {
 // lengths are the number of own events at probe A and of logged events at probe L.
 type lengths struct{ own, logged int }
 
-// covered reports whether the stream's remainder can be trusted.
-func (s *stream) covered() bool {
+// covered reports whether the stream's remainder can be trusted, if monitors lag by less than lag.
+func (s *stream) covered(lag time.Duration) bool {
 	q := s.search
-	return q == nil || q.found && !q.disputed && q.agreed >= MinAgreement
+	return q == nil || q.found && !q.disputed && q.agreed >= lag
 }
 
 // overlap returns the range of own events that have a logged counterpart at an offset.

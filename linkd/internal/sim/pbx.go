@@ -41,9 +41,9 @@ func (d *domain) applyTraits(o *cstaface.Options) {
 		case NoLinkage:
 			o.NoLinkage = true
 		case LateMonitors:
-			// A warm standby's monitors are always young, and those are assumed to lag by less than 250 ms.
-			if o.Variety.LateMonitors = 100 * time.Millisecond; d.o.has(Relayed) && !d.o.has(Warm) {
-				o.Variety.LateMonitors *= []time.Duration{1, 5, 15, 30}[d.o.Seed%4]
+			if o.Variety.LateMonitors = 100 * time.Millisecond; d.o.has(Relayed) && d.o.Seed%4 > 0 {
+				o.Variety.LateMonitors *= []time.Duration{5, 15, 30}[d.o.Seed%4-1]
+				d.o.Settings += fmt.Sprintf("\nmonitor_lag = %q", o.Variety.LateMonitors+step)
 			}
 		}
 	}
