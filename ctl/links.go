@@ -28,7 +28,7 @@ func linksCommand() *cli.Command {
 				"The previous link is read until this one has taken over, so no event is lost. This link stays active\n"+
 					"until it fails or the leader changes; automatic failback does not replace it."),
 			changeLink(apipb.ChangeLinkRequest_RESTART, "restart", "restarted", "close and reopen a link",
-				"Acts on the leader unless --node is given. If the link is active, a spare takes over."),
+				"Acts on the leader unless --node is given. If the link is active, a spare or another node takes over."),
 		},
 	}
 }

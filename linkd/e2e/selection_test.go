@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
@@ -46,6 +47,7 @@ func testLinksByPriority(t *testing.T, bed *testbed.Bed) {
 	r.talk(t, c)
 	r.change(t, apipb.ChangeLinkRequest_ENABLE, "b")
 	eventually(t, "b is a spare again", func() bool { return r.stands(t, "b") == "spare" })
+	time.Sleep(time.Second) // until b has anchored its devices, another node's standby would take over
 	r.change(t, apipb.ChangeLinkRequest_RESTART, "a")
 	r.driven(t, "b")
 	r.talk(t, c)
