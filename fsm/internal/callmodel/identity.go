@@ -41,12 +41,35 @@ func (t *Calls) Expect(l *fsmpb.Link, switchCall, caller, called string) uint64 
 		return id
 	}
 	src := t.Source(l.Switch, l, l.Epoch, l.LastOrdinal)
+	return src.announce(switchCall, caller, called)
+}
+
+// ExpectRequested is Expect for the call that a request of a time has made. The switch may have given
+// it the ID of an earlier call.
+func (t *Calls) ExpectRequested(l *fsmpb.Link, switchCall, caller, called string, requestedMS int64) uint64 {
+	src, id := t.Source(l.Switch, l, l.Epoch, l.LastOrdinal), t.CallFor(l.Name, switchCall)
+	if id == 0 || !src.TracksGaps() {
+		return t.Expect(l, switchCall, caller, called)
+	}
+	same := src.CallIDCurrent(id, switchCall)
+	if c, live := t.Calls.Get(id); live {
+		same = same || state.ConnOf(c, caller).GetState() == fsmpb.ConnectionState_INITIATED
+	} else {
+		same = same && state.ConnIn(t.Tombstones.At(id).GetGone(), caller).GetSinceMs() >= requestedMS
+	}
+	if same {
+		return t.Successor(id)
+	}
+	return src.announce(switchCall, caller, called)
+}
+
+func (src *Source) announce(switchCall, caller, called string) uint64 {
 	d := src.newCall(switchCall)
-	if t.Level >= state.LevelExpectedCall {
+	if src.Level >= state.LevelExpectedCall {
 		d.c.Calling, d.c.Called = state.DeviceParty(caller), state.DeviceParty(called)
 	}
 	d.put()
-	t.ExpireIn(d.c.Id, t.Settings.TombstoneMs)
+	src.calls.ExpireIn(d.c.Id, src.Settings.TombstoneMs)
 	return d.c.Id
 }
 

@@ -224,7 +224,8 @@ func (t *Intents) translateConn(l *fsmpb.Link, i *fsmpb.Intent, x *fsmpb.SwitchC
 	}
 	device := t.PartyID(l.Switch, x.Device)
 	if from := callingDevice(i.Request); from != "" {
-		return &fsmpb.Conn{Call: t.calls.Expect(l, x.Call, from, i.Request.Destination), Device: cmp.Or(device, from)}
+		call := t.calls.ExpectRequested(l, x.Call, from, i.Request.Destination, i.DueMs-t.Settings.IntentMs)
+		return &fsmpb.Conn{Call: call, Device: cmp.Or(device, from)}
 	}
 	return &fsmpb.Conn{Call: t.calls.Resolve(l.Name, x.Call), Device: device}
 }
