@@ -155,6 +155,9 @@ func (d *draft) applyEvent(e *fsmpb.CallEvent, dev string) Verdict {
 		if d.lagsBehind(e, state.ConnOf(d.c, dev)) {
 			d.noteLoss(dev)
 		}
+		if d.precedesOwnMerger(d.c, e, dev) { // in case its monitor started after the conference
+			d.devices.Recheck(state.DeviceKey(d.Switch, dev))
+		}
 		d.putIfExists()
 	case Transition:
 		d.transition(e, dev, to)

@@ -75,7 +75,8 @@ const (
 	// Redundant: the connection is already in the event's state. It is treated like a Copy.
 	// Example: "A: Held x/A" twice.
 	Redundant
-	// Overtaken: the event would take its connection back to the start of the call. It is counted.
+	// Overtaken: the event would take its connection back to the start of the call, or to before a
+	// conference. It is counted.
 	// In step 1, also a copy that precedes the start of its call on a lagging monitor.
 	// Example: "A: ServiceInitiated x/A" after B's monitor has reported the answer.
 	Overtaken
@@ -220,7 +221,7 @@ func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class
 		return Impossible
 	case x != nil && x.State == to && !src.isNewsInSameState(c, e, x):
 		return Redundant
-	case src.originatesLate(c, e, x, gone), src.lagsBehind(e, x):
+	case src.originatesLate(c, e, x, gone), src.lagsBehind(e, x), src.precedesOwnMerger(c, e, dev):
 		return Overtaken
 	}
 	return Transition
@@ -355,6 +356,18 @@ func (src *Source) originatesLate(c *fsmpb.Call, e *fsmpb.CallEvent, x, gone *fs
 		return Originates(e.Type) && src.calls.LeftRecently(gone)
 	}
 	return Originates(e.Type) && x.State != fsmpb.ConnectionState_INITIATED && len(c.Connections) > 1
+}
+
+// precedesOwnMerger reports whether a controller's event about itself is older than a conference that
+// another monitor has reported first. Without the relay, such a conference waits for the controller.
+func (src *Source) precedesOwnMerger(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
+	if dev != e.Via || removesSubject(e.Type) || !c.Merged || !src.TracksGaps() || !src.Relayed(src.Switch) || !src.HasNoGap(dev) {
+		return false
+	}
+	return slices.ContainsFunc(c.Recent, func(tr *fsmpb.Transition) bool {
+		awaited := len(tr.Seen) > 0 && !slices.Contains(tr.Seen, dev) && tr.Epoch == src.Epoch && src.expectsCopies(tr)
+		return tr.Type == fsmpb.EventType_CONFERENCED && tr.Device == dev && awaited
+	})
 }
 
 // lagsBehind reports whether a device's own event would take its connection x back to the start of

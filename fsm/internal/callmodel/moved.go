@@ -79,7 +79,8 @@ func (r *resync) endUnmatched() {
 // clients restart their monitors one by one. Such a call lasts until its deadline.
 func (r *resync) awaitsMonitors(c *fsmpb.Call) bool {
 	leftInEpoch := func(x *fsmpb.Connection) bool { return x.Epoch == r.Epoch }
-	return r.Level >= state.LevelAwaitedMonitors && len(c.Connections) > 0 && !slices.ContainsFunc(c.Gone, leftInEpoch)
+	known := func(x *fsmpb.Connection) bool { _, ok := r.DeviceByID(c.Switch, x.Device); return ok }
+	return r.Level >= state.LevelAwaitedMonitors && slices.ContainsFunc(c.Connections, known) && !slices.ContainsFunc(c.Gone, leftInEpoch)
 }
 
 // sameCaller reports whether a snapshot's call may be one that was at another device.

@@ -45,6 +45,44 @@ func TestDifferenceThatOutlastsAnyLagIsAGap(t *testing.T) {
 	r.want("100: connectioncleared* 1/100", "100: messagesLost")
 }
 
+// The device's other clients have not seen that snapshot.
+func TestClientsSnapshotDoesNotReplaceTheRepairOfAGap(t *testing.T) {
+	r := newGapRig(t, "")
+	request := r.Client()
+	r.reclaim(nil).Change("100", func(d *fsmpb.Device) { d.Compared = false }) // as after a refused monitor
+	intent := request(&fsmpb.Request{Service: fsmpb.Service_RELAYED, Device: "100", Relay: &fsmpb.Relay{Name: "SnapshotDevice", Query: true}})
+	r.Fact(&fsmpb.Fact{Verbatim: &fsmpb.Verbatim{Calls: []string{"x"}}, Body: &fsmpb.Fact_Outcome{Outcome: &fsmpb.Outcome{
+		Intent: intent, Result: fsmpb.OutcomeResult_DONE,
+		Reported: &fsmpb.DeviceSnapshot{Device: "100", CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: fsmpb.ConnectionState_CONNECTED}}},
+	}}})
+	r.Snapshot("100", r.Ordinal, "x:connected calling=900 called=100 parties=900:connected,100:connected")
+	r.want("100: delivered* 1/100", "100: established* 1/100", "100: messagesLost")
+}
+
+func TestStuckCallEndsWithTheNextLeadersResync(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting").reclaim(nil)
+	r.Snapshot("100", r.Ordinal).WantCalls("1 +1=connected") // it may have moved to another device
+	r.reclaim(nil)
+	for _, device := range []string{"100", "200", "300"} {
+		r.Snapshot(device, r.Ordinal)
+	}
+	r.WantCalls("")
+}
+
+func TestControllersLateEventsDoNotUndoItsConference(t *testing.T) {
+	const (
+		conferenced = ": Conferenced x/100 second=y/100 other=200 local=connected list=x/+1<x/+1,x/100<x/100,x/200<y/200"
+		want        = "1 +1=connected 100=connected 200=connected"
+	)
+	r := newGapRig(t, inbound+`
+		200: Delivered y/200 calling=100 called=200 local=alerting
+		200: Established y/200 calling=100 called=200 local=connected
+		200`+conferenced)
+	r.Copies("100: Held x/100 local=hold").WantCalls(want)
+	r.Copies("100" + conferenced).WantCalls(want)
+	r.Copies("100: Held x/100 local=hold").WantCalls("1 +1=connected 100=hold 200=connected")
+}
+
 func TestReusedCallIDIsANewCall(t *testing.T) {
 	const next = "200: Delivered x/200 calling=+2 called=200 cause=distributed local=alerting"
 	for name, c := range map[string]struct{ end, start, want string }{

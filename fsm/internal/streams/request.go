@@ -55,7 +55,7 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 	switch d, ok := t.Device(i.Switch, o.Reported.GetDevice()); {
 	case !ok || !t.Relayed(i.Switch):
 	case !t.Verified(d):
-		if t.Reported(d) && !d.Compared {
+		if t.Reported(d) && !d.Compared && !d.EventsLost {
 			t.addExistingCalls(d, o.Reported.Calls)
 		}
 	case !o.Reported.CallsKnown:
@@ -67,7 +67,8 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 }
 
 // addExistingCalls puts the calls that predate a new monitor into its stream, when a client's snapshot
-// shows them before the first resync does. That resync then does not announce them again.
+// shows them before the first resync does. That resync then does not announce them again. After a
+// gap it must, because the device has clients that took no snapshot.
 func (t *Relay) addExistingCalls(d *fsmpb.Device, calls []*fsmpb.SnapshotCall) {
 	for _, s := range calls {
 		if !state.ValidName(s.GetCall()) || s.State == fsmpb.ConnectionState_NULL || s.State == fsmpb.ConnectionState_STATE_UNKNOWN {
