@@ -157,8 +157,31 @@ func TestLinkDiesBeforeTheRequestIsWritten(t *testing.T) {
 		if p.GetDone().Result == fsmpb.OutcomeResult_DONE {
 			t.Errorf("the first, which was muted: %v", p)
 		}
-		if n, _ := r.asked("MakeCall"); n != 1 {
-			t.Errorf("asked %d times", n)
+		for _, service := range []string{"SetDoNotDisturb", "MakeCall"} {
+			if n, _ := r.asked(service); n != 1 {
+				t.Errorf("%s was sent %d times, want 1", service, n)
+			}
+		}
+	})
+}
+
+// The leader cannot commit the expiry of a request that waits for a free slot. Another leader may
+// already have responded to its client.
+func TestRequestIsNotWrittenAfterItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a")
+		defer r.close()
+		r.configure("max_outstanding", "1")
+		r.nodes["a"].start()
+		r.begin("a")
+		r.fault(switchsim.Fault{Kind: "mute", Services: []string{"SetDoNotDisturb"}})
+		r.request(&fsmpb.Request{Service: fsmpb.Service_SET_DO_NOT_DISTURB, Device: "1900", On: true})
+		r.request(makeCall("1901", "1902"))
+		time.Sleep(100 * time.Millisecond)
+		r.nodes["a"].Mute(true)
+		time.Sleep(7 * time.Second) // the deadline is after 4 s, and the first request times out after 5 s
+		if n, _ := r.asked("MakeCall"); n != 0 {
+			t.Errorf("MakeCall was sent %d times, want 0", n)
 		}
 	})
 }

@@ -147,6 +147,19 @@ func TestTruncatedSuffixIsNotMissed(t *testing.T) {
 	}
 }
 
+// The start discards what is left of the log, because the snapshot covers it.
+func TestLostEntryIsMissedAfterTheLogIsDiscarded(t *testing.T) {
+	dir := fiveEntries(t, WAL, raft.Log{Index: 4, Term: 3})
+	flip(t, logFile(t, dir, WAL), "entry 4", -12, 0x20) // raft-wal drops entries 4 and 5
+	for start := range 2 {
+		s := openAs(t, dir, WAL)
+		if gone, err := s.LogIsGone(); !gone || err != nil {
+			t.Errorf("start %d: the node would vote without entry 5 (%v)", start+1, err)
+		}
+		closeStore(t, s)
+	}
+}
+
 func TestLogIsReconciledWithTheSnapshot(t *testing.T) {
 	for name, c := range map[string]struct {
 		snapshot raft.Log
