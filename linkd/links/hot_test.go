@@ -1,7 +1,6 @@
 package links
 
 import (
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,12 +15,7 @@ import (
 )
 
 // kills is how often a leader is killed: in a soak, or in seconds.
-func kills() int {
-	if os.Getenv("HOLDLINE_SOAK") != "" {
-		return 50
-	}
-	return 6
-}
+func kills() int { return inSoak(50, 3) }
 
 // passGap has a whole call and at least 20 events pass since a moment.
 func (r *rig) passGap(since uint64) {

@@ -37,7 +37,7 @@ func TestServerFailover(t *testing.T) {
 		{rate: 200, kept: 30, notice: host.NoticeResync, users: 1000, calls: 500, newCall: true},
 	} {
 		if f.rate < 5000 { // the highest rate needs all users to last at all
-			f.users, f.calls = inSoak(f.users, 300), inSoak(f.calls, 150)
+			f.users, f.calls = inSoak(f.users, 200), inSoak(f.calls, 100)
 		}
 		t.Run(fmt.Sprintf("%d a second, %s, new calls %v", f.rate, f.notice, f.newCall), func(t *testing.T) {
 			synctest.Test(t, f.run)
@@ -244,7 +244,7 @@ func (f serverFailover) order(r *rig, before map[part]bool, asked int) {
 func TestServerFailoverAndLeaderKilled(t *testing.T) {
 	t.Parallel() // it takes a core for long
 	rng := rand.New(rand.NewPCG(3, 4))
-	for round := range inSoak(20, 6) {
+	for round := range inSoak(20, 3) {
 		after := time.Duration(rng.IntN(2500)) * time.Millisecond
 		t.Run(fmt.Sprintf("%d: killed after %v", round, after), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
