@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -50,6 +51,7 @@ type Session struct {
 	ID         uint64 // 0 until it is known
 	state      attachment
 	attachment uint64
+	bound      atomic.Bool  // state is attached; for tasks
 	met        bool         // the record of the attachment came by
 	toldBefore fsm.Position // up to here the client was told on earlier connections
 	caughtUp   bool         // what became of earlier requests was told
@@ -288,13 +290,17 @@ func (s *Session) Attach() {
 	wish.Attach = &fsmpb.AttachSession{Node: c.l.d.Node, Nonce: c.nonce, Edition: s.Edition, Peer: c.addr}
 	c.lasting(func(ctx context.Context) (done, undo func()) {
 		id, attachment, err := s.attach(ctx, wish, others)
-		undo = func() { s.abandon(id, attachment) }
+		undo = func() {
+			if !s.bound.Load() { // otherwise leave detaches it, after the client's last requests
+				s.abandon(id, attachment)
+			}
+		}
 		switch {
 		case err != nil:
 			done = func() { s.notAttached(err) }
 		case had != 0 && id != had:
 			done = func() {
-				undo()
+				s.abandon(id, attachment)
 				c.End(fmt.Errorf("%w: it expired", ErrSessionEnd))
 			}
 		default:
@@ -372,6 +378,7 @@ func (s *Session) bind(id, attachment uint64) {
 		return
 	}
 	s.state, s.ID, s.attachment = attached, id, attachment
+	s.bound.Store(true)
 	s.c.idle.Store(nil)
 	s.stream = s.c.l.d.Log.Stream(fmt.Sprintf("client %s at %s", s.c.client.Name, s.c.addr), streamLimit)
 	s.c.Count.attachments.Inc()

@@ -444,6 +444,7 @@ func TestRequestRightBeforeTheEnd(t *testing.T) {
 		n := follower(t, cl, clients.Options{})
 		a := n.dial(20)
 		a.open(control)
+		a.hear()      // a write to the closed connection would end it first
 		cl.Mute(true) // the log takes a moment
 		a.makeCall()
 		a.close()

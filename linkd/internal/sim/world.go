@@ -139,11 +139,11 @@ func (w *world) play() {
 	}
 	w.settle(nil)
 	for i, e := range w.o.Episodes {
-		if w.failed() {
-			return
-		}
 		if i == 0 || !w.o.Hurried {
 			time.Sleep(restTime)
+		}
+		if w.failed() {
+			return
 		}
 		w.count(func(r *Result) { r.LastEpisode = len(r.History) })
 		w.note("episode %d: %v", i+1, e)
