@@ -118,5 +118,6 @@ func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
 		w.count(func(r *Result) { r.Failovers += int(term - o.term) })
 	}
 	o.term = term
+	w.ledBy.Store(w.leader())
 	w.settled.Store(new(time.Now()))
 }

@@ -127,8 +127,8 @@ func (r *router) follow() {
 // forbidsDefault says why a caller had to reach the router's destination; empty: the default is allowed.
 func (r *router) forbidsDefault(since time.Time) string {
 	w := r.w
-	if w.protocol.csta { // a failover or a lost router ends the dialogue
-		if settled := w.settled.Load(); settled != nil && since.After(*settled) {
+	if w.protocol.csta { // a failover, a move of the leader or a lost router ends the dialogue
+		if settled := w.settled.Load(); settled != nil && since.After(*settled) && w.leader() == w.ledBy.Load() {
 			return "no fault struck"
 		}
 		return ""

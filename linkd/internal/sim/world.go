@@ -102,6 +102,7 @@ type world struct {
 	edge     *machine   // nil without the trait Edge
 	oracle   oracle
 	settled  atomic.Pointer[time.Time] // when the last episode was checked; nil during one
+	ledBy    atomic.Pointer[machine]   // the leader at that time
 	repaired atomic.Pointer[time.Time] // when the last fault ended; nil while one lasts
 	draining atomic.Bool
 	clients  []*extraClient
