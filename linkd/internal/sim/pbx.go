@@ -41,7 +41,8 @@ func (d *domain) applyTraits(o *cstaface.Options) {
 		case NoLinkage:
 			o.NoLinkage = true
 		case LateMonitors:
-			if o.Variety.LateMonitors = 100 * time.Millisecond; d.o.has(Relayed) && d.o.Seed%4 > 0 {
+			fromModel := slices.ContainsFunc(d.o.With, func(k ClientKind) bool { return k == CiscoClient || k == CiscoDesktop || k == AppClient })
+			if o.Variety.LateMonitors = 100 * time.Millisecond; d.o.has(Relayed) && d.o.Seed%4 > 0 && !fromModel {
 				o.Variety.LateMonitors *= []time.Duration{5, 15, 30}[d.o.Seed%4-1]
 				d.o.Settings += fmt.Sprintf("\nmonitor_lag = %q", o.Variety.LateMonitors+step)
 			}
