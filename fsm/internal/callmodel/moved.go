@@ -69,18 +69,20 @@ func (r *resync) unwatchedCalls() (ids []uint64) {
 // endUnmatched ends the calls that appeared nowhere, once every device is resynced.
 func (r *resync) endUnmatched() {
 	for _, id := range r.unwatchedCalls() {
-		if c, ok := r.Calls.Get(id); ok && isUnidentified(r.Source, c) && !r.awaitsMonitors(c) {
+		if c, ok := r.Calls.Get(id); ok && isUnidentified(r.Source, c) && !r.unjudged(c) {
 			r.edit(c).end(CauseTerminated)
 		}
 	}
 }
 
-// awaitsMonitors reports whether no snapshot has judged an unwatched call, as after an island, when
-// clients restart their monitors one by one. Such a call lasts until its deadline.
-func (r *resync) awaitsMonitors(c *fsmpb.Call) bool {
+// unjudged reports whether no snapshot has judged an unwatched call: it waits in an unmonitored queue,
+// or clients restart their monitors one by one after an island. Such a call lasts until its deadline.
+func (r *resync) unjudged(c *fsmpb.Call) bool {
 	leftInEpoch := func(x *fsmpb.Connection) bool { return x.Epoch == r.Epoch }
 	known := func(x *fsmpb.Connection) bool { _, ok := r.DeviceByID(c.Switch, x.Device); return ok }
-	return r.Level >= state.LevelAwaitedMonitors && slices.ContainsFunc(c.Connections, known) && !slices.ContainsFunc(c.Gone, leftInEpoch)
+	passedOn := r.TracksGaps() && len(c.Gone) > 0 && c.Gone[len(c.Gone)-1].EndHeard
+	awaited := passedOn || r.Level >= state.LevelAwaitedMonitors && slices.ContainsFunc(c.Connections, known)
+	return awaited && !slices.ContainsFunc(c.Gone, leftInEpoch)
 }
 
 // sameCaller reports whether a snapshot's call may be one that was at another device.

@@ -152,6 +152,12 @@ func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
 	return true
 }
 
+// believesData reports whether a snapshot's data, which differs from a call's, is to be applied.
+func (r *resync) believesData(c *fsmpb.Call) bool {
+	d := r.current()
+	return !r.StillVerified(d) || d.VerifiedEpoch == r.Epoch || d.EventsLost || r.persists(state.Decimal(c.Id), 0, 0)
+}
+
 // believesFeatures reports whether a snapshot's agents and features are to be applied. They are while
 // a request waits for them, because some switches send no event for its effect.
 func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {

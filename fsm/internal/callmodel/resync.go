@@ -247,8 +247,11 @@ func (r *resync) reconcile(d *draft, s *snapshotCall) {
 		was := c.Data
 		data, n := limitData(s.Data, int(r.Settings.CallDataBytes))
 		r.Counters.DataCut += uint64(n)
-		d.addData(data)
-		if !sameData(was, c.Data) && len(c.Connections) > 0 {
+		switch d.addData(data); {
+		case sameData(was, c.Data) || len(c.Connections) == 0:
+		case d.existed && !r.believesData(c):
+			c.Data = was
+		default:
 			d.emitData(r.device, data)
 		}
 	}

@@ -472,3 +472,35 @@ func TestLaggingStreamKnowsTheNewPartyOfItsTransfer(t *testing.T) {
 	r.Copies("200: Established x/300 local=connected")
 	r.want("200: established 1/300")
 }
+
+func TestCallInAnUnmonitoredQueueKeepsItsIDAcrossAGap(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=700 local=alerting\n100: Diverted x/100 local=null").reclaim(nil)
+	for _, device := range []string{"100", "200", "300"} {
+		r.Snapshot(device, r.Ordinal).Seen()
+	}
+	r.Copies("200: Delivered y/200 calling=+1 called=700 local=alerting")
+	r.Snapshot("200", r.Ordinal, "y:alerting calling=+1 called=700 parties=+1:connected,200:alerting")
+	r.want("200: delivered 1/200")
+}
+
+func TestCallThatMovesAndEndsBeforeAnySnapshotKeepsItsID(t *testing.T) {
+	r := newGapRig(t, "")
+	r.Claim("two") // whose IDs mean nothing on the next link
+	r.Copies("100: Delivered x/100 calling=+1 called=700 local=alerting")
+	r.reclaim(nil).Copies("100: Diverted x/100 local=null")
+	r.Copies("200: Delivered x/200 calling=+1 called=700 local=alerting\n200: ConnectionCleared x/200 local=null").Pass(state.Second)
+	r.want("100: diverted 1/100", "200: delivered 1/200", "200: connectioncleared 1/200")
+}
+
+func TestSnapshotsDataWaitsForTheEventsThatItOvertook(t *testing.T) {
+	r := newGapRig(t, inbound).hotFailover()
+	correlator := func() string { c, _ := r.M.View().Call(1); return string(c.Data.GetCorrelator()) }
+	r.Snapshot("100", r.Ordinal, "x:connected data=gold")
+	if got := correlator(); got != "" {
+		t.Errorf("correlator %q after the first snapshot, want none", got)
+	}
+	r.Pass(5*state.Second).Snapshot("100", r.Ordinal, "x:connected data=gold")
+	if got := correlator(); got != "gold" {
+		t.Errorf("correlator %q after the difference has lasted, want gold", got)
+	}
+}

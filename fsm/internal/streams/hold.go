@@ -171,13 +171,21 @@ func (t *Relay) endedCallsOf(e *fsmpb.CallEvent) (ended []*fsmpb.RelayedCall) {
 	for _, id := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
 		c := t.byCallID(id)
 		copied := c.GetMerger() != nil && c.Merger.Type == e.Type && c.KeepMs > t.TimeMS
-		live := state.Present(state.PartIn(c, t.via)) || t.observed(c) || t.followed(c) || t.modelHas(id)
+		live := state.Present(state.PartIn(c, t.via)) || t.observed(c) || t.followed(c) || t.modelHas(id) || t.divertedTo(c, e)
 		endsUnseen := callmodel.Clears(e.Type) && state.PartIn(c, t.via) == nil
 		if t.current(c) && len(c.Parts) > 0 && !live && !copied && !endsUnseen && !t.src.LeftSince(c.Model, t.via) {
 			ended = append(ended, c)
 		}
 	}
 	return ended
+}
+
+// divertedTo reports whether an event shows where a call has gone that a stream has lost by a diversion
+// in the same epoch.
+func (t *Relay) divertedTo(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
+	diverted := func(p *fsmpb.RelayedPart) bool { return p.Type == fsmpb.EventType_DIVERTED && p.Epoch == t.src.Epoch }
+	sameCaller := c.GetCalling() != "" && state.IsDevice(e.Calling) && !t.hasOtherCaller(c, e)
+	return sameCaller && !callmodel.Originates(e.Type) && slices.ContainsFunc(c.Parts, diverted)
 }
 
 // isForeign reports whether an event's call ID is only known from before a gap, for a call of
