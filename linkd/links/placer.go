@@ -32,7 +32,7 @@ type placer struct {
 	term  uint64
 	asks  chan chan struct{} // for a decision now; closed once it is carried out
 	calls sync.WaitGroup
-	// abandoned has the switches whose last leader, even if it responds, commits no more events.
+	// abandoned has, by switch, the epoch whose node commits no more events, even if it responds.
 	abandoned sync.Map
 
 	down     map[string]time.Time // since when each switch has not been served
@@ -94,8 +94,8 @@ func (p *placer) run(ctx context.Context) {
 
 // consult returns after a new survey and its consequences, for a switch that is about to be claimed
 // without a planned switchover. ctx has ended if leadership moved.
-func (p *placer) consult(ctx context.Context, sw string) error {
-	p.abandoned.Store(sw, true)
+func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
+	p.abandoned.Store(sw.Name, sw.Epoch)
 	done := make(chan struct{})
 	select {
 	case p.asks <- done:
@@ -268,12 +268,15 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 		l, claimed := v.Link(sw.Link)
 		s.Inherited = claimed && l.Term != p.term
 		// A living old leader reads its link until the new one has claimed its own.
-		_, abandoned := p.abandoned.Load(sw.Name)
+		epoch, _ := p.abandoned.Load(sw.Name)
+		abandoned := epoch == sw.Epoch
 		reads := claimed && !abandoned && (l.Node == p.m.o.NodeID && p.m.mayRead(l) || slices.ContainsFunc(c.Others, func(m placement.Member) bool {
 			_, has := m.Report[sw.Name]
 			return m.ID == l.Node && has && len(m.Through) == 0 && !p.m.o.Ended(m.ID)
 		}))
-		if s.Served = sw.LinkUp && (reads || !s.Inherited); !s.Served {
+		// The end of this term's link may not have been committed.
+		own := !s.Inherited && (!abandoned || claimed && p.m.mayRead(l))
+		if s.Served = sw.LinkUp && (reads || own); !s.Served {
 			since := time.Now()
 			if claimed && !l.Up {
 				since = since.Add(-time.Duration(v.TimeMS()-l.SinceMs) * time.Millisecond)

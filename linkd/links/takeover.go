@@ -91,7 +91,7 @@ func (a *activeLink) consult(ctx context.Context) error {
 	if own, _ := a.link.path(true); own.Proven || own.Standby >= mirror.Quiet && !own.Gap {
 		return nil
 	}
-	if err := p.consult(ctx, a.sw); err != nil {
+	if err := p.consult(ctx, sw); err != nil {
 		return err
 	}
 	return a.conn.Err()

@@ -28,7 +28,10 @@ var schedules = map[string][]Episode{
 		{"pause", 1, 101, 3795, 77}, {"join", 1, 369, 312, 25}, {"join", 1, 482, 4481, 22}, {"transfer", 0, 739, 374, 26},
 	}},
 	"the leader's link is reset, and it could reconnect at once": {{{"link-reset", 0, 0, 100, 0}}, {{"link-reset", 0, 0, 100, 0}}},
-	"all nodes fail during a planned switchover":                 {{{"transfer", 1, 0, 100, 0}, {"outage", 0, 150, 5000, 0}}},
+	"the leader's link is reset during a slow leadership transfer": {{
+		{"slow-disk", 0, 41, 2542, 6}, {"transfer", 1, 83, 100, 0}, {"link-reset", 0, 629, 100, 0},
+	}},
+	"all nodes fail during a planned switchover": {{{"transfer", 1, 0, 100, 0}, {"outage", 0, 150, 5000, 0}}},
 	"flipped bits":                                           {{{"bit-flip", 0, 0, 500, 1}}, {{"bit-flip", 0, 0, 500, 2}}, {{"bit-flip", 1, 0, 500, 3}, {"transfer", 1, 3000, 100, 0}}},
 	"the first write of a new disk fails":                    {{{"wipe", 0, 0, 160, 24}, {"full-disk", 0, 100, 1500, 0}, {"torn-write", 0, 1059, 3835, 78}}},
 	"a client reconnects while its session is being claimed": {{{"silence", 0, 0, 5000, 0}, {"full-disk", 0, 83, 587, 0}, {"torn-write", 0, 1125, 3899, 0}, {"reconnect", 2, 1622, 100, 0}}},
