@@ -22,6 +22,7 @@ type clientLeg struct {
 	received map[string][]receipt // by device
 	checked  map[string]int       // so many of these
 	lost     uint64               // messagesLost at the last check
+	twins    bool                 // at that check, an abandoned connection had left a second session of its name
 }
 
 // receipt is one event that a client has read.
@@ -100,15 +101,22 @@ func (w *world) checkClients(want *expectation) {
 	if len(w.clients) == 0 {
 		return
 	}
-	fresh, switchGap := w.feed.read(w.leader().running().Replica().View().Feed())
+	v := w.leader().running().Replica().View()
+	fresh, switchGap := w.feed.read(v.Feed())
+	sessions := make(map[string]int)
+	for s := range v.Sessions() {
+		sessions[s.Identity]++
+	}
 	for _, c := range w.clients {
 		lost := c.Report().Lost
 		c.host.locked(func() {
+			twins := c.leg.twins
+			c.leg.twins = sessions["client:"+c.Name()] > 1
 			switch {
 			case want == nil:
 			case lost == c.leg.lost:
 				w.compareClient(c, fresh, want)
-			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.mayLose:
+			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.mayLose && !twins:
 				w.fail("%s received messagesLost although its events could be replayed", c.Name())
 			}
 			c.leg.lost = lost
