@@ -284,7 +284,7 @@ func bitFlip(ctx context.Context, m *machine, variant int) {
 
 func wipe(ctx context.Context, m *machine, _ int) {
 	defer m.down(m.crash)()
-	if err := os.RemoveAll(m.disk.dir); err != nil {
+	if err := m.editData(func() error { return os.RemoveAll(m.disk.dir) }); err != nil {
 		m.w.fail("wipe %s: %v", m.id, err)
 	}
 	<-ctx.Done()
@@ -292,7 +292,7 @@ func wipe(ctx context.Context, m *machine, _ int) {
 
 func join(_ context.Context, m *machine, _ int) {
 	m.awaitImage()
-	if err := linkd.Rejoin(m.config); err != nil {
+	if err := m.editData(func() error { return linkd.Rejoin(m.config) }); err != nil {
 		m.w.note("rejoin %s: %v", m.id, err) // it was wiped
 		m.w.missed(Join)
 		return

@@ -38,6 +38,8 @@ type machine struct {
 	doomed   atomic.Bool   // a fault of this episode may destroy its data
 	voted    atomic.Uint64 // the last term in which its vote was counted
 
+	editing sync.Mutex // held by a fault that changes the data directory
+
 	mu      sync.Mutex
 	held    int // faults that keep the daemon down
 	process *process
@@ -155,6 +157,13 @@ func (m *machine) down(end func(*process)) (up func()) {
 		defer m.mu.Unlock()
 		m.held--
 	}
+}
+
+// editData orders the changes of faults that have waited for the same process to end.
+func (m *machine) editData(change func() error) error {
+	m.editing.Lock()
+	defer m.editing.Unlock()
+	return change()
 }
 
 func (p *process) terminate() { p.stop(errors.New("SIGTERM")) }
