@@ -49,7 +49,8 @@ type domain struct {
 	monitored []string      // by the client: those, and perhaps the queue and the route point
 	lag       time.Duration // of late monitors
 	requests  requests
-	faults    int // of the client, at the last check
+	cue       *pendingCue // the switch's mutex guards it
+	faults    int         // of the client, at the last check
 	// standbys had all monitors at the start of the episode, on nodes that it neither harms nor drains.
 	standbys []standby
 
@@ -95,6 +96,10 @@ func (d *domain) makeSwitch() (err error) {
 		d.provision("acd", queue)
 	}
 	o := switchsim.Options{Options: model.Options{Seed: d.o.Seed, Agents: agents, Queues: 1, Rate: 1}}
+	if d.o.Script != nil {
+		d.provision("station", stationA, stationB, stationC)
+		o.Rate = 0
+	}
 	if slices.Contains(d.o.With, Router) {
 		d.provision("station", routeTarget)
 		d.provision("route_point", routePoint)

@@ -48,6 +48,7 @@ func (w *world) episode(e Episode) {
 		}
 		faults.Go(func() { w.inject(f, target(f.Node)) })
 	}
+	faults.Go(w.playScript)
 	w.disturbClients(e, quorum, target, &faults)
 	faults.Wait()
 	w.repaired.Store(new(time.Now()))

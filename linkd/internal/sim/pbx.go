@@ -49,6 +49,7 @@ func (d *domain) applyTraits(o *cstaface.Options) {
 		}
 	}
 	o.BeforeRequest = func(r *host.Request) {
+		d.triggerCue(r)
 		if d.o.has(BusyQueue) && (strings.HasSuffix(r.Service, "SystemStatus") || slices.Contains(r.Devices, queue)) {
 			d.abandonInQueue()
 		}

@@ -53,6 +53,8 @@ type Options struct {
 	Gaps bool
 	// Switch adjusts the simulated switch.
 	Switch func(*switchsim.Options)
+	// Script replaces the random calls of the first switch, which must speak CSTA. It runs in each episode.
+	Script []Cue
 	// Hurried starts each episode as soon as the standbys' monitors have been up for a second.
 	Hurried bool
 	// Strict forbids a loss with hot standby and a quorum even if overlapping faults have replaced
