@@ -24,6 +24,8 @@ type clientHost struct {
 	doomed  map[string]bool // IP addresses of the nodes that may be lost in this episode
 	open    []*hostConn
 	current *hostConn // the one that was read last
+
+	monitorsAt time.Time // the MonitorStart for tardyDevice is delayed until then
 }
 
 func newClientHost(s *stack) *clientHost {
@@ -152,7 +154,8 @@ func (c *hostConn) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// confirmingConn notes a client's SystemStatusResponses, before they may be converted to BER.
+// confirmingConn notes a client's SystemStatusResponses and delays a tardy MonitorStart, before
+// they may be converted to BER.
 type confirmingConn struct {
 	net.Conn
 	host *hostConn
@@ -169,6 +172,13 @@ func confirming(nc net.Conn, err error) (net.Conn, error) {
 }
 
 func (c confirmingConn) Write(b []byte) (int, error) {
+	var delay time.Duration
+	c.host.h.locked(func() { delay = time.Until(c.host.h.monitorsAt) })
+	if delay > 0 && bytes.Contains(b, []byte("<MonitorStart")) && bytes.Contains(b, []byte(">"+tardyDevice+"<")) {
+		request := slices.Clone(b)
+		time.AfterFunc(delay, func() { _, _ = c.Conn.Write(request) }) // the reader notices a closed connection
+		return len(b), nil
+	}
 	n, err := c.Conn.Write(b)
 	c.host.h.locked(func() {
 		if !c.host.unsent && bytes.Contains(b, []byte("<SystemStatusResponse")) {

@@ -25,12 +25,19 @@ const (
 	HalfOpen Habit = "half-open" // the same, but the node does not notice
 	Away     Habit = "away"
 	Expires  Habit = "expires" // is away for longer than briefLife
+	Tardy    Habit = "tardy"   // reconnects, and restarts one monitor after unclaimedLife; needs a Script
 )
 
 var habits = []Habit{Steady, Slow, Slow, Closes, Closes, HalfOpen, Away, Away, Expires}
 
 // briefLife is the session_life of the listener "brief".
 const briefLife = 30 * time.Second
+
+// unclaimedLife is the default of unclaimed_monitors.
+const unclaimedLife = 30 * time.Second
+
+// tardyDevice is the one whose monitor a Tardy client restarts late. Its other MonitorStarts attach the session.
+const tardyDevice = stationC
 
 // listener is one that further clients use.
 type listener struct {
@@ -63,7 +70,7 @@ type extraClient struct {
 	listener listener
 	host     *clientHost
 	rnd      *rand.Rand
-	mayLose  bool // in this episode its session expired, or it stalled before its first response to a probe
+	mayLose  bool // in this episode its session or monitors expired, or it stalled before its first response to a probe
 	leg      clientLeg
 }
 
@@ -159,7 +166,7 @@ func (w *world) follow(c *extraClient) {
 	}
 	time.Sleep(upTo(2 * time.Second))
 	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
-	switch c.mayLose = habit == Expires; habit {
+	switch c.mayLose = habit == Expires || habit == Tardy; habit {
 	case Slow, Closes, HalfOpen:
 		c.host.locked(func() { c.mayLose = len(c.host.current.responses) <= 1 })
 		c.host.stall(lag)
@@ -174,6 +181,9 @@ func (w *world) follow(c *extraClient) {
 		c.host.disconnect(2 * lag)
 	case Expires:
 		c.host.disconnect(briefLife + lag)
+	case Tardy:
+		c.host.locked(func() { c.host.monitorsAt = time.Now().Add(unclaimedLife + lag) })
+		c.host.disconnect(0)
 	}
 }
 
