@@ -27,7 +27,7 @@ func simulate(t *testing.T, o Options) (r Result) {
 	}
 	defer os.RemoveAll(dir)
 	o.Dir, o.LogLevel = dir, hclog.LevelFromString(os.Getenv("SIM_LOG"))
-	o.Trace = os.Getenv("SIM_TRACE") != ""
+	o.Trace = o.Trace || os.Getenv("SIM_TRACE") != ""
 	synctest.Test(t, func(*testing.T) { r = Run(o) })
 	if o.LogLevel != hclog.NoLevel {
 		t.Log(strings.Join(r.History, "\n"))
