@@ -167,13 +167,14 @@ func (s *scene) joined(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 		meet(k.Call)
 		meet(k.SecondaryCall)
 	}
-	if s.monitor.Device == "" || there(k, s.monitor.Device) {
+	stays := s.monitor.Device == "" || there(k, s.monitor.Device)
+	if stays || s.monitor.Device != k.Device { // the event names the result to a party that has already left it, too
 		meet(k.ResultCall)
 	}
 	s.join(k, local)
 	if known {
 		s.data(k, k.ResultCall)
-	} else {
+	} else if stays {
 		s.others(k.ResultCall, k)
 	}
 	for _, call := range []uint64{k.Call, k.SecondaryCall} {

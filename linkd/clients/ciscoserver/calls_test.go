@@ -77,6 +77,29 @@ func TestToWhomACallIsTransferred(t *testing.T) {
 	})
 }
 
+// On BroadWorks, the target's release can overtake the transfer, which then lists it as gone.
+func TestTransferNamesOnlyBegunCallsForATargetThatHasLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001", "1002")
+		a := follower(t, cl, clients.Options{}).dial(20)
+		a.openReq(control, nil, instrumentOf("1002"))
+		a.next()
+		cl.ring("a")
+		cl.talk("a")
+		cl.consult()
+		a.hear()
+		conn := func(call, device string) *fsmpb.SwitchConn { return &fsmpb.SwitchConn{Call: call, Device: device} }
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
+			Type: fsmpb.EventType_TRANSFERRED, Via: "1001", Subject: conn("a", "1001"), SecondaryOld: conn("b", "1001"), Device: party("1001"), Other: party("1002"),
+			Connections: []*fsmpb.ListItem{
+				{NewConnection: conn("a", "1000"), OldConnection: conn("a", "1000")},
+				{NewConnection: conn("a", "1002"), OldConnection: conn("b", "1002"), HasState: true, State: fsmpb.ConnectionState_NULL},
+			},
+		}}})
+		a.expect("BEGIN_CALL 1 1002", "TRANSFERRED 1 1002 and 2 1002: 1 1000", "END_CALL 2 1002", "END_CALL 1 1002")
+	})
+}
+
 // What one client puts on a call all hear: what changed, and named variables as a whole.
 func TestCallData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
