@@ -35,6 +35,31 @@ type ordering struct {
 	lower        map[uint32]arrival // that may be the first of a new count, or were given up by a leader before
 	skipped      map[uint32]bool    // older ones that were given up
 	timed        bool               // a goroutine waits for what is missing
+	former       uint32             // last, when the count restarted; 0: unknown
+	droppedAt    time.Time          // when events outside the count were last dropped
+	droppedAfter uint32             // last, at that time
+}
+
+// fitsFormerCount reports whether a waiting event's number is nearer to the count before the
+// restart than to the present one. None is once the present count has caught up.
+func (o *ordering) fitsFormerCount(n uint32) bool {
+	distance := fsm.Ahead(o.former, n)
+	return o.former != 0 && max(distance, -distance) < fsm.Ahead(o.last, n)
+}
+
+// refutingSnapshot returns the number of a snapshot among events outside the count that shows the
+// count to be wrong, or 0. Dropping such events requests a snapshot, which would have advanced a
+// correct count.
+func (i *inbox) refutingSnapshot(o *ordering, events map[uint32]arrival) (newest uint32) {
+	if o.droppedAfter != o.last {
+		return 0
+	}
+	for n, a := range events {
+		if a.event.Data.EventType().IsSnapshot() && !a.at.Before(o.droppedAt) && !i.heardAll(a.event.EventID) {
+			newest = max(newest, n)
+		}
+	}
+	return newest
 }
 
 // enter deals with an event if it is its turn.
@@ -94,17 +119,47 @@ func (i *inbox) enter(a arrival) {
 		o.lower[n] = a
 		i.awaitGap(device, o)
 	default:
-		for len(o.waiting) > 0 {
-			i.skip(device, o)
-		}
-		o.last, o.skipped = n, make(map[uint32]bool)
-		i.event(device, a, true)
-		o.waiting, o.lower = o.lower, make(map[uint32]arrival)
-		i.drain(device, o)
-		if len(o.waiting) > 0 {
-			i.awaitGap(device, o)
+		i.restart(device, o, n, a)
+	}
+}
+
+// restart begins a new count with event a, whose number is n.
+func (i *inbox) restart(device string, o *ordering, n uint32, a arrival) {
+	i.dropFormerCount(device, o)
+	for len(o.waiting) > 0 {
+		i.skip(device, o)
+	}
+	o.former, o.last, o.droppedAfter, o.skipped = o.last, n, 0, make(map[uint32]bool)
+	i.event(device, a, true)
+	o.waiting, o.lower = o.lower, make(map[uint32]arrival)
+	i.drain(device, o)
+	if len(o.waiting) > 0 {
+		i.awaitGap(device, o)
+	}
+}
+
+// dropFormerCount drops the waiting events that were numbered before the count restarted. They only
+// seem to be ahead: later events have taken effect.
+func (i *inbox) dropFormerCount(device string, o *ordering) {
+	if i.refutingSnapshot(o, o.waiting) != 0 {
+		o.former = 0
+	}
+	waited := len(o.waiting)
+	for n, a := range o.waiting {
+		if o.fitsFormerCount(n) || !a.extra && i.heardAll(a.event.EventID) { // the state has no number for extra ones
+			delete(o.waiting, n)
+			i.dismiss(a)
 		}
 	}
+	if len(o.waiting) < waited {
+		i.reportDropped(device, o)
+	}
+}
+
+// reportDropped requests a snapshot in place of events that were outside the count.
+func (i *inbox) reportDropped(device string, o *ordering) {
+	o.droppedAt, o.droppedAfter = time.Now(), o.last
+	i.Tell(driver.MissedFact(device, "events arrived too late"))
 }
 
 // dismiss answers an event that changes nothing any more.
@@ -216,6 +271,9 @@ func (i *inbox) awaitGap(device string, o *ordering) {
 				now := time.Now()
 				live := i.Sink != nil && i.orders[o.key] == o
 				if live && late(o.waiting, now) {
+					i.dropFormerCount(device, o)
+				}
+				if live && late(o.waiting, now) {
 					i.skip(device, o)
 				}
 				if live && late(o.lower, now) {
@@ -233,13 +291,22 @@ func late(waiting map[uint32]arrival, now time.Time) bool {
 }
 
 // giveUp answers events that began no new count: a leader before gave them up, and what
-// came after them took effect.
+// came after them took effect. If a snapshot refutes that, the new count begins with it.
 func (i *inbox) giveUp(device string, o *ordering) {
-	for _, a := range o.lower {
-		i.dismiss(a)
+	first := i.refutingSnapshot(o, o.lower)
+	for n, a := range o.lower {
+		if first == 0 || n < first {
+			delete(o.lower, n)
+			i.dismiss(a)
+		}
 	}
-	o.lower = make(map[uint32]arrival)
-	i.Tell(driver.MissedFact(device, "events arrived too late"))
+	if first == 0 {
+		i.reportDropped(device, o)
+		return
+	}
+	snapshot := o.lower[first]
+	delete(o.lower, first)
+	i.restart(device, o, first, snapshot)
 }
 
 // event turns an event into facts, and answers it once they took effect. restarted

@@ -1,10 +1,12 @@
 package xsilink
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
@@ -121,6 +123,92 @@ func TestRestartOutOfOrder(t *testing.T) {
 		r.c.inbox.take(r.numbered(4, "d"))
 		r.wantNumbers(4)
 	})
+}
+
+// numberedSnapshot is a snapshot of 1000's with a number.
+func (r *rig) numberedSnapshot(n int, id string) arrival {
+	a := r.numbered(n, id)
+	a.event.Data = &xsi.CallSnapshot{Type: xsi.CallSubscription}
+	return a
+}
+
+// outwaitGap lets the waiting events time out, and reports whether a snapshot was requested.
+func (r *rig) outwaitGap() (missed bool) {
+	time.Sleep(2 * gapWait)
+	synctest.Wait()
+	r.c.InTurn(func() {
+		missed = slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() })
+	})
+	return missed
+}
+
+// restartedRig has seen the count restart after number 60.
+func restartedRig(t *testing.T) *rig {
+	r := newRig(t)
+	r.c.inbox.take(r.numbered(60, "old60"))
+	r.c.inbox.take(r.numbered(1, "new1"))
+	r.wantNumbers(60, 1)
+	return r
+}
+
+func TestEventOfTheFormerCountIsDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := restartedRig(t)
+		r.c.inbox.take(r.numbered(58, "old58"))
+		r.c.inbox.take(r.numberedSnapshot(62, "old62"))
+		if !r.outwaitGap() {
+			t.Error("no loss was reported")
+		}
+		r.wantNumbers()
+		if s := r.c.inbox.known.state("old58"); s != eventDone {
+			t.Errorf("state %d: it was not acknowledged", s)
+		}
+		r.c.inbox.take(r.numbered(3, "new3")) // a gap in the new count
+		r.c.inbox.take(r.numbered(61, "old61"))
+		r.outwaitGap()
+		r.wantNumbers(3)
+	})
+}
+
+// A new leader does not know the former count, but the state knows the events that it has applied.
+func TestAppliedEventDoesNotAdvanceTheCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 2}
+		r.heard["old60"], r.whole["old60"] = true, true
+		r.c.inbox.take(r.numbered(60, "old60"))
+		r.outwaitGap()
+		r.c.inbox.take(r.numbered(3, "new3"))
+		r.wantNumbers(3)
+	})
+}
+
+// The expected count can be the wrong one, in either direction.
+func TestSecondSnapshotOutsideTheCountResetsIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		start func(*testing.T) *rig
+		n     int
+	}{
+		"the restart was a stale event": {restartedRig, 61},
+		"the restart was missed": {func(t *testing.T) *rig {
+			r := newRig(t)
+			r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 60}
+			return r
+		}, 5},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := c.start(t)
+				r.c.inbox.take(r.numberedSnapshot(c.n, "first"))
+				r.outwaitGap()
+				r.wantNumbers()
+				r.c.inbox.take(r.numberedSnapshot(c.n+1, "second"))
+				r.c.inbox.take(r.numbered(c.n+2, "next"))
+				r.outwaitGap()
+				r.wantNumbers(uint32(c.n+1), uint32(c.n+2))
+			})
+		})
+	}
 }
 
 // An event that an earlier leader may have got into the state only in part goes there
