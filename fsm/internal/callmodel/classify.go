@@ -347,7 +347,17 @@ func (src *Source) isNewsInSameState(c *fsmpb.Call, e *fsmpb.CallEvent, x *fsmpb
 	movesInQueue := src.Level >= state.LevelQueuePosition && e.Type == fsmpb.EventType_QUEUED && e.Cause == "remainsInQueue"
 	followsOffer := x.Offered && reachesCallee(e.Type)
 	dials := e.Type == fsmpb.EventType_ORIGINATED && len(c.Connections) <= 1
-	return movesInQueue || followsOffer || dials || !src.reportedSinceMerger(c, e.Type, x.Device)
+	return movesInQueue || followsOffer || dials || !src.reportedSinceMerger(c, e.Type, x.Device) && !src.answersLate(c, e, x)
+}
+
+// answersLate reports whether a device's own Established follows other users' events that have shown
+// it as connected: as the caller, or before a merger. A merger's list alone does not show that.
+func (src *Source) answersLate(c *fsmpb.Call, e *fsmpb.CallEvent, x *fsmpb.Connection) bool {
+	if src.Level < state.LevelLaggingAnswer || !src.Sequenced || x.Device != e.Via || e.Type != fsmpb.EventType_ESTABLISHED {
+		return false
+	}
+	addedByMerger := slices.ContainsFunc(c.Recent, func(tr *fsmpb.Transition) bool { return IsMerger(tr.Type) && tr.TimeMs == x.SinceMs })
+	return state.IsParty(c.Calling, x.Device) || !addedByMerger
 }
 
 // originatesLate reports whether an origination arrives after its device has proceeded or left.

@@ -180,6 +180,53 @@ func TestLaggingSubscriptionDoesNotRestartAConnection(t *testing.T) {
 	r.Want(`1 delivered A | A=alerting`)
 }
 
+// B called A and transferred it, and the others' events came before A's own answer.
+func TestLaggingAnswerIsNotEmittedForAConnectedParty(t *testing.T) {
+	const call = `B: Originated x/B calling=B called=A
+		B: Transferred x/B other=C list=x/A<x/A
+		C: Delivered x/C calling=A called=C`
+	for name, c := range map[string]struct {
+		level   uint32
+		events  string
+		later   string
+		emitted bool
+	}{
+		"reconstructed as the caller": {level: state.LevelLaggingAnswer, events: call},
+		"at the level before":         {level: state.LevelLaggingAnswer - 1, events: call, emitted: true},
+		"connected before the merger": {
+			level: state.LevelLaggingAnswer,
+			events: `B: Delivered y/B calling=P called=B
+				B: Established y/B calling=P called=B
+				B: Held y/B
+				B: Delivered x/B calling=A called=B
+				B: Established x/B calling=A called=B`,
+			later: "B: Transferred y/B second=x/B other=A list=x/P<y/P,x/A<x/A",
+		},
+		"connected by the merger alone": {
+			level: state.LevelLaggingAnswer,
+			events: `B: Delivered x/B calling=P called=B
+				B: Established x/B calling=P called=B`,
+			later:   "B: Conferenced x/B other=A list=x/P<x/P,x/B<x/B,x/A<x/A",
+			emitted: true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := fsmtest.NewRig(t, "A", "B", "C")
+			fsmtest.Data(r.M).Level = c.level
+			r.Say(c.events)
+			if c.later != "" {
+				r.Now += 100
+				r.Say(c.later)
+			}
+			r.Seen()
+			r.Fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: 1, Body: &fsmpb.Fact_Call{Call: r.Parse("A: Established x/A called=A")}})
+			if got := r.Seen(); (len(got) > 0) != c.emitted {
+				t.Errorf("events %q, want one: %t", got, c.emitted)
+			}
+		})
+	}
+}
+
 func TestGapIsReportedAfterItsRepairOnBroadWorks(t *testing.T) {
 	lost := func(l *fsmpb.EventsLost) *fsmpb.Fact { return &fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: l}} }
 	monitor := func(m *fsmpb.UpstreamMonitor) *fsmpb.Fact {

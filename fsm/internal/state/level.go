@@ -159,6 +159,9 @@ const (
 
 	// LevelClaimProgress: unclaimed monitors do not expire while their client keeps claiming others.
 	LevelClaimProgress = 12
+
+	// LevelLaggingAnswer: a BroadWorks user's Established is dropped if other users' events have connected it.
+	LevelLaggingAnswer = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
