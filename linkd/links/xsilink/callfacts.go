@@ -318,21 +318,35 @@ func (m *mapping) released() {
 	}
 }
 
-// confers tells whether the state has the user in a conference of that call.
+// confers reports whether the user may control a conference of that call. The state can lag behind
+// the conference's release.
 func (m *mapping) confers() bool {
-	return slices.ContainsFunc(m.o.State.Parts(m.device), func(p driver.Part) bool {
+	return !m.v.conferenceOver && slices.ContainsFunc(m.o.State.Parts(m.device), func(p driver.Part) bool {
 		return p.Talking > 2 && slices.Contains(p.Tracking, m.h.tracking)
 	})
 }
 
 // leftConference: the other end left a conference of which this link has no view yet. If the
-// user controls it, it goes on; else it is over for them, too. A snapshot tells.
+// user controls it, it goes on; else it is over for them, too. On-Hook or a snapshot shows which.
 func (m *mapping) leftConference() {
 	if m.h.far != "" && !m.subs.tells(m.h.far) {
 		e := m.add(fsmpb.EventType_CONNECTION_CLEARED, m.h.far)
 		e.Cause, e.HasLocal = releaseCause(m.call.ReleaseCause), false
 	}
+	m.v.mayHaveLeft = m.h.tracking
 	m.lost(m.device, "no event reported which party left the conference")
+}
+
+// hookFacts clears the connection that leftConference kept, once the user has no call. CSTA has no
+// event for the hook status itself.
+func (vs *views) hookFacts(device string, e *xsi.HookStatusEvent) []*fsmpb.Fact {
+	v := vs.byDevice[device]
+	if v == nil || v.mayHaveLeft == "" || e.Status != xsi.OnHook {
+		return nil
+	}
+	tracking := v.mayHaveLeft
+	v.mayHaveLeft = ""
+	return []*fsmpb.Fact{clearedFact(tracking, device, device)}
 }
 
 // forwarded: the other end, who had not answered, sent the call on; told by that one's

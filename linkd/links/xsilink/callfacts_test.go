@@ -187,6 +187,34 @@ func TestConferenceWithoutAView(t *testing.T) {
 	r.want(r.say("1000", over("d", "td", "1001")), "connectioncleared td/1000")
 }
 
+// The user's next events show whether it has left, so that no snapshot has to correct the call.
+func TestConferenceEndsWithoutAView(t *testing.T) {
+	over := func(id, tracking, far string) *xsi.CallEvent {
+		c := call(id, tracking, xsi.Originator, xsi.CallReleased, far)
+		c.ReleasedBy = xsi.RemoteRelease
+		return told(xsi.CallWasReleased, c)
+	}
+	onHook := &xsi.HookStatusEvent{Status: xsi.OnHook}
+	r := newRig(t)
+	r.watch("1000", "1001", "1002")
+	for _, device := range []string{"1000", "1002"} {
+		r.parts[device] = []driver.Part{{Tracking: []string{"ta", "tb"}, Talking: 3}}
+	}
+	// The controller.
+	r.want(r.say("1000", over("a", "ta", "1001")), "lost 1000")
+	r.want(r.say("1000", &xsi.ConferenceEvent{Type: xsi.ConferenceReleased}), "")
+	r.want(r.say("1000", over("b", "tb", "+15550103")), "connectioncleared tb/1000")
+	r.want(r.say("1000", onHook), "")
+	// A participant.
+	r.want(r.say("1002", over("c", "tb", "1000")), "lost 1002")
+	r.want(r.say("1002", &xsi.HookStatusEvent{Status: xsi.OffHook}), "")
+	r.want(r.say("1002", onHook), "connectioncleared tb/1002")
+	r.want(r.say("1002", onHook), "")
+	// The controller's next conference.
+	r.say("1000", &xsi.ConferenceEvent{Type: xsi.ConferenceStarted})
+	r.want(r.say("1000", over("d", "ta", "1001")), "lost 1000")
+}
+
 // Who takes a parked call back has another call than the one that was made for it:
 // a snapshot tells.
 func TestParkedAndRecorded(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 // conferenceFacts maps an event about the conference that a device controls.
 func (vs *views) conferenceFacts(device string, e *xsi.ConferenceEvent) []*fsmpb.Fact {
 	v := vs.of(device)
+	v.conferenceOver, v.mayHaveLeft = e.Type == xsi.ConferenceReleased, "" // only the controller receives these
 	m := &mapping{views: vs, device: device, v: v}
 	switch e.Type {
 	case xsi.ConferenceStarted, xsi.ConferenceUpdated:

@@ -103,7 +103,9 @@ func (vs *views) facts(device string, e *xsi.SubscriptionEvent) []*fsmpb.Fact {
 		if f := vs.serviceFact(device, d); f != nil {
 			return []*fsmpb.Fact{f}
 		}
-	case *xsi.HookStatusEvent, *xsi.DispositionCodeEvent: // CSTA has no event for them
+	case *xsi.HookStatusEvent:
+		return vs.hookFacts(device, d)
+	case *xsi.DispositionCodeEvent: // CSTA has no event for it
 	case *xsi.SubscriptionTerminatedEvent:
 		if vs.subs.is(device, e.SubscriptionID) {
 			vs.subs.ended(device)
@@ -198,6 +200,10 @@ func (vs *views) leg(x *fsmpb.SwitchConn) (*fsmpb.SwitchConn, *half) {
 type view struct {
 	halves     []*half     // oldest first
 	conference *conference // that the device controls
+
+	// Until a snapshot brings the conference.
+	conferenceOver bool   // the last conference event was its release
+	mayHaveLeft    string // tracking ID of a released half that may have been the user's last in a conference
 
 	agent      *fsmpb.Agent // nil: signed out
 	agentKnown bool
