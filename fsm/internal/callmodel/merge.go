@@ -262,10 +262,22 @@ func (j *merger) beginResult() {
 			return
 		}
 	}
+	if j.outlivesPrimary(id) {
+		j.d = j.edit(j.secondary)
+		j.d.setCallID(name)
+		return
+	}
 	base := j.old()[0]
 	j.d = j.newCall(name)
 	j.d.c.BeganMs = base.BeganMs
 	j.d.c.Epoch = base.Epoch
+}
+
+// outlivesPrimary reports whether the result has the ID of a primary call that other users' events
+// have already ended. The switch made no new call, so the secondary one continues.
+func (j *merger) outlivesPrimary(result uint64) bool {
+	ended := j.primary == nil && result != 0 && result == j.CallFor(j.Link.Name, j.e.Subject.Call)
+	return j.Level >= state.LevelLaggingMerger && j.Sequenced && ended
 }
 
 // mergeAttributes merges the calls' data, parties and linkage IDs. The primary call's take

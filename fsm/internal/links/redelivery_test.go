@@ -227,6 +227,23 @@ func TestLaggingAnswerIsNotEmittedForAConnectedParty(t *testing.T) {
 	}
 }
 
+// Other users' events have ended the call that A transfers.
+func TestLaggingTransferOfAnEndedCallContinuesTheConsultation(t *testing.T) {
+	for level, want := range map[uint32]string{state.LevelLaggingMerger - 1: "3", state.LevelLaggingMerger: "2"} {
+		r := fsmtest.NewRig(t, "A", "B", "C")
+		fsmtest.Data(r.M).Level = level
+		r.Say(`B: Delivered x/B calling=P called=B
+			B: ConnectionCleared x/B
+			C: Delivered y/C calling=A called=C`)
+		own := func(device, event string) {
+			r.Fact(&fsmpb.Fact{Target: device, Subscription: device, Sequence: 1, Body: &fsmpb.Fact_Call{Call: r.Parse(event)}})
+		}
+		own("A", "A: Transferred x/A second=y/A other=C list=x/P<x/P,x/C<y/C")
+		own("C", "C: Established x/C called=C")
+		r.WantCalls(want + " C=connected P=connected")
+	}
+}
+
 func TestGapIsReportedAfterItsRepairOnBroadWorks(t *testing.T) {
 	lost := func(l *fsmpb.EventsLost) *fsmpb.Fact { return &fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: l}} }
 	monitor := func(m *fsmpb.UpstreamMonitor) *fsmpb.Fact {

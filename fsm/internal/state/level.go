@@ -162,6 +162,9 @@ const (
 
 	// LevelLaggingAnswer: a BroadWorks user's Established is dropped if other users' events have connected it.
 	LevelLaggingAnswer = 12
+
+	// LevelLaggingMerger: a BroadWorks merger whose primary call has ended continues the secondary one.
+	LevelLaggingMerger = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
