@@ -1,6 +1,7 @@
 package tserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -279,7 +280,7 @@ func (t *TServer) snapshot(device string, e *element) {
 		if c := info.at("localCallState", "compoundCallState"); len(c.Children) > 0 {
 			state = c.Children[0].text()
 		}
-		parts[info.at("connectionIdentifier", "callID").text()] = state
+		parts[info.at("connectionIdentifier", "callID").text()] = cmp.Or(state, "unknown")
 	}
 	t.update(func() {
 		m := t.monitors[device]
