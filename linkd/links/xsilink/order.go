@@ -36,7 +36,7 @@ type ordering struct {
 	skipped      map[uint32]bool    // older ones that were given up
 	timed        bool               // a goroutine waits for what is missing
 	former       uint32             // last, when the count restarted; 0: unknown
-	droppedAt    time.Time          // when events outside the count were last dropped
+	droppedAt    time.Time          // when a snapshot outside the count was last dropped
 	droppedAfter uint32             // last, at that time
 }
 
@@ -48,8 +48,8 @@ func (o *ordering) fitsFormerCount(n uint32) bool {
 }
 
 // refutingSnapshot returns the number of a snapshot among events outside the count that shows the
-// count to be wrong, or 0. Dropping such events requests a snapshot, which would have advanced a
-// correct count.
+// count to be wrong, or 0. It must be the second: dropping the first has requested another, which
+// would have advanced a correct count.
 func (i *inbox) refutingSnapshot(o *ordering, events map[uint32]arrival) (newest uint32) {
 	if o.droppedAfter != o.last {
 		return 0
@@ -146,20 +146,25 @@ func (i *inbox) dropFormerCount(device string, o *ordering) {
 	}
 	waited := len(o.waiting)
 	for n, a := range o.waiting {
-		if o.fitsFormerCount(n) || !a.extra && i.heardAll(a.event.EventID) { // the state has no number for extra ones
+		// An extra subscription has no snapshot that could correct a wrong guess.
+		if !a.extra && (o.fitsFormerCount(n) || i.heardAll(a.event.EventID)) {
 			delete(o.waiting, n)
-			i.dismiss(a)
+			i.dropOutsider(o, a)
 		}
 	}
 	if len(o.waiting) < waited {
-		i.reportDropped(device, o)
+		i.Tell(driver.MissedFact(device, tooLate))
 	}
 }
 
-// reportDropped requests a snapshot in place of events that were outside the count.
-func (i *inbox) reportDropped(device string, o *ordering) {
-	o.droppedAt, o.droppedAfter = time.Now(), o.last
-	i.Tell(driver.MissedFact(device, "events arrived too late"))
+const tooLate = "events arrived too late"
+
+// dropOutsider drops an event whose number is outside the count.
+func (i *inbox) dropOutsider(o *ordering, a arrival) {
+	if a.event.Data.EventType().IsSnapshot() {
+		o.droppedAt, o.droppedAfter = time.Now(), o.last
+	}
+	i.dismiss(a)
 }
 
 // dismiss answers an event that changes nothing any more.
@@ -297,16 +302,17 @@ func (i *inbox) giveUp(device string, o *ordering) {
 	for n, a := range o.lower {
 		if first == 0 || n < first {
 			delete(o.lower, n)
-			i.dismiss(a)
+			i.dropOutsider(o, a)
 		}
 	}
 	if first == 0 {
-		i.reportDropped(device, o)
+		i.Tell(driver.MissedFact(device, tooLate))
 		return
 	}
 	snapshot := o.lower[first]
 	delete(o.lower, first)
 	i.restart(device, o, first, snapshot)
+	o.former = 0 // if the refutation was wrong, the former count goes on
 }
 
 // event turns an event into facts, and answers it once they took effect. restarted

@@ -342,3 +342,34 @@ func TestReplacedSubscription(t *testing.T) {
 	r.c.inbox.take(r.numbered(10, "e10"))
 	r.wantNumbers()
 }
+
+func TestOneStaleSnapshotDoesNotResetTheCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 60}
+		r.c.inbox.take(r.numbered(54, "e54"))
+		r.outwaitGap()
+		r.c.inbox.take(r.numberedSnapshot(55, "e55"))
+		r.outwaitGap()
+		r.c.inbox.take(r.numberedSnapshot(61, "e61"))
+		r.c.inbox.take(r.numbered(62, "e62"))
+		r.wantNumbers(61, 62)
+	})
+}
+
+func TestExtraSubscriptionGoesOnAfterARestartAndALoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.c.subs.o.Packages = []xsi.Package{xsi.PackageAdvancedCall, xsi.PackageDoNotDisturb}
+		r.c.inbox.take(r.numberedSnapshot(1, "main"))
+		for i, n := range []int{1, 2, 1, 3} {
+			a := r.event("1000", &xsi.ServiceEvent{Type: "DoNotDisturbEvent"})
+			a.event.SubscriptionID, a.event.SequenceNumber, a.event.EventID = "dnd1000", n, string(rune('a'+i))
+			r.c.inbox.take(a)
+			r.outwaitGap()
+			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.Event == a.event.EventID }) {
+				t.Errorf("event %d, numbered %d, was dropped", i+1, n)
+			}
+		}
+	})
+}
