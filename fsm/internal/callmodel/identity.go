@@ -52,10 +52,13 @@ func (t *Calls) ExpectRequested(l *fsmpb.Link, switchCall, caller, called string
 		return t.Expect(l, switchCall, caller, called)
 	}
 	same := src.CallIDCurrent(id, switchCall)
+	leftSinceRequest := func(gone []*fsmpb.Connection) bool { return state.ConnIn(gone, caller).GetSinceMs() >= requestedMS }
 	if c, live := t.Calls.Get(id); live {
-		same = same || state.ConnOf(c, caller).GetState() == fsmpb.ConnectionState_INITIATED
+		x := state.ConnOf(c, caller)
+		same = same && (c.BeganMs >= requestedMS || x != nil || leftSinceRequest(c.Gone)) || x.GetState() == fsmpb.ConnectionState_INITIATED
 	} else {
-		same = same && state.ConnIn(t.Tombstones.At(id).GetGone(), caller).GetSinceMs() >= requestedMS
+		b := t.Tombstones.At(id)
+		same = same && leftSinceRequest(b.GetGone()) && cmp.Or(b.GetCalling(), caller) == caller
 	}
 	if same {
 		return t.Successor(id)

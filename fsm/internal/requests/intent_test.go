@@ -175,12 +175,14 @@ func TestResponseNamesAReusedCallID(t *testing.T) {
 		after    string // events between the request and its response
 		want     uint64
 	}{
-		"of an ended call":                    {before: rings + ends, want: 2},
-		"of an ended call before a failover":  {before: rings + ends, failover: true, want: 2},
-		"of a call that may have ended":       {before: rings, failover: true, want: 2},
-		"but the new call has already ended":  {after: "A: ServiceInitiated x/A\nA: ConnectionCleared x/A", want: 1},
-		"but the caller was off-hook":         {before: "A: ServiceInitiated x/A", failover: true, want: 1},
-		"but the off-hook caller has hung up": {before: "A: ServiceInitiated x/A", after: "A: ConnectionCleared x/A", want: 1},
+		"of an ended call":                        {before: rings + ends, want: 2},
+		"of an ended call before a failover":      {before: rings + ends, failover: true, want: 2},
+		"of a call that may have ended":           {before: rings, failover: true, want: 2},
+		"of a call that was diverted":             {before: rings + "\nB: Diverted x/B", want: 2},
+		"of a call that the caller has just left": {before: "A: Delivered x/A calling=+1 called=A", after: "A: ConnectionCleared x/A", want: 2},
+		"but the new call has already ended":      {after: "A: ServiceInitiated x/A\nA: ConnectionCleared x/A", want: 1},
+		"but the caller was off-hook":             {before: "A: ServiceInitiated x/A", failover: true, want: 1},
+		"but the off-hook caller has hung up":     {before: "A: ServiceInitiated x/A", after: "A: ConnectionCleared x/A", want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := fsmtest.NewRig(t, "A", "B")
