@@ -3,6 +3,8 @@ package callmodel
 import (
 	"bytes"
 	"cmp"
+	"fmt"
+	"hash/fnv"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -234,4 +236,14 @@ func sameData(a, b *fsmpb.CallData) bool {
 		slices.EqualFunc(a.GetVariables(), b.GetVariables(), func(x, y *fsmpb.Variable) bool {
 			return x.GetName() == y.GetName() && bytes.Equal(x.GetValue(), y.GetValue())
 		})
+}
+
+// dataSum hashes what sameData compares.
+func dataSum(d *fsmpb.CallData) uint64 {
+	h := fnv.New64a()
+	fmt.Fprintf(h, "%x %x %x", d.GetCorrelator(), d.GetUserData(), d.GetAccountCode())
+	for _, v := range d.GetVariables() {
+		fmt.Fprintf(h, " %x=%x", v.GetName(), v.GetValue())
+	}
+	return h.Sum64()
 }

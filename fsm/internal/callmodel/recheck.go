@@ -152,10 +152,10 @@ func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
 	return true
 }
 
-// believesData reports whether a snapshot's data, which differs from a call's, is to be applied.
+// believesData reports whether the data that a snapshot has changed in a call is to be kept.
 func (r *resync) believesData(c *fsmpb.Call) bool {
 	d := r.current()
-	return !r.StillVerified(d) || d.VerifiedEpoch == r.Epoch || d.EventsLost || r.persists(state.Decimal(c.Id), 0, 0)
+	return !r.StillVerified(d) || d.VerifiedEpoch == r.Epoch || d.EventsLost || r.persists(state.Decimal(c.Id), 0, dataSum(c.Data))
 }
 
 // believesFeatures reports whether a snapshot's agents and features are to be applied. They are while

@@ -499,8 +499,13 @@ func TestSnapshotsDataWaitsForTheEventsThatItOvertook(t *testing.T) {
 	if got := correlator(); got != "" {
 		t.Errorf("correlator %q after the first snapshot, want none", got)
 	}
-	r.Pass(5*state.Second).Snapshot("100", r.Ordinal, "x:connected data=gold")
+	r.Copies("100: CallInformation x/100 data=gold")
+	r.Pass(5*state.Second).Snapshot("100", r.Ordinal, "x:connected data=silver")
 	if got := correlator(); got != "gold" {
-		t.Errorf("correlator %q after the difference has lasted, want gold", got)
+		t.Errorf("correlator %q after a new difference, want gold", got)
+	}
+	r.Pass(5*state.Second).Snapshot("100", r.Ordinal, "x:connected data=silver")
+	if got := correlator(); got != "silver" {
+		t.Errorf("correlator %q after the difference has lasted, want silver", got)
 	}
 }
