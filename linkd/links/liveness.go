@@ -174,8 +174,9 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 				p.Uncommitted = max(time.Since(oldest), 1)
 			}
 			_, anchored := b.(*anchor.Buffer)
-			p.Gap = !b.Covers(l.m.o.Replica.View())
-			p.Proven = anchored && !p.Gap
+			v := l.m.o.Replica.View()
+			p.Gap = !b.Covers(v)
+			p.Proven = anchored && !p.Gap && v.Demand(l.config.Load().Switch).Count > 0
 		})
 	}
 	return p, ok
