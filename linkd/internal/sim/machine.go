@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -133,7 +134,10 @@ func (m *machine) exit(p *process, err error) {
 	p.kill()
 	if n := p.node.Load(); n != nil && strings.Contains(err.Error(), "fails ("+store.Read+":") {
 		n.Raft().Shutdown()
-		runtime.Goexit() // Raft would panic if the read returned
+		// Raft would panic if the read returned. Its pipeline does not, and must stop its own goroutine.
+		if !strings.Contains(string(debug.Stack()), ".pipelineSend(") {
+			runtime.Goexit()
+		}
 	}
 }
 
