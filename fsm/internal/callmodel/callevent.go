@@ -126,7 +126,11 @@ func (d *draft) applyEvent(e *fsmpb.CallEvent, dev string) Verdict {
 		d.callCleared(e)
 	case Late:
 		d.Counters.LateFacts++
-		if v.Deferred = !d.calls.LeftRecently(state.ConnIn(d.c.Gone, dev)) && !Clears(e.Type); v.Deferred {
+		early := d.precedesReturn(d.c, e, dev)
+		if early {
+			d.noteLoss(dev)
+		}
+		if v.Deferred = early || !d.calls.LeftRecently(state.ConnIn(d.c.Gone, dev)) && !Clears(e.Type); v.Deferred {
 			d.RequestSnapshots(dev, e.Via)
 		}
 		if reportsOwnExit(e, dev) {

@@ -365,7 +365,17 @@ func (src *Source) originatesLate(c *fsmpb.Call, e *fsmpb.CallEvent, x, gone *fs
 	if x == nil {
 		return Originates(e.Type) && src.calls.LeftRecently(gone)
 	}
-	return Originates(e.Type) && x.State != fsmpb.ConnectionState_INITIATED && len(c.Connections) > 1
+	proceeded := len(c.Connections) > 1 || src.inUserOrder() && len(c.Gone) > 0
+	return Originates(e.Type) && x.State != fsmpb.ConnectionState_INITIATED && proceeded
+}
+
+// inUserOrder reports whether the fact is ordered among its device's own facts, but not among others'.
+func (src *Source) inUserOrder() bool { return src.Level >= state.LevelUserOrder && src.Sequenced }
+
+// precedesReturn reports whether a Late event of a device follows its own exit. Another user's event
+// that brings the device back to the call is then still to come.
+func (src *Source) precedesReturn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
+	return src.inUserOrder() && dev == e.Via && !Clears(e.Type) && state.ConnIn(c.Gone, dev).GetEndHeard()
 }
 
 // precedesOwnMerger reports whether a controller's event about itself is older than a conference that

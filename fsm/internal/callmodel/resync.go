@@ -307,6 +307,9 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 	if held != fsmpb.ConnectionState_NULL || !r.isFirstSnapshot() {
 		d.emitUnsynced(p.device, held, p.state, false)
 	}
+	if x == nil && p.device == r.device && r.inUserOrder() { // its next exit is no copy of an earlier one
+		d.skipEarlierTransitions(p.device)
+	}
 	d.reconstruct(held, p, caller)
 }
 

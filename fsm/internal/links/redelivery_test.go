@@ -319,3 +319,39 @@ func broadWorksRig(t *testing.T, level uint32, devices ...string) *fsmtest.Rig {
 func reportsLoss(r *fsmtest.Rig) bool {
 	return slices.ContainsFunc(r.Seen(), func(x *fsmpb.Record) bool { return x.GetStatus().GetStatus() == state.StatusMessagesLost })
 }
+
+// sequenced applies events as parts of their monitors' subscriptions.
+func sequenced(r *fsmtest.Rig, events ...string) {
+	for _, line := range events {
+		e := r.Parse(line)
+		r.Fact(&fsmpb.Fact{Target: e.Via, Subscription: "s", Sequence: uint32(r.Ordinal + 1), Body: &fsmpb.Fact_Call{Call: e}})
+	}
+}
+
+func TestOriginationAfterTheCalleeHasLeftIsDropped(t *testing.T) {
+	r := broadWorksRig(t, state.LevelUserOrder, "A", "B")
+	sequenced(r, "B: Delivered x/B calling=A called=B linkage=L", "B: ConnectionCleared x/B")
+	r.Pass(10 * state.Second).Seen()
+	sequenced(r, "A: ServiceInitiated x/A linkage=L", "A: Originated x/A calling=A called=B linkage=L")
+	r.Want("")
+}
+
+func TestEventThatPrecedesItsUsersReturnIsALoss(t *testing.T) {
+	r := broadWorksRig(t, state.LevelUserOrder, "A", "B")
+	sequenced(r, "A: Delivered x/A calling=P called=A", "B: Delivered x/B calling=P called=A", "A: ConnectionCleared x/A")
+	r.Seen()
+	if sequenced(r, "A: Held x/A"); !reportsLoss(r) {
+		t.Error("no messagesLost")
+	}
+}
+
+func TestExitAfterASnapshotHasRestoredAUserIsNoCopy(t *testing.T) {
+	r := broadWorksRig(t, state.LevelUserOrder, "A", "B")
+	sequenced(r, "A: Originated x/A calling=A called=B", "B: Delivered x/B calling=A called=B", "B: ConnectionCleared x/A")
+	r.Fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: 4, Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "A", Began: r.Ordinal, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: fsmpb.ConnectionState_CONNECTED}},
+	}}})
+	r.Seen()
+	sequenced(r, "A: ConnectionCleared x/A")
+	r.Want("1 connectioncleared A | B=alerting A=null")
+}

@@ -165,6 +165,9 @@ const (
 
 	// LevelLaggingMerger: a BroadWorks merger whose primary call has ended continues the secondary one.
 	LevelLaggingMerger = 12
+
+	// LevelUserOrder: a BroadWorks user's own events are judged by its own earlier events and snapshots.
+	LevelUserOrder = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
