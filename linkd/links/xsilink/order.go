@@ -197,7 +197,7 @@ func (i *inbox) replaced(device, subscription string) bool {
 }
 
 // orderOf finds the order of a device's events. It begins where a leader before left
-// off, or with the first event that comes.
+// off, with number 1 if the subscription replaces another, or with the first event that comes.
 func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 	old := i.orders[key]
 	if old != nil {
@@ -215,8 +215,11 @@ func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 		key: key, subscription: strings.Clone(subscription), last: before(n),
 		waiting: make(map[uint32]arrival), lower: make(map[uint32]arrival), skipped: make(map[uint32]bool),
 	}
-	if p := i.o.State.Last(device); p.Subscription == subscription && p.Sequence > 0 {
+	switch p := i.o.State.Last(device); {
+	case p.Subscription == subscription && p.Sequence > 0:
 		o.last = p.Sequence
+	case key == device && p.Subscription != "" && p.Subscription != subscription && n < restartGap:
+		o.last = before(1) // its first snapshot would otherwise pass for a restart, and undo later events
 	}
 	i.orders[key] = o
 	return o

@@ -373,3 +373,13 @@ func TestExtraSubscriptionGoesOnAfterARestartAndALoss(t *testing.T) {
 		}
 	})
 }
+
+func TestReplacedSubscriptionWaitsForItsFirstSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "earlier", Sequence: 60}
+		r.c.inbox.take(r.numbered(2, "held"))
+		r.c.inbox.take(r.numberedSnapshot(1, "first"))
+		r.wantNumbers(1, 2)
+	})
+}
