@@ -1,6 +1,7 @@
 package callmodel
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -150,7 +151,7 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 	if outdatedID && !(justLeft && src.matchesEndedCall(b, e)) {
 		return src.matchUnknown(e) // since the link was claimed, the ID may mean another call
 	}
-	another := src.calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard()
+	another := src.calledByAnother(b, e, dev) || state.ConnIn(b.Gone, e.Via).GetEndHeard() || src.originatesAnother(b, e, dev)
 	tooLateForCopy := !justLeft && (gone == nil || Originates(e.Type))
 	if !CanStartCall(e.Type) || !state.ValidName(dev) || !another && !tooLateForCopy {
 		return callMatch{class: Late, event: e, device: dev, ended: b}
@@ -160,6 +161,17 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 		m.linkedTo = b.Call
 	}
 	return m
+}
+
+// originatesAnother reports whether an origination has another linkage ID than an ended call or, lacking
+// one, another caller. With the relay, a monitor may lag so far that it starts the consultation of a
+// conference that has ended.
+func (src *Source) originatesAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
+	if !src.TracksGaps() || src.Relayed(src.Switch) || b.Into != 0 || !Originates(e.Type) {
+		return false
+	}
+	linked := CompareLinkage(b.Linkage, e.Linkage)
+	return linked < 0 || linked == 0 && cmp.Or(b.Calling, dev) != dev
 }
 
 // matchUnknown classifies an event whose call ID is new on this link. After a failover it may

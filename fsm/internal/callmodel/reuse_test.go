@@ -170,3 +170,18 @@ func TestAnsweredUnderAnotherName(t *testing.T) {
 	r.WantCalls("1 P=connected A=alerting")
 	r.WantVerified("A", false)
 }
+
+func TestOriginationOfAnotherCallIsNoLateCopy(t *testing.T) {
+	for name, c := range map[string]struct{ ended, starts, want string }{
+		"another linkage ID": {"calling=A linkage=1", " linkage=2", "2 serviceinitiated A | A=initiated"},
+		"another caller":     {"calling=555", "", "2 serviceinitiated A | A=initiated"},
+		"the same caller":    {"calling=A", "", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := fsmtest.NewRig(t, "A", "B")
+			r.Raise(state.LevelContinuity)
+			r.Say("B: Delivered x/B " + c.ended + "\nB: Established x/A\nB: ConnectionCleared x/A\nB: ConnectionCleared x/B").Seen()
+			r.Say("A: ServiceInitiated x/A" + c.starts).Want(c.want)
+		})
+	}
+}
