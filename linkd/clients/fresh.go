@@ -32,7 +32,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 		return
 	}
 	c.Session.queries++
-	by := "client " + c.client.Name
+	by := "client " + c.client.Name // the state machine reads the prefix
 	c.Task(awaitSnapshot, func(ctx context.Context) func() {
 		err := c.verify(ctx, stale, by)
 		return func() {

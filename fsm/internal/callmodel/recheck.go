@@ -23,7 +23,15 @@ const (
 // Recheck requests a snapshot of a device without giving up trust in its events.
 func (t *Devices) Recheck(key string) {
 	if d, ok := t.Devices.Get(key); ok && d.VerifiedEpoch != 0 {
-		t.Edit(d, func(d *fsmpb.Device) { d.VerifiedEpoch, d.Tries, d.Resync = recheckEpoch, 0, d.Resync+1 })
+		t.Edit(d, MarkForRecheck)
+	}
+}
+
+// MarkForRecheck is MarkForResync, but a verified device's events stay trusted.
+func MarkForRecheck(d *fsmpb.Device) {
+	trusted := d.VerifiedEpoch != 0
+	if MarkForResync(d); trusted {
+		d.VerifiedEpoch = recheckEpoch
 	}
 }
 

@@ -3,6 +3,7 @@ package links
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
@@ -281,9 +282,15 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 	if _, ok := t.Switches.Get(c.Switch); !ok {
 		return state.Refuse("operation", "objectNotKnown", "resync switch %.40q: there is no such switch", c.Switch)
 	}
+	// A client's node cannot know yet whether a claim has left a gap, so its request casts no doubt.
+	routine := t.Level >= state.LevelContinuity && state.SpeaksCSTA(t.Switches.At(c.Switch)) && strings.HasPrefix(c.By, "client ")
 	again := func(d *fsmpb.Device) {
-		callmodel.MarkForResync(d)
-		d.Gap = t.Relayed(c.Switch)
+		if routine {
+			callmodel.MarkForRecheck(d)
+		} else {
+			callmodel.MarkForResync(d)
+			d.Gap = t.Relayed(c.Switch)
+		}
 		if t.Level >= state.LevelResyncRetriesMonitor {
 			d.Refused, d.RefusedEpoch = false, 0 // retry its monitor
 		}

@@ -509,3 +509,14 @@ func TestSnapshotsDataWaitsForTheEventsThatItOvertook(t *testing.T) {
 		t.Errorf("correlator %q after the difference has lasted, want silver", got)
 	}
 }
+
+func TestOnlyAnOperatorsResyncIsAppliedAtOnce(t *testing.T) {
+	for by, want := range map[string][]string{"client desktop": nil, "operator": {"100: connectioncleared* 1/100"}} {
+		t.Run(by, func(t *testing.T) {
+			r := newGapRig(t, inbound).hotFailover()
+			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", By: by}}})
+			r.Snapshot("100", r.Ordinal).WantVerified("100", true)
+			r.want(want...)
+		})
+	}
+}
