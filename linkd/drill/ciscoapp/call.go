@@ -245,7 +245,13 @@ func (a *Application) merged(m Message) string {
 			return controller
 		}
 	}
-	a.fault("%s of calls %v results in call %d, which is not one of them", m.Name, ids, into)
+	for id, c := range a.calls { // a new call, or a consultation that began in a gap
+		if id.call == into {
+			c.parts, c.whole = now, whole
+			return controller
+		}
+	}
+	a.fault("%s of calls %v results in call %d, which has not begun", m.Name, ids, into)
 	return controller
 }
 
