@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/internal/placement"
 )
 
@@ -24,13 +25,16 @@ const (
 	// peerSamples is how many surveys a member's round trip is the minimum of.
 	peerSamples = 120
 	moveRetry   = time.Second // after a transfer that failed
+	// quorumWait bounds a claim's wait for a majority's reports. It lets a request on a silent
+	// connection time out, and be repeated on a new one.
+	quorumWait = 2 * surveyLimit
 )
 
 // placer surveys the members during one term, and moves leadership as placement.Policy decides.
 type placer struct {
 	m     *Manager
 	term  uint64
-	asks  chan chan struct{} // for a decision now; closed once it is carried out
+	asks  chan chan<- bool // for a decision now; each receives the result of place
 	calls sync.WaitGroup
 	// abandoned has, by switch, the epoch whose node commits no more events, even if it responds.
 	abandoned sync.Map
@@ -70,7 +74,7 @@ func (s *source) rtt() time.Duration {
 }
 
 func newPlacer(m *Manager, term uint64) *placer {
-	return &placer{m: m, term: term, asks: make(chan chan struct{}), retried: make(map[string]bool), warned: make(map[string]bool), sources: make(map[route]*source)}
+	return &placer{m: m, term: term, asks: make(chan chan<- bool), retried: make(map[string]bool), warned: make(map[string]bool), sources: make(map[route]*source)}
 }
 
 // run surveys and decides until ctx ends.
@@ -79,13 +83,15 @@ func (p *placer) run(ctx context.Context) {
 	p.m.policy.Begin()
 	tick := time.NewTicker(surveyEvery)
 	defer tick.Stop()
-	for asked := make(chan struct{}); ; {
-		p.place(ctx)
-		close(asked)
+	var asked chan<- bool
+	for {
+		if informed := p.place(ctx); asked != nil {
+			asked <- informed
+		}
 		select {
 		case asked = <-p.asks:
 		case <-tick.C:
-			asked = make(chan struct{})
+			asked = nil
 		case <-ctx.Done():
 			return
 		}
@@ -93,19 +99,29 @@ func (p *placer) run(ctx context.Context) {
 }
 
 // consult returns after a new survey and its consequences, for a switch that is about to be claimed
-// without a planned switchover. ctx has ended if leadership moved.
+// without a planned switchover. ctx has ended if leadership moved. The survey is repeated until a
+// majority of the voters responds: the claim cannot commit without them, and one may have the events.
 func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
 	p.abandoned.Store(sw.Name, sw.Epoch)
-	done := make(chan struct{})
+	end := time.Now().Add(quorumWait)
+	for !p.placeNow(ctx) && p.m.o.HandOver != nil && ctx.Err() == nil && time.Now().Before(end) {
+		clock.Sleep(ctx, surveyEvery/5)
+	}
+	return ctx.Err()
+}
+
+// placeNow has run call place, and returns its result.
+func (p *placer) placeNow(ctx context.Context) (informed bool) {
+	result := make(chan bool, 1)
 	select {
-	case p.asks <- done:
+	case p.asks <- result:
 		select {
-		case <-done:
+		case informed = <-result:
 		case <-ctx.Done():
 		}
 	case <-ctx.Done():
 	}
-	return ctx.Err()
+	return informed
 }
 
 // survey checks this node's links, sends the survey to all members, and waits for those that are
@@ -295,11 +311,13 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 }
 
 // place surveys, and moves leadership if the policy says so. If a successor does not take over, the
-// next best one is tried, because a claim may be waiting for the outcome.
-func (p *placer) place(ctx context.Context) {
+// next best one is tried, because a claim may be waiting for the outcome. It reports whether a
+// majority of the voters took part.
+func (p *placer) place(ctx context.Context) (informed bool) {
 	for refused := []string{}; ; {
 		p.survey(ctx)
 		c := p.cluster()
+		informed = c.HasQuorum()
 		p.reclaimAssociations(ctx, c)
 		for i, m := range c.Others {
 			c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
@@ -307,18 +325,18 @@ func (p *placer) place(ctx context.Context) {
 		p.retry(c)
 		move, due := p.m.policy.Decide(time.Now(), c)
 		if !due || ctx.Err() != nil || p.m.o.HandOver == nil || len(refused) == 0 && time.Since(p.failed) < moveRetry {
-			return
+			return informed
 		}
 		if move.Optional && !p.reachesAll(ctx, move.To, c) {
 			p.failed = time.Now()
-			return
+			return informed
 		}
 		// Only the first attempt is charged, or a candidate that keeps failing would use up the budget.
 		if len(refused) == 0 && !p.m.policy.Spend(time.Now(), move) {
-			return
+			return informed
 		}
 		if p.move(ctx, move) || move.Optional {
-			return
+			return informed
 		}
 		refused = append(refused, move.Next)
 	}

@@ -82,6 +82,20 @@ type Cluster struct {
 	Tunnels  bool // a leader can use another node's path to a switch
 }
 
+// HasQuorum reports whether the leader and the voters that have responded are a majority.
+func (c *Cluster) HasQuorum() bool {
+	surplus := 1
+	for _, m := range c.Others {
+		switch {
+		case m.Voter && m.Report != nil:
+			surplus++
+		case m.Voter:
+			surplus--
+		}
+	}
+	return surplus > 0
+}
+
 // Move is a decision. Next differs from To if the leader cannot reach To: that node then
 // decides again.
 type Move struct {

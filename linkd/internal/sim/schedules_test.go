@@ -31,6 +31,10 @@ var schedules = map[string][]Episode{
 	"the leader's link is reset during a slow leadership transfer": {{
 		{"slow-disk", 0, 41, 2542, 6}, {"transfer", 1, 83, 100, 0}, {"link-reset", 0, 629, 100, 0},
 	}},
+	"the leader's link is reset while it replaces silent connections to the other nodes": {
+		{{"silence", 0, 0, 2080, 0}, {"link-reset", 0, 345, 100, 0}}, {{"silence", 0, 0, 2080, 0}, {"link-reset", 0, 100, 100, 0}},
+		{{"silence", 0, 0, 2080, 0}, {"link-reset", 0, 220, 100, 0}}, {{"silence", 0, 0, 2080, 0}, {"link-reset", 0, 600, 100, 0}},
+	},
 	"all nodes fail during a planned switchover": {{{"transfer", 1, 0, 100, 0}, {"outage", 0, 150, 5000, 0}}},
 	"flipped bits":                                           {{{"bit-flip", 0, 0, 500, 1}}, {{"bit-flip", 0, 0, 500, 2}}, {{"bit-flip", 1, 0, 500, 3}, {"transfer", 1, 3000, 100, 0}}},
 	"the first write of a new disk fails":                    {{{"wipe", 0, 0, 160, 24}, {"full-disk", 0, 100, 1500, 0}, {"torn-write", 0, 1059, 3835, 78}}},
