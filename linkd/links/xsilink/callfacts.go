@@ -319,10 +319,12 @@ func (m *mapping) released() {
 }
 
 // confers reports whether the user may control a conference of that call. The state can lag behind
-// the conference's release.
+// the conference's release, and can already lack the far end, which reports its own exit.
 func (m *mapping) confers() bool {
+	isThird := func(p driver.Party) bool { return p.Device != m.device && p.Device != m.h.far }
 	return !m.v.conferenceOver && slices.ContainsFunc(m.o.State.Parts(m.device), func(p driver.Part) bool {
-		return p.Talking > 2 && slices.Contains(p.Tracking, m.h.tracking)
+		goesOn := p.Talking == 2 && m.subs.tells(m.h.far) && slices.ContainsFunc(p.Parties, isThird)
+		return (p.Talking > 2 || goesOn) && slices.Contains(p.Tracking, m.h.tracking)
 	})
 }
 

@@ -215,6 +215,23 @@ func TestConferenceEndsWithoutAView(t *testing.T) {
 	r.want(r.say("1000", over("d", "ta", "1001")), "lost 1000")
 }
 
+// The party that left has reported that first, so the state no longer shows a conference.
+func TestPartyLeavesAConferenceWithoutAView(t *testing.T) {
+	for name, c := range map[string]struct{ remaining, want string }{
+		"a third party remains":  {"1002", "lost 1000"},
+		"it is the only far end": {"1001", "connectioncleared tb/1000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.watch("1000", "1001", "1002")
+			r.parts["1000"] = []driver.Part{{Tracking: []string{"ta", "tb"}, Talking: 2, Parties: []driver.Party{{Device: "1000"}, {Device: c.remaining}}}}
+			leg := call("b", "tb", xsi.Originator, xsi.CallReleased, "1001")
+			leg.ReleasedBy = xsi.RemoteRelease
+			r.want(r.say("1000", told(xsi.CallWasReleased, leg)), c.want)
+		})
+	}
+}
+
 // Who takes a parked call back has another call than the one that was made for it:
 // a snapshot tells.
 func TestParkedAndRecorded(t *testing.T) {
