@@ -387,7 +387,8 @@ func (src *Source) inUserOrder() bool { return src.Level >= state.LevelUserOrder
 // precedesReturn reports whether a Late event of a device follows its own exit. Another user's event
 // that brings the device back to the call is then still to come.
 func (src *Source) precedesReturn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
-	return src.inUserOrder() && dev == e.Via && !Clears(e.Type) && state.ConnIn(c.Gone, dev).GetEndHeard()
+	onlyRenames := e.Type == fsmpb.EventType_CALL_INFORMATION
+	return src.inUserOrder() && dev == e.Via && !Clears(e.Type) && !onlyRenames && state.ConnIn(c.Gone, dev).GetEndHeard()
 }
 
 // precedesOwnMerger reports whether a controller's event about itself is older than a conference that

@@ -345,6 +345,16 @@ func TestEventThatPrecedesItsUsersReturnIsALoss(t *testing.T) {
 	}
 }
 
+// A call is transferred back to a user, whose half has the call's tracking ID before the transfer is reported.
+func TestRenamingThatPrecedesItsUsersReturnIsNoLoss(t *testing.T) {
+	r := broadWorksRig(t, state.LevelUserOrder, "A", "B")
+	sequenced(r, "A: Delivered x/A calling=P called=A", "B: Delivered x/B calling=P called=A", "A: ConnectionCleared x/A")
+	r.Seen()
+	if sequenced(r, "A: CallInformation x/A"); reportsLoss(r) {
+		t.Error("messagesLost, although no event was dropped")
+	}
+}
+
 func TestExitAfterASnapshotHasRestoredAUserIsNoCopy(t *testing.T) {
 	r := broadWorksRig(t, state.LevelUserOrder, "A", "B")
 	sequenced(r, "A: Originated x/A calling=A called=B", "B: Delivered x/B calling=A called=B", "B: ConnectionCleared x/A")
