@@ -55,8 +55,20 @@ type domain struct {
 	standbys []standby
 
 	longest        atomic.Int64 // gap in the event flow in this episode
+	notified       atomic.Int64 // when the client last received messagesLost, in Unix milliseconds
 	sent, received int          // at the last measurement
 	waiting        time.Time    // since when the switch has sent an event, and the client got none
+}
+
+func (d *domain) messagesLost(connection int) {
+	d.notified.Store(time.Now().UnixMilli())
+	d.judge.MessagesLost(connection)
+}
+
+// awaitsNotice reports whether a node may be holding back a further messagesLost. It belongs to the
+// present episode.
+func (d *domain) awaitsNotice() bool {
+	return time.Since(time.UnixMilli(d.notified.Load())) < noticeGap+step
 }
 
 func (w *world) makeDomains() error {
@@ -157,7 +169,7 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 		links = append(links, d.listenerAddress(m))
 	}
 	d.client = tserver.New(tserver.Options{
-		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.judge.MessagesLost,
+		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.messagesLost,
 		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
 		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
 		NoSnapshots: d.o.Island, Patience: patience, Dial: d.dial,

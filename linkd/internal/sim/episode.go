@@ -19,6 +19,8 @@ const (
 	standbyTime = time.Second
 	// repairLimit is how long after that the client may still differ from the switch.
 	repairLimit = 3 * time.Second
+	// noticeGap is the least time between two messagesLost on a connection.
+	noticeGap = time.Second
 	// restTime lies between two episodes, unless Options.Hurried.
 	restTime = 5 * time.Second
 	// termsPerCut bounds the elections that one cut and its repair may cause.
@@ -112,7 +114,7 @@ func (w *world) settle(want *expectation) {
 		for _, d := range w.domains {
 			differs = cmp.Or(d.disagreement(), differs)
 		}
-		if differs != "" && !late {
+		if (differs != "" || slices.ContainsFunc(w.domains, (*domain).awaitsNotice)) && !late {
 			continue
 		}
 		if lacks = "the nodes never have the same entries"; differs == "" && !w.sameStates() {
