@@ -275,3 +275,30 @@ func TestBroadWorksCallsWithoutControl(t *testing.T) {
 		}
 	})
 }
+
+func TestBroadWorksRefusalLeavesASurvivingCallUnderControl(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, broadworks, "n1")
+		defer r.close()
+		r.begin("n1")
+		r.fill(r.stations(), 1)
+		r.fault(switchsim.Fault{Kind: "resync"})
+		time.Sleep(5 * time.Second)
+		var conn *fsmpb.Conn
+		for _, device := range r.stations() {
+			if d, _ := r.state().Device("sw", device); len(d.Calls) > 0 {
+				conn = &fsmpb.Conn{Call: d.Calls[0], Device: device}
+			}
+		}
+		if reply := r.reply(r.request(&fsmpb.Request{Service: fsmpb.Service_RETRIEVE_CALL, First: conn}), 5*time.Second); reply.Value == "" {
+			t.Fatal("an active call was retrieved")
+		}
+		time.Sleep(time.Second)
+		if c, _ := r.state().Call(conn.Call); c.NoControl {
+			t.Fatal("the call is marked as beyond control")
+		}
+		if reply := r.reply(r.request(&fsmpb.Request{Service: fsmpb.Service_HOLD_CALL, First: conn}), 5*time.Second); reply.Value != "" {
+			t.Errorf("HoldCall failed with %s", reply.Value)
+		}
+	})
+}

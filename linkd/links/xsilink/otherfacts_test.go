@@ -120,6 +120,22 @@ func TestLostControl(t *testing.T) {
 	r.want(r.say("1000", s), "snapshot 1000 ta:alerting:1001!") // and stays so
 }
 
+// A hold was refused because the call was already held, which its events had yet to show.
+func TestRefusalOnAnOutdatedViewLosesNoControl(t *testing.T) {
+	active, held := call("a", "ta", xsi.Terminator, xsi.CallActive, "1001"), call("a", "ta", xsi.Terminator, xsi.CallHeld, "1001")
+	for _, withEvent := range []bool{false, true} {
+		r := newRig(t)
+		r.say("1000", told(xsi.CallAnswered, active))
+		r.c.views.markOld()
+		r.c.views.of("1000").half("a").noControl = true
+		if withEvent {
+			r.say("1000", told(xsi.CallWasHeld, held))
+		}
+		r.c.subs.askedAt["1000"] = r.c.inbox.ledAt
+		r.want(r.say("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription, Calls: []xsi.Call{held}}), "snapshot 1000 ta:hold:1001")
+	}
+}
+
 func TestNames(t *testing.T) {
 	r := newRig(t)
 	for user, device := range map[string]string{"1000@pbx.example": "1000", "1000@other.example": "1000@other.example"} {

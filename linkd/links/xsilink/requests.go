@@ -138,8 +138,8 @@ var refusals = map[fsmpb.Service][2]string{
 	fsmpb.Service_CLEAR_CALL:           {"stateIncompatibility", "noConnectionToClear"},
 }
 
-// lost notes that BroadWorks refuses to control a call from before a failover: the
-// snapshot that is asked for then says so to everybody.
+// lost reports whether a refused request is about a call from before a failover, and requests its
+// snapshot. That marks the call as beyond control if the refusal can have had no other cause.
 func (r *request) lost(conns ...*fsmpb.SwitchConn) (lost bool) {
 	r.InTurn(func() {
 		for _, x := range conns {
@@ -148,13 +148,19 @@ func (r *request) lost(conns ...*fsmpb.SwitchConn) (lost bool) {
 			}
 			for _, h := range r.views.of(x.Device).of(x.Call) {
 				if h.old {
-					h.noControl, lost = true, true
+					h.noControl, lost = h.noControl || alwaysAllowed(r.Request.Service, h), true
 					r.Tell(driver.LostFact(x.Device, "a call can no longer be controlled"))
 				}
 			}
 		}
 	})
 	return lost
+}
+
+// alwaysAllowed reports whether a server that controls a half accepts a service on it.
+func alwaysAllowed(service fsmpb.Service, h *half) bool {
+	clears := service == fsmpb.Service_CLEAR_CONNECTION || service == fsmpb.Service_CLEAR_CALL
+	return clears || service == fsmpb.Service_HOLD_CALL && h.state == xsi.CallActive
 }
 
 // request is a client's request that is being carried out.

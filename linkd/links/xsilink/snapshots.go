@@ -24,7 +24,7 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 		_, h := v.note(vs.link, call)
 		if was := before.half(h.id); was != nil {
 			h.follows(was)
-			h.old, h.noControl = was.old, was.noControl || lostControl(was, h)
+			h.old, h.noControl = was.old, lostControl(was, h)
 		}
 		h.old = h.old || resyncs(e.Type)
 		switch {
@@ -45,10 +45,10 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 	return vs.subs.complete(s)
 }
 
-// lostControl tells whether what could be done with a half can't be any more, though
-// it is where it was.
+// lostControl reports whether a half in an unchanged state has refused a request, or no longer offers
+// a service. If the state has changed, the request may have been based on an outdated view.
 func lostControl(was, is *half) bool {
-	return was.old && was.state == is.state && (was.allowAnswer && !is.allowAnswer || was.allowTalk && !is.allowTalk)
+	return was.old && was.state == is.state && (was.noControl || was.allowAnswer && !is.allowAnswer || was.allowTalk && !is.allowTalk)
 }
 
 // snapshotCall is a call in which a user has one part. was is that part before; nil if it is new.

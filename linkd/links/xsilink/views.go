@@ -349,7 +349,7 @@ func (v *view) note(l *link, call *xsi.Call) (was, is *half) {
 	}
 	if was != nil {
 		is.answered = is.answered || was.answered
-		is.detached, is.old, is.noControl = was.detached, was.old, was.noControl
+		is.detached, is.old, is.noControl = was.detached, was.old, was.noControl && is.state == was.state
 		if is.tracking == "" {
 			is.tracking = was.tracking
 		}
