@@ -61,7 +61,7 @@ var linkFaults = []struct {
 		return func() {}
 	}},
 	{"wrong status", func(r *rig, _ int, _ string) func() {
-		status := []string{"disabled", "initializing", "partiallyDisabled", "overloadReached", "messagesLost", "enabled"}[rand.N(6)]
+		status := []string{"disabled", "initializing", "partiallyDisabled", "overloadReached", "messagesLost", "enabled"}[time.Now().UnixMilli()%6] // virtual time, so the seed decides
 		r.fault(switchsim.Fault{Kind: "status", Status: status})
 		return func() { r.fault(switchsim.Fault{Kind: "status", Status: "normal"}) }
 	}},

@@ -3,6 +3,7 @@ package callmodel
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -99,7 +100,8 @@ func (j *merger) resolveExternalParties() {
 }
 
 // resolveExternalParty matches a snapshot's unknown connection name with the call's unnamed external
-// party. The snapshot's calling or called number is no such name: it is a different party.
+// party. The snapshot's calling or called number is no such name: it is a different party. So
+// is another public number after a gap, in which the parties may have changed.
 func (r *resync) resolveExternalParty(c *fsmpb.Call, s *snapshotCall, list []partyState) {
 	device, at := "", -1
 	if r.Level >= state.LevelExternalParties {
@@ -110,6 +112,7 @@ func (r *resync) resolveExternalParty(c *fsmpb.Call, s *snapshotCall, list []par
 		case device == "" || p.device == device || at >= 0 && state.ConnOf(c, p.device) == nil:
 			return
 		case r.Level >= state.LevelCisco && (state.IsParty(s.Calling, p.device) || state.IsParty(s.Called, p.device)):
+		case r.Level >= state.LevelPublicNumbers && !r.StillVerified(r.current()) && isE164(device) && isE164(p.device):
 		case state.ConnOf(c, p.device) == nil && p.device == p.written && r.External(c.Switch, p.device):
 			at = i
 		}
@@ -118,6 +121,8 @@ func (r *resync) resolveExternalParty(c *fsmpb.Call, s *snapshotCall, list []par
 		list[at].device = device
 	}
 }
+
+func isE164(device string) bool { return strings.HasPrefix(device, "+") }
 
 // Unnamed reports whether a device is an external party of a call, and the switch has not yet named
 // its connection.

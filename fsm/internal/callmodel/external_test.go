@@ -100,6 +100,18 @@ func TestOutsideParty_Snapshot(t *testing.T) {
 	}
 }
 
+// During the gap, A conferenced +442 and the caller left.
+func TestAnotherPublicNumberAfterAGapIsAnotherParty(t *testing.T) {
+	for name, want := range map[string]string{"+442": "1 A=connected +442=connected", "T1": "1 +441=connected A=connected"} {
+		r := fsmtest.NewRig(t, "A")
+		r.Raise(state.LevelPublicNumbers)
+		r.Say("A: Delivered x/A calling=+441 called=A linkage=L").Say("A: Established x/A calling=+441 called=A linkage=L")
+		r.Claim("one")
+		r.Snapshot("A", r.Ordinal, "x:connected calling=+441 called=A linkage=L parties=A:connected,"+name+":connected")
+		r.WantCalls(want)
+	}
+}
+
 // A caller who isn't identified is in the call all the same: nobody hears that he rings or
 // answers when a snapshot names his connection, and all hear that he hangs up.
 func TestHiddenCaller(t *testing.T) {

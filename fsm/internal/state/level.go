@@ -168,6 +168,9 @@ const (
 
 	// LevelUserOrder: a BroadWorks user's own events are judged by its own earlier events and snapshots.
 	LevelUserOrder = 12
+
+	// LevelPublicNumbers: after a gap, a snapshot's E.164 number is no name for a party with another one.
+	LevelPublicNumbers = 12
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
