@@ -155,9 +155,10 @@ func (a *appClient) streamEvent(body string) {
 func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	var e appevent.Event
+	checking := a.w.paused() // a retry could outlast the check
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.requests++; a.requests%200 == 0 || err != nil || json.Unmarshal(body, &e) != nil {
+	if a.requests++; a.requests%200 == 0 && !checking || err != nil || json.Unmarshal(body, &e) != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
