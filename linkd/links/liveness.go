@@ -159,6 +159,7 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	keeper, keeps := l.conn.(driver.Keeper)
 	if keeps {
 		p.Standby = max(time.Since(l.normal), 1)
+		p.Overlapped = needed && v.overlapped
 	}
 	p.Limited = l.standby != nil && v.limited
 	sink, ok := v.sink, !v.mute()

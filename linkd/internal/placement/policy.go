@@ -200,9 +200,9 @@ func (p *Policy) ownWorth(now time.Time, c *Cluster) (w worth) {
 		others, proven := false, false
 		for _, m := range c.Others {
 			missing, others = max(missing, m.Report[sw.Name].Uncommitted), others || has(&m, sw)
-			proven = proven || m.Report[sw.Name].Proven
+			proven = proven || m.Report[sw.Name].Proven || m.Report[sw.Name].Overlapped
 		}
-		// Where standbys have anchors, a new link has a gap even if no event is missing.
+		// Where continuity needs an anchor or an overlap, a new link has a gap even if no event is missing.
 		intact := sw.Served || missing == 0 && !sw.Inherited && !proven
 		own := c.Leader.Report[sw.Name]
 		w.add(sw, own, sw.Served || has(&c.Leader, sw) || others && (!beaten || now.Sub(since) < connectWait && !c.Leader.Drained),

@@ -54,6 +54,13 @@ func TestDecide(t *testing.T) {
 			},
 			want: Move{"n3", "n3", Cover, false},
 		},
+		"no events are missing, but only a standby has overlapped the link": {
+			change: func(c *Cluster, _ *Policy) {
+				c.Switches[0].Served, c.Leader.Report = false, Report{"pbx": {Standby: 1}}
+				c.Others[0].Report, c.Others[1].Report = Report{}, Report{"pbx": {Standby: time.Hour, Overlapped: true}}
+			},
+			want: Move{"n3", "n3", Cover, false},
+		},
 		"nobody reaches the switch": {
 			change: func(c *Cluster, _ *Policy) { lost(c); c.Others[0].Report, c.Others[1].Report = Report{}, Report{} },
 		},

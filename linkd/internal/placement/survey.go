@@ -15,7 +15,7 @@ type Survey struct {
 	// Probe lists the switches whose links the recipient should probe.
 	Probe []string `json:",omitempty"`
 	// Needed lists the switches whose active link is lost or in doubt. Only their reports have
-	// Uncommitted, Gap and Proven.
+	// Uncommitted, Gap, Proven and Overlapped.
 	Needed []string `json:",omitempty"`
 	// Driven has, for each switch whose events the leader commits, how long ago its active link last
 	// received anything.
@@ -67,6 +67,9 @@ type Path struct {
 	Gap bool `json:",omitempty"`
 	// Proven says that the standby has anchored every device, so that its age does not matter.
 	Proven bool `json:",omitempty"`
+	// Overlapped says that the connection keeps its events and has overlapped the active link, as a
+	// claim without a gap requires.
+	Overlapped bool `json:",omitempty"`
 	// RTT is the shortest recent round trip; 0: not measured.
 	RTT time.Duration `json:",omitempty"`
 }

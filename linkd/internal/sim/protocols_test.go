@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 // Each kind of switch meets single failures of the leader and an outage, with every kind of client.
@@ -64,4 +65,12 @@ func TestRouteSelectOnASilentLinkIsSentAgain(t *testing.T) {
 	mustHold(t, Options{Seed: 1, Protocol: Asterisk, With: []ClientKind{Router}, Traits: []Trait{TwoLinks}, Hurried: true, Episodes: []Episode{
 		{{LinkDrop, 0, 0, 100, 0}, {Restart, 1, 100, 100, 0}, {LinkMute, 0, 2000, 4500, 0}, {Transfer, 1, 3000, 100, 0}},
 	}})
+}
+
+// The leader reconnects before the loss of its link is committed, but only the standbys have overlapped it.
+func TestResetAMIConnectionLeavesNoGap(t *testing.T) {
+	reset := Episode{{LinkReset, 0, 0, 100, 0}}
+	for _, delay := range []time.Duration{0, 5 * time.Millisecond} {
+		mustHold(t, Options{Seed: 1, Protocol: Asterisk, Delay: delay, Episodes: []Episode{reset, reset, reset}})
+	}
 }
