@@ -85,6 +85,9 @@ func (src *Source) applyToEndedCall(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev 
 	if reportsOwnExit(e, dev) {
 		src.confirmExitOfEnded(b, dev)
 	}
+	if src.isOwnSequenced(e, dev) && e.Type == fsmpb.EventType_ESTABLISHED { // another user's events have overtaken it
+		src.noteLoss(dev)
+	}
 	if src.calls.LeftRecently(state.ConnIn(b.Gone, dev)) || Clears(e.Type) || src.endedRecently(b) {
 		return false
 	}
@@ -126,11 +129,16 @@ func (d *draft) applyEvent(e *fsmpb.CallEvent, dev string) Verdict {
 		d.callCleared(e)
 	case Late:
 		d.Counters.LateFacts++
-		early := d.precedesReturn(d.c, e, dev)
-		if early {
+		switch gone := state.ConnIn(d.c.Gone, dev); {
+		case Clears(e.Type):
+		case !d.isOwnSequenced(e, dev):
+			v.Deferred = !d.calls.LeftRecently(gone)
+		case e.Type != fsmpb.EventType_CALL_INFORMATION: // which only renames the call
+			// Another user's event has overtaken it, or is yet to bring the device back to the call.
 			d.noteLoss(dev)
+			v.Deferred = gone.GetEndHeard() || !d.calls.LeftRecently(gone)
 		}
-		if v.Deferred = early || !d.calls.LeftRecently(state.ConnIn(d.c.Gone, dev)) && !Clears(e.Type); v.Deferred {
+		if v.Deferred {
 			d.RequestSnapshots(dev, e.Via)
 		}
 		if reportsOwnExit(e, dev) {

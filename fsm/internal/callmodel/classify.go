@@ -384,11 +384,9 @@ func (src *Source) originatesLate(c *fsmpb.Call, e *fsmpb.CallEvent, x, gone *fs
 // inUserOrder reports whether the fact is ordered among its device's own facts, but not among others'.
 func (src *Source) inUserOrder() bool { return src.Level >= state.LevelUserOrder && src.Sequenced }
 
-// precedesReturn reports whether a Late event of a device follows its own exit. Another user's event
-// that brings the device back to the call is then still to come.
-func (src *Source) precedesReturn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
-	onlyRenames := e.Type == fsmpb.EventType_CALL_INFORMATION
-	return src.inUserOrder() && dev == e.Via && !Clears(e.Type) && !onlyRenames && state.ConnIn(c.Gone, dev).GetEndHeard()
+// isOwnSequenced reports whether an event is a user's report about itself. No other event is a copy of it.
+func (src *Source) isOwnSequenced(e *fsmpb.CallEvent, dev string) bool {
+	return src.inUserOrder() && dev == e.Via
 }
 
 // precedesOwnMerger reports whether a controller's event about itself is older than a conference that

@@ -353,6 +353,25 @@ func TestRenamingThatPrecedesItsUsersReturnIsNoLoss(t *testing.T) {
 	if sequenced(r, "A: CallInformation x/A"); reportsLoss(r) {
 		t.Error("messagesLost, although no event was dropped")
 	}
+	r.Pass(10 * state.Second)
+	before, _ := fsmtest.Live(r.M).Device("pbx", "A")
+	sequenced(r, "A: CallInformation x/A")
+	if after, _ := fsmtest.Live(r.M).Device("pbx", "A"); after.Resync != before.Resync || after.DeferredOrdinal != before.DeferredOrdinal {
+		t.Error("a snapshot was requested, which can overtake the transfer")
+	}
+}
+
+// A conference's controller reports a party's exit before that party reports its answer.
+func TestAnswerAfterAnotherUserHasReportedTheExitIsALoss(t *testing.T) {
+	for _, exits := range [][]string{{"A: ConnectionCleared x/B"}, {"A: ConnectionCleared x/B", "A: ConnectionCleared x/A"}} {
+		r := broadWorksRig(t, state.LevelUserOrder, "B", "A")
+		sequenced(r, "A: Originated x/A calling=A called=B", "B: Delivered x/B calling=A called=B")
+		sequenced(r, exits...)
+		r.Seen()
+		if sequenced(r, "B: Established x/B"); !reportsLoss(r) {
+			t.Errorf("no messagesLost after %q", exits)
+		}
+	}
 }
 
 func TestExitAfterASnapshotHasRestoredAUserIsNoCopy(t *testing.T) {
