@@ -259,6 +259,9 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if w.o.limited() {
 		allowed += contested
 	}
+	if d.o.Protocol == Asterisk && want.episode.has(LinkMute) { // AMI links are not compared, so a Ping must time out
+		allowed += timedOut
+	}
 	if w.boundsGap(want) && gap > allowed+w.lag {
 		w.fail("no event of %s for %s with a healthy quorum; the bound is %s", d.name, gap, allowed)
 	}
