@@ -42,6 +42,13 @@ func (r *resync) partiesAgree(s *snapshotCall, c *fsmpb.Call) bool {
 	return matchLinkage(c, s.Linkage) > 0 || r.matchFarParty(s, c) > 0 || sameEnds
 }
 
+// farHasRecovered reports whether a snapshot's far party has failed in c, but not in the snapshot. A
+// failed connection can only be cleared, so it is in another call.
+func (r *resync) farHasRecovered(s *snapshotCall, c *fsmpb.Call) bool {
+	failed := func(p *fsmpb.SnapshotParty) bool { return p.State == fsmpb.ConnectionState_FAIL }
+	return state.ConnOf(c, s.far).GetState() == fsmpb.ConnectionState_FAIL && s.Detailed && !slices.ContainsFunc(s.Parties, failed)
+}
+
 // countKeptIDs notes the calls that the device had under the same ID before its gap.
 func (r *resync) countKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) {
 	for _, s := range reported {

@@ -141,6 +141,13 @@ func TestAnswerThatCannotWaitForTheSnapshotKeepsTheCallersID(t *testing.T) {
 	r.want("100: established 1/100", "100: messagesLost")
 }
 
+// 100 was busy for one caller, and has since answered 200 under the same switch ID.
+func TestFailedPartyIdentifiesNoCall(t *testing.T) {
+	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting\n100: Failed x/100 calling=+1 called=100 local=fail").reclaim(nil)
+	r.Snapshot("200", r.Ordinal, "x:connected calling=200 called=100 parties=200:connected,100:connected")
+	r.WantCalls("1 +1=connected 100=fail; 2 200=connected 100=connected")
+}
+
 func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()
