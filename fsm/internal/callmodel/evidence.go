@@ -21,10 +21,13 @@ const keptIDsProof = 3
 
 // mayContinue reports whether a snapshot's call, which does not contradict c, may be taken for it.
 func (r *resync) mayContinue(s *snapshotCall, c *fsmpb.Call) bool {
+	left := LeftAndReturned(state.ConnOf(c, r.device).GetState(), s.State)
 	switch sw := r.Switches.At(r.Switch); {
+	case left && s.State == fsmpb.ConnectionState_INITIATED && r.TracksGaps(): // a call returns by alerting
+		return false
 	case !r.inGap(r.device) || r.partiesAgree(s, c):
 		return true
-	case LeftAndReturned(state.ConnOf(c, r.device).GetState(), s.State):
+	case left:
 		return false
 	default:
 		return hadID(c, s.Call) || len(s.others) == 0 && !sw.Interrupted && sw.KeptIds < keptIDsProof

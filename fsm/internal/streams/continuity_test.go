@@ -148,6 +148,12 @@ func TestFailedPartyIdentifiesNoCall(t *testing.T) {
 	r.WantCalls("1 +1=connected 100=fail; 2 200=connected 100=connected")
 }
 
+func TestDiallingStationHasLeftItsEarlierCall(t *testing.T) {
+	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected\n100: Established x/+1 calling=100 called=+1 local=connected").reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "y:initiated calling=100 parties=100:initiated")
+	r.WantCalls("1 +1=connected; 2 100=initiated") // the first ends when all devices are resynced
+}
+
 func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("200: Delivered x/200 calling=+2 called=200 local=alerting").Seen()
