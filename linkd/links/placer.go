@@ -110,7 +110,7 @@ func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
 	return ctx.Err()
 }
 
-// placeNow has run call place, and returns its result.
+// placeNow asks the run loop for an immediate call of place, and returns its result.
 func (p *placer) placeNow(ctx context.Context) (informed bool) {
 	result := make(chan bool, 1)
 	select {

@@ -65,8 +65,8 @@ func (d *domain) messagesLost(connection int) {
 	d.judge.MessagesLost(connection)
 }
 
-// awaitsNotice reports whether a node may be holding back a further messagesLost. It belongs to the
-// present episode.
+// awaitsNotice reports whether a node may still send a rate-limited messagesLost for the present
+// episode.
 func (d *domain) awaitsNotice() bool {
 	return time.Since(time.UnixMilli(d.notified.Load())) < noticeGap+step
 }

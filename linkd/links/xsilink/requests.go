@@ -149,7 +149,7 @@ func (r *request) lost(conns ...*fsmpb.SwitchConn) (lost bool) {
 			for _, h := range r.views.of(x.Device).of(x.Call) {
 				if h.old {
 					h.noControl, lost = h.noControl || alwaysAllowed(r.Request.Service, h), true
-					r.Tell(driver.LostFact(x.Device, "a call can no longer be controlled"))
+					r.Tell(driver.LostFact(x.Device, "the server refused a request on a call from before a failover"))
 				}
 			}
 		}
