@@ -189,11 +189,20 @@ var entering = map[fsmpb.ConnectionState]fsmpb.EventType{
 	fsmpb.ConnectionState_FAIL:         fsmpb.EventType_FAILED,
 }
 
-// repairCrossing corrects what the client of a new monitor may believe from before a crossing.
-func (c *Conn) repairCrossing(m *Monitor) {
+// isFirstStart reports whether a position is that of the record that created a monitor. A replay from
+// there means that the client may not have read the monitor's corrections, which are not in the feed.
+func (c *Conn) isFirstStart(xref uint64, at *fsmpb.Position) bool {
+	r, _ := c.View().Feed().At(fsm.PositionOf(at))
+	started := r.GetReply().GetMonitor()
+	return started.GetXref() == xref && !started.GetResumed()
+}
+
+// repairCrossing corrects what a monitor's client may believe from before a crossing. continued
+// means that the monitor resumes, and that its client has read everything up to from.
+func (c *Conn) repairCrossing(m *Monitor, continued bool, from *fsmpb.Position) {
 	sw := c.l.place.Switch
 	believed, had, wasOut, ok := c.l.d.Crossings.of(sw, m.Device)
-	if !ok || m.Device == "" {
+	if !ok || m.Device == "" || continued && !c.isFirstStart(m.Xref, from) {
 		return
 	}
 	c.repairs++

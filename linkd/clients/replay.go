@@ -118,8 +118,10 @@ func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
 	hasGap := false
 	for m := range v.Monitors() {
 		if m.Session == s.Id && m.Claimed && !m.Pending && !to.Before(fsm.PositionOf(m.Started)) {
-			c.Session.monitors.put(newMonitor(m))
+			resumed := newMonitor(m)
+			c.Session.monitors.put(resumed)
 			after[m.Xref], hasGap = fsm.PositionOf(m.ResumeFrom), hasGap || m.Gap
+			c.repairCrossing(resumed, !m.Gap, m.ResumeFrom)
 		}
 	}
 	c.endingWith(v, s, to)

@@ -487,9 +487,7 @@ func (s *Session) monitorStarted(k *fsmpb.MonitorStarted, r *fsm.Record) {
 		return
 	}
 	s.c.tellService(m, k, r)
-	if !k.Resumed {
-		s.c.repairCrossing(m)
-	}
+	s.c.repairCrossing(m, k.Resumed && !k.Unproven && !k.GapLost, k.ResumeFrom)
 	if to := fsm.PositionOf(r.Position); k.Resumed && !k.GapLost && s.c.l.o.Resume != Snapshot {
 		s.c.startReplay(s.c.View(), m, fsm.PositionOf(k.ResumeFrom), to)
 	} else {

@@ -38,6 +38,8 @@ type node struct {
 	counts   *prometheus.Registry
 	stop     func()
 	dial     func(from string) net.Conn
+
+	crossings clients.Crossings
 }
 
 // counted is what a node's listener counted: of one label's value, or of all.
@@ -128,7 +130,7 @@ func serveBeside(t testing.TB, cl *cluster, events *Events, o Options, ln net.Li
 	n.progress = clients.NewProgress(cl, logger)
 	pressure := clients.NewPressure(func() time.Duration { return time.Duration(n.waited.Load()) }, func() bool { return true })
 	n.listener, err = New(o, clients.Deps{
-		Node: "n1", Site: "east", Log: cl, Replica: cl, Role: n.role, Nodes: n, Known: known, Progress: n.progress, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(),
+		Node: "n1", Site: "east", Log: cl, Replica: cl, Role: n.role, Nodes: n, Known: known, Progress: n.progress, Gaps: new(clients.Gaps), Crossings: &n.crossings, Backlog: clients.NewBacklog(),
 		Notices: crowd.NewNotices(16), Metrics: n.counts, Failover: takeovers, Pressure: pressure, Trace: n.trace, Logger: logger,
 		Excluded: func(context.Context, string) bool { return n.dead.Load() == othersSilent },
 		Forgets:  func(protocol string) bool { return protocol == "broadworks" },
