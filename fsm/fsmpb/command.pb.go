@@ -2085,7 +2085,8 @@ type RequestResync struct {
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	Audit         bool                   `protobuf:"varint,4,opt,name=audit,proto3" json:"audit,omitempty"`
+	Audit         bool                   `protobuf:"varint,4,opt,name=audit,proto3" json:"audit,omitempty"`                          // stuck-call detection asks
+	ForClient     bool                   `protobuf:"varint,5,opt,name=for_client,json=forClient,proto3" json:"for_client,omitempty"` // level 12: a client's snapshot request asks
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2144,6 +2145,13 @@ func (x *RequestResync) GetBy() string {
 func (x *RequestResync) GetAudit() bool {
 	if x != nil {
 		return x.Audit
+	}
+	return false
+}
+
+func (x *RequestResync) GetForClient() bool {
+	if x != nil {
+		return x.ForClient
 	}
 	return false
 }
@@ -4559,12 +4567,14 @@ const file_command_proto_rawDesc = "" +
 	"\x06result\x18\x02 \x01(\x0e2\x1e.holdline.fsm.v1.OutcomeResultR\x06result\x12\x1a\n" +
 	"\bcategory\x18\x03 \x01(\tR\bcategory\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x12\x12\n" +
-	"\x04term\x18\x05 \x01(\x04R\x04term\"e\n" +
+	"\x04term\x18\x05 \x01(\x04R\x04term\"\x84\x01\n" +
 	"\rRequestResync\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x14\n" +
-	"\x05audit\x18\x04 \x01(\bR\x05audit\"\x8a\x03\n" +
+	"\x05audit\x18\x04 \x01(\bR\x05audit\x12\x1d\n" +
+	"\n" +
+	"for_client\x18\x05 \x01(\bR\tforClient\"\x8a\x03\n" +
 	"\vOpenSession\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12\x12\n" +

@@ -2134,6 +2134,16 @@ func (m *RequestResync) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ForClient {
+		i--
+		if m.ForClient {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.Audit {
 		i--
 		if m.Audit {
@@ -5311,6 +5321,9 @@ func (m *RequestResync) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Audit {
+		n += 2
+	}
+	if m.ForClient {
 		n += 2
 	}
 	n += len(m.unknownFields)

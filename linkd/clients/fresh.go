@@ -32,7 +32,7 @@ func (c *Conn) Fresh(about Object, devices []string, give func(*fsm.State), refu
 		return
 	}
 	c.Session.queries++
-	by := "client " + c.client.Name // the state machine reads the prefix
+	by := "client " + c.client.Name
 	c.Task(awaitSnapshot, func(ctx context.Context) func() {
 		err := c.verify(ctx, stale, by)
 		return func() {
@@ -93,7 +93,7 @@ func (c *Conn) verify(ctx context.Context, devices []string, by string) error {
 			asked[d] = known.Resync
 		}
 		_, err := c.l.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_RequestResync{
-			RequestResync: &fsmpb.RequestResync{Switch: sw, Device: d, By: by},
+			RequestResync: &fsmpb.RequestResync{Switch: sw, Device: d, By: by, ForClient: true},
 		}})
 		var refused *fsm.Refusal
 		switch {

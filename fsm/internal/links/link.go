@@ -3,7 +3,6 @@ package links
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
@@ -283,7 +282,7 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 		return state.Refuse("operation", "objectNotKnown", "resync switch %.40q: there is no such switch", c.Switch)
 	}
 	// A client's node cannot know yet whether a claim has left a gap, so its request casts no doubt.
-	routine := t.Level >= state.LevelContinuity && state.SpeaksCSTA(t.Switches.At(c.Switch)) && strings.HasPrefix(c.By, "client ")
+	routine := t.Level >= state.LevelContinuity && state.SpeaksCSTA(t.Switches.At(c.Switch)) && c.ForClient
 	again := func(d *fsmpb.Device) {
 		if routine {
 			callmodel.MarkForRecheck(d)

@@ -524,10 +524,10 @@ func TestSnapshotsDataWaitsForTheEventsThatItOvertook(t *testing.T) {
 }
 
 func TestOnlyAnOperatorsResyncIsAppliedAtOnce(t *testing.T) {
-	for by, want := range map[string][]string{"client desktop": nil, "operator": {"100: connectioncleared* 1/100"}} {
+	for by, want := range map[string][]string{"client": nil, "operator": {"100: connectioncleared* 1/100"}} {
 		t.Run(by, func(t *testing.T) {
 			r := newGapRig(t, inbound).hotFailover()
-			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", By: by}}})
+			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", ForClient: by == "client"}}})
 			r.Snapshot("100", r.Ordinal).WantVerified("100", true)
 			r.want(want...)
 		})
