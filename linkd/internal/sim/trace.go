@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -21,10 +22,8 @@ func (w *world) trace(ctx context.Context) {
 			if n := m.running(); n != nil && n.Role().Leading() && at.Index < n.Replica().View().Feed().Last().Index {
 				feed := n.Replica().View().Feed()
 				_ = feed.After(at, func(r *fsm.Record) bool { // records that the feed has dropped are not noted
-					if c := r.GetCall(); c != nil {
-						w.note("FEED %s %d/%s %s, reconstructed: %t, %v %v", c.Type, c.Call, c.Device, c.Cause, c.Reconstructed, c.Heard, c.Connections)
-					} else if r.GetReply().GetMonitor() == nil {
-						w.note("FEED %.300v", r.Kind)
+					if r.GetReply().GetMonitor() == nil {
+						w.note("FEED %s", describeRecord(r))
 					}
 					return true
 				})
@@ -32,4 +31,18 @@ func (w *world) trace(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// describeRecord shows a relayed message by its call IDs, because its text is a template.
+func describeRecord(r *fsm.Record) string {
+	c, e, done := r.GetCall(), r.GetRelayed(), r.GetReply().GetDone()
+	switch {
+	case c != nil:
+		return fmt.Sprintf("%s %d/%s %s, reconstructed: %t, %v %v", c.Type, c.Call, c.Device, c.Cause, c.Reconstructed, c.Heard, c.Connections)
+	case e.GetVerbatim() != nil:
+		return fmt.Sprintf("relayed to %s: %s, calls %v", e.Device, e.Type, e.Verbatim.Ids)
+	case done.GetVerbatim() != nil:
+		return fmt.Sprintf("relayed to session %d: %s %s, calls %v", r.GetReply().Session, done.Request.GetRelay().GetName(), done.Request.GetDevice(), done.Verbatim.Ids)
+	}
+	return fmt.Sprintf("%.300v", r.Kind)
 }
