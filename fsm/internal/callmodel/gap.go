@@ -32,6 +32,12 @@ func (src *Source) HasClients(d *fsmpb.Device) bool {
 	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && (src.HasJournal(d.Switch) || state.Any(src.MonitorsOn(d.Switch, ""), confirmed))
 }
 
+// NeedsRepair reports whether a gap in a device's events matters: to its clients, or because one of its
+// calls may have ended unseen.
+func (src *Source) NeedsRepair(d *fsmpb.Device) bool {
+	return src.HasClients(d) || src.TracksGaps() && len(src.unidentifiedCalls(d.Id)) > 0
+}
+
 // MonitorEnded notes in d, which the caller owns, that its monitor at the switch is gone. The gap is
 // repaired when there is one again.
 func (src *Source) MonitorEnded(d *fsmpb.Device) {
@@ -49,7 +55,7 @@ func (src *Source) BeginGap(device string) {
 // MissEvents begins a gap of a device, on any kind of switch.
 func (src *Source) MissEvents(device string) {
 	d, ok := src.DeviceByID(src.Switch, device)
-	if !ok || src.Level < state.LevelMissedEvents || !src.HasClients(d) {
+	if !ok || src.Level < state.LevelMissedEvents || !src.NeedsRepair(d) {
 		return
 	}
 	src.VoidUnobservedIDs(src.devices.Edit(d, func(d *fsmpb.Device) {
@@ -172,7 +178,10 @@ func (r *resync) report(d *fsmpb.Device) {
 	switch {
 	case r.conflict && !complete:
 		r.ReportGap(d, "device "+d.Id+" could not be compared with the switch")
-	case d.EventsLost && r.Reported(d):
+	case !d.EventsLost || !r.Reported(d):
+	case r.TracksGaps() && !r.HasClients(d):
+		r.devices.Edit(d, func(d *fsmpb.Device) { d.EventsLost = false })
+	default:
 		r.ReportGap(d, "the events of device "+d.Id+" had a gap")
 	}
 }

@@ -264,7 +264,7 @@ func (r *resync) criteria() [weakestCriterion + 1]func(*snapshotCall, *fsmpb.Cal
 	return [...]func(*snapshotCall, *fsmpb.Call) bool{
 		func(s *snapshotCall, c *fsmpb.Call) bool { return matchLinkage(c, s.Linkage) > 0 },
 		func(s *snapshotCall, c *fsmpb.Call) bool {
-			return named(s, c) && compatible(s, c) && r.matchFarParty(s, c) > 0
+			return (named(s, c) || r.TracksGaps() && hadID(c, s.Call)) && compatible(s, c) && r.matchFarParty(s, c) > 0
 		},
 		func(s *snapshotCall, c *fsmpb.Call) bool {
 			return compatible(s, c) && r.sameState(s, c) && r.sameDetails(s, c)

@@ -28,7 +28,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 	}
 	if m.Up {
 		unproven := !t.Reported(d) && !continues(src, d, m)
-		resumes := unproven && src.HasClients(d)
+		resumes := unproven && src.NeedsRepair(d)
 		if unproven {
 			d.VerifiedEpoch = 0
 		}

@@ -196,7 +196,7 @@ func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
 		return 0
 	}
 	c := t.BindingFor(src.Link.Name, name)
-	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() || src.TracksGaps() && endedUnmodelled(c) {
+	if c == nil || c.Model != 0 || c.Name.Epoch != src.NameEpoch() || src.TracksGaps() && t.endedUnmodelled(c) {
 		return 0
 	}
 	t.edit(c, func(c *fsmpb.RelayedCall) { c.Model = c.Id })
@@ -204,8 +204,19 @@ func (t *Relay) ReservedID(src *callmodel.Source, name string) uint64 {
 }
 
 // endedUnmodelled reports whether streams have carried a call to its end that the model never had.
-func endedUnmodelled(c *fsmpb.RelayedCall) bool {
-	return c.Model == 0 && len(c.Parts) > 0 && !state.Ongoing(c)
+func (t *Relay) endedUnmodelled(c *fsmpb.RelayedCall) bool {
+	return c.Model == 0 && len(c.Parts) > 0 && !state.Ongoing(c) && !t.precedesMerger(c)
+}
+
+// precedesMerger reports whether the present stream has yet to carry the start of a call that a merger
+// has retired on another stream. Its device is a party of that merger, so its monitor lags.
+func (t *Relay) precedesMerger(c *fsmpb.RelayedCall) bool {
+	if c.Merger == nil || t.TimeMS >= c.KeepMs || state.PartIn(c, t.via) != nil || !t.src.HasNoGap(t.via) {
+		return false
+	}
+	result := t.RelayedCalls.At(c.Merger.ResultCall)
+	listed := func(p *fsmpb.RelayedPart) bool { return otherState(p, t.via) != fsmpb.ConnectionState_NULL }
+	return t.via == c.Merger.Device || state.PartIn(result, t.via) == nil && slices.ContainsFunc(result.GetParts(), listed)
 }
 
 // reused reports whether the model takes an event for a new call under an ended call's ID. A call
@@ -218,7 +229,7 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	if t.Calls.At(model) == nil { // the later call can have ended while its events were held
 		return t.src.TracksGaps() && callmodel.CanStartCall(e.GetType()) && t.src.LeftSince(model, t.via) && t.hasOtherCaller(c, e)
 	}
-	if t.src.TracksGaps() && (endedUnmodelled(c) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
+	if t.src.TracksGaps() && (t.endedUnmodelled(c) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
 		return true
 	}
 	if e == nil || c.Model == 0 {
