@@ -48,7 +48,7 @@ func TestSettled(t *testing.T) {
 			o.Fact(fact()) // kept until the claim
 			o.Settled(tell)
 			want("before the claim")
-			o.open(claim(), fact(), 10)
+			o.open(claim(), nil, fact(), 10)
 			want("at once")
 			time.Sleep(11 * time.Millisecond)
 			want("once it is committed", true)

@@ -20,7 +20,7 @@ type buffer interface {
 	Forget()
 	Sweep(*fsm.State)
 
-	Covered() int
+	Coverage(*fsm.State) (covered, gaps int)
 	Covers(*fsm.State) bool
 	Mismatches() uint64
 	Oldest() time.Time
@@ -56,6 +56,17 @@ func (s *factSink) startBuffer(l *link, conn driver.Conn) {
 	} else {
 		s.buffer = newMirrored(s, l)
 	}
+}
+
+// wantedMonitors counts the monitors that run in state v and that a client wants.
+func wantedMonitors(v *fsm.State, name string) (n int) {
+	sw, _ := v.Switch(name)
+	for d := range v.MonitoredIn(name, fsm.MonitorEpoch(sw)) {
+		if v.Wanted(d) {
+			n++
+		}
+	}
+	return n
 }
 
 // stopBuffer ends the pairing: no later event is a copy.

@@ -67,11 +67,12 @@ func (m *mirrored) Covers(v *fsm.State) bool {
 	return m.overlapped(v) && (m.sink.cover.all || !m.WouldDrop())
 }
 
-func (m *mirrored) Covered() int {
-	if !m.Covers(m.sink.m.o.Replica.View()) {
-		return 0
+func (m *mirrored) Coverage(v *fsm.State) (covered, gaps int) {
+	sw := m.link.config.Load().Switch
+	if !m.Covers(v) {
+		return 0, wantedMonitors(v, sw)
 	}
-	return len(m.OwnMonitors())
+	return m.Shared(v, sw), 0
 }
 
 func (m *mirrored) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, monitors, events []*fsmpb.Fact) {

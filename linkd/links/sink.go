@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -149,15 +150,15 @@ func (s *factSink) eventAt() time.Time {
 // backlog reports whether the connection is not being read because the sink is full.
 func (s *factSink) backlog() bool { return s.sending.Load() > 0 }
 
-// open starts the epoch: first says what stands before everything kept. It returns how many devices
-// a buffer has continued without a gap.
-func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int) (covered int) {
+// open starts the epoch: first says what stands before everything kept. It returns how many wanted
+// monitors of the state before the claim its buffer has left with a gap, and whether it had a buffer.
+func (s *factSink) open(epoch uint64, before *fsm.State, first *fsmpb.Fact, unapplied int) (gaps int, buffered bool) {
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("events of link "+s.link, unapplied)
 	inherited, left := s.resumed, s.kept
-	if s.buffer != nil {
-		covered = s.buffer.Covered()
+	if buffered = s.buffer != nil; buffered {
+		_, gaps = s.buffer.Coverage(before)
 		inherited, left = s.inherit()
 	}
 	gap := s.gap()
@@ -180,7 +181,7 @@ func (s *factSink) open(epoch uint64, first *fsmpb.Fact, unapplied int) (covered
 	close(s.opened)
 	s.mu.Unlock()
 	s.place(len(left))
-	return covered
+	return gaps, buffered
 }
 
 // send numbers a fact and puts it on its way.

@@ -29,7 +29,7 @@ type LinkInfo struct {
 	Mismatches            uint64        // events in which a hot standby and the active link differed
 	// Standby is the mode in effect on a connection that stands by; a hot one without monitors is warm.
 	Standby Standby
-	// Covered counts the devices that this connection would continue without a gap if it became active.
+	// Covered counts the active link's monitors that this connection would continue without a gap.
 	Covered int
 }
 
@@ -72,14 +72,15 @@ func (l *link) cover(monitors int) (mode Standby, covered int) {
 	h, redelivers := l.standby, l.conn != nil && l.conn.Redelivers()
 	l.mu.Unlock()
 	c := l.config.Load()
-	monitored := l.m.o.Replica.View().Census(c.Switch).Monitored
+	v := l.m.o.Replica.View()
+	monitored := v.Census(c.Switch).Monitored
 	switch {
 	case redelivers:
 		return c.settings.Standby, monitored
 	case h == nil || monitors == 0 && monitored > 0:
 		return Warm, 0
 	}
-	h.sink.beforeClaim(func(b buffer) { covered = b.Covered() })
+	h.sink.beforeClaim(func(b buffer) { covered, _ = b.Coverage(v) })
 	return Hot, covered
 }
 

@@ -54,6 +54,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 		return err
 	}
 	a.needCover()
+	before := a.m.o.Replica.View() // monitors may have started or ended during the overlap
 	claim, err := a.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
@@ -62,16 +63,18 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	}
 	a.epoch, a.leader.complete = claim.ID, false
 	a.inheritResumed(v, sw)
-	covered := a.sink.open(a.epoch, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
+	gaps, buffered := a.sink.open(a.epoch, before, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
 	a.reportOutage(v, sw)
 	a.read() // not before: what a driver kept may be more than the sink keeps
 	a.m.o.Mark(failover.Claimed, a.sw)
 	a.claimed = a.sink.Last()
 	a.fence()
 	a.monitors.retryNow()
-	gaps := 0
-	if sw.Epoch != 0 && a.sink.resumed == nil && !a.conn.Redelivers() {
-		gaps = max(0, v.Demand(a.sw).Count-covered)
+	switch {
+	case sw.Epoch == 0 || a.sink.resumed != nil || a.conn.Redelivers():
+		gaps = 0
+	case !buffered:
+		gaps = wantedMonitors(before, a.sw)
 	}
 	if a.m.o.Gaps != nil {
 		a.m.o.Gaps(a.sw, gaps)

@@ -14,8 +14,38 @@ import (
 // With more, every monitor is committed on its own.
 const MaxExcept = 512
 
-// Covered counts the devices that a claim would continue without a gap.
+// Covered counts this connection's monitors that a claim would continue without a gap.
 func (b *Buffer) Covered() int { return len(b.streams) - b.uncovered() }
+
+// Coverage counts among the monitors that run in state v. covered is how many a claim would continue
+// without a gap, and gaps how many of the rest a client wants. It visits every device only if this
+// connection's monitors differ from the state's.
+func (b *Buffer) Coverage(v *fsm.State) (covered, gaps int) {
+	sw, _ := v.Switch(b.sw)
+	epoch := fsm.MonitorEpoch(sw)
+	if v.MonitorsIn(b.sw, epoch) != b.monitors {
+		for d := range v.MonitoredIn(b.sw, epoch) {
+			if s := b.streams[d.Id]; s != nil && s.covered(b.lag) {
+				covered++
+			} else if v.Wanted(d) {
+				gaps++
+			}
+		}
+		return covered, gaps
+	}
+	if covered = b.Covered(); covered == len(b.streams) {
+		return covered, 0
+	}
+	for device, s := range b.searching {
+		if s.covered(b.lag) {
+			continue
+		}
+		if d, _ := v.Device(b.sw, device); v.Wanted(d) {
+			gaps++
+		}
+	}
+	return covered, gaps
+}
 
 // Covers reports whether a claim would leave no gap for a device that clients want.
 func (b *Buffer) Covers(v *fsm.State) bool {

@@ -91,6 +91,21 @@ func (m *Mirror) Covers(v *fsm.State, sw string) bool {
 	return true
 }
 
+// Shared counts the monitors that run both in state v and on our connection.
+func (m *Mirror) Shared(v *fsm.State, sw string) (n int) {
+	s, _ := v.Switch(sw)
+	epoch := fsm.MonitorEpoch(s)
+	if v.MonitorsIn(sw, epoch) == m.ownTally {
+		return m.ownTally.Count
+	}
+	for d := range v.MonitoredIn(sw, epoch) {
+		if m.ownMonitors[d.Id].fact != nil {
+			n++
+		}
+	}
+	return n
+}
+
 // Left is what is to be put into a new epoch, in its order: our monitors, then
 // what did not take effect. all says that the other connection is known to have
 // been read until now: then also what isn't aligned counts.
