@@ -26,9 +26,14 @@ func TestRefusedMonitorsAreReported(t *testing.T) {
 	defer pbx.Close()
 	d := startNode(t)
 	d.untilReady(t)
-	for seeded := false; !seeded; time.Sleep(time.Millisecond) {
-		r, _ := d.api.Devices(t.Context(), new(apipb.DevicesRequest))
-		seeded = len(r.GetDevices()) > 0
+	for giveUp := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+		r, err := d.api.Devices(t.Context(), new(apipb.DevicesRequest))
+		if len(r.GetDevices()) > 0 {
+			break
+		}
+		if time.Now().After(giveUp) {
+			t.Fatalf("the node has none of its file's devices: %v", err)
+		}
 	}
 	for _, tc := range []struct{ dn, health, want string }{
 		{"4000", "unhealthy", "switch pbx refuses every monitor (DN 400"},

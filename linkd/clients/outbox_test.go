@@ -76,7 +76,7 @@ func TestDeliveredIsAcknowledged(t *testing.T) {
 // nobody of an acknowledgement.
 func awaitDelivered(t *testing.T, o *outbox, index uint64) {
 	t.Helper()
-	for limit := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+	for limit := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
 		at, more := o.Delivered()
 		if at.Index == index && !more {
 			return

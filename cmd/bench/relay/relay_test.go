@@ -51,8 +51,10 @@ func TestRelay(t *testing.T) {
 		_ = line.Run(tserver.Handlers{Event: func(id wire.ID, _ time.Time) { told <- id }})
 	}()
 	<-line.Ready()
-	for sw.Monitored(1) < len(devices) {
-		time.Sleep(time.Millisecond)
+	for limit := time.Now().Add(time.Minute); sw.Monitored(1) < len(devices); time.Sleep(time.Millisecond) {
+		if time.Now().After(limit) {
+			t.Fatalf("the relay monitors %d devices, want %d: %v", sw.Monitored(1), len(devices), r.Err())
+		}
 	}
 	for n := range uint32(2) {
 		for slot := range devices {

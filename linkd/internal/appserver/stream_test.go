@@ -185,12 +185,15 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = cmd.Wait() })
 	awaitTaps := func(n int) {
-		for ; ; time.Sleep(10 * time.Millisecond) {
+		for limit := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
 			r.s.hub.mu.Lock()
 			have := len(r.s.hub.taps)
 			r.s.hub.mu.Unlock()
 			if have == n {
 				return
+			}
+			if time.Now().After(limit) {
+				t.Fatalf("%d streams are open, want %d", have, n)
 			}
 		}
 	}
