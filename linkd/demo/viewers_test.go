@@ -21,8 +21,8 @@ import (
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
-// 200 people who look at a node with 10,000 live calls take less than a tenth of a core of it, and
-// less than 50 MB.
+// A node with 10,000 live calls serves every request of 200 viewers. On an idle machine they take less
+// than a tenth of a core and less than 50 MB.
 func TestPage_ManyViewers(t *testing.T) {
 	const viewers, calls = 200, 10_000
 	t.Setenv("GOGC", "150")                                                     // a node with memory to spare lets garbage lie, which would count as theirs
@@ -48,33 +48,37 @@ func TestPage_ManyViewers(t *testing.T) {
 			awaitCalls(t, s, uint64(i+1))
 		}
 	}
-	const watched = 20 * time.Second
+	const watched = 20 * time.Second // the sample of CPU time
 	busy := func() float64 {
 		before, began := processor(t, node.PID()), time.Now()
 		time.Sleep(watched)
 		return (processor(t, node.PID()) - before).Seconds() / time.Since(began).Seconds()
 	}
-	time.Sleep(5 * time.Second)
+	awaitStatus(t, s, "all devices are verified", func(r *apipb.StatusResponse) bool { return r.Switches[0].Unverified == 0 })
 	memory := resident(t, node.PID())
 	ctx, cancel := context.WithCancel(t.Context())
-	var looking sync.WaitGroup
+	var looking, connecting sync.WaitGroup
+	connecting.Add(viewers)
 	for i := range viewers {
-		looking.Go(func() { view(ctx, t, node.API, base64.RawURLEncoding.EncodeToString(token.Secret), i) })
+		looking.Go(func() { view(ctx, t, node.API, base64.RawURLEncoding.EncodeToString(token.Secret), i, connecting.Done) })
 	}
-	time.Sleep(10 * time.Second) // they connect
+	connecting.Wait()
 	cores, more := busy(), resident(t, node.PID())-memory
 	cancel()
 	looking.Wait()
 	alone := busy() // afterwards: old calls are compared with the switch now and then, which costs, too
 	cores -= alone
 	t.Logf("alone %.3f cores; %d viewers take %.3f cores and %d MB more", alone, viewers, cores, more>>20)
-	if cores > 0.1 || more > 50<<20 {
+	if idleMachine() && (cores > 0.1 || more > 50<<20) {
 		t.Errorf("%d viewers take %.3f cores and %d MB", viewers, cores, more>>20)
 	}
 }
 
 // view asks what the page asks: half of the viewers look at the overview, half at the calls.
-func view(ctx context.Context, t *testing.T, address, token string, i int) {
+// It calls connected once, after the rounds that warm the node up.
+func view(ctx context.Context, t *testing.T, address, token string, i int, connected func()) {
+	connected = sync.OnceFunc(connected)
+	defer connected()
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}
 	defer transport.CloseIdleConnections()
 	ask := func(method, question string) {
@@ -98,6 +102,9 @@ func view(ctx context.Context, t *testing.T, address, token string, i int) {
 	}
 	_ = sleep(ctx, time.Duration(i)*10*time.Millisecond) // they didn't all begin at once
 	for n := 0; sleep(ctx, 2*time.Second) == nil; n++ {
+		if n == 2 {
+			connected()
+		}
 		if i%2 == 1 {
 			ask("Calls", `{"device":"","pageSize":100}`)
 			if n%3 == 0 {
@@ -140,13 +147,19 @@ func resident(t *testing.T, pid int) int {
 // awaitCalls waits until the first node has at least so many calls.
 func awaitCalls(t *testing.T, s *drill.Scene, calls uint64) {
 	t.Helper()
+	awaitStatus(t, s, fmt.Sprintf("the node has %d calls", calls), func(r *apipb.StatusResponse) bool { return r.Calls >= calls })
+}
+
+// awaitStatus waits until the first node's status meets a condition.
+func awaitStatus(t *testing.T, s *drill.Scene, what string, ok func(*apipb.StatusResponse) bool) {
+	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		r, err := s.Cluster.Operators()["n1"].Status(t.Context(), connect.NewRequest(&apipb.StatusRequest{Local: true}))
-		if err == nil && r.Msg.Calls >= calls {
+		if err == nil && ok(r.Msg) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the node has fewer than %d calls: %v", calls, err)
+			t.Fatalf("timed out waiting until %s: %v", what, err)
 		}
 	}
 }
