@@ -81,6 +81,7 @@ func TestClaimCountsOnlyInterruptedMonitors(t *testing.T) {
 		"switchover with warm standby": {fsm.MaxLevel, Warm, switchover, 0},
 		"crash with hot standby":       {fsm.MaxLevel, Hot, crash, 0},
 		"crash with a mirror":          {fsm.LevelGaps, Hot, crash, 0},
+		"switchover with a mirror":     {fsm.LevelGaps, Warm, switchover, 0},
 		"crash with warm standby":      {fsm.MaxLevel, Warm, crash, all},
 		"switchover after a client stopped a monitor": {fsm.MaxLevel, Warm, func(r *rig) {
 			r.releaseMonitor("1905")

@@ -69,10 +69,13 @@ func (m *mirrored) Covers(v *fsm.State) bool {
 
 func (m *mirrored) Coverage(v *fsm.State) (covered, gaps int) {
 	sw := m.link.config.Load().Switch
-	if !m.Covers(v) {
-		return 0, wantedMonitors(v, sw)
+	switch {
+	case m.Covers(v):
+		return m.Shared(v, sw), 0
+	case m.sink.cover.continues:
+		return 0, 0
 	}
-	return m.Shared(v, sw), 0
+	return 0, wantedMonitors(v, sw)
 }
 
 func (m *mirrored) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, monitors, events []*fsmpb.Fact) {
@@ -133,6 +136,7 @@ func (h *hotStandby) tendMirror(v *fsm.State) {
 // cover is what is known of a sink's events before its claim. The sink's lock guards it.
 type cover struct {
 	overlapped time.Time // when the active link was last known to have overlapped with this one
+	continues  bool      // the claim leaves no gap, whatever a mirror has
 	needed     bool      // the claim follows a link that was not read to its end
 	all        bool      // the claim also commits the events that are not aligned
 	reported   bool      // the claim has reported a gap
@@ -214,6 +218,7 @@ func (a *activeLink) needCover() {
 	provable := a.m.o.Survey != nil && v.Level() >= fsm.LevelGaps // without surveys no standby is known to overlap
 	a.sink.mu.Lock()
 	defer a.sink.mu.Unlock()
+	a.sink.cover.continues = continues
 	a.sink.cover.needed = provable && sw.GetEpoch() != 0 && monitored && !continues
 }
 
