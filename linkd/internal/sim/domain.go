@@ -247,8 +247,8 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	}
 	d.checkRequests()
 	for _, fault := range faults {
-		// Without a quorum or a link MonitorStart fails. The client must still have its monitors in the end.
-		refused := (!want.quorum || want.episode.switchFails()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
+		// Without commits or a link MonitorStart fails. The client must still have its monitors in the end.
+		refused := (!want.quorum || want.episode.switchFails() || want.episode.stallsCommits()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
 		// A BroadWorks snapshot that was delayed clears a connection that other users' events have shown.
 		returns := want.episode.has(ChannelFault) && strings.Contains(fault, ": resurrected: ")
 		if !w.crossed(fault) && !refused && !returns {

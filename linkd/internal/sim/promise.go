@@ -43,6 +43,12 @@ func (e Episode) switchFails() bool {
 	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute)
 }
 
+// stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
+// takes a second per write meets another fault.
+func (e Episode) stallsCommits() bool {
+	return len(e) > 1 && slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == SlowDisk && diskDelay(f.Variant) >= time.Second })
+}
+
 // replay bounds the replay after a reconnect. Faults that delay commits lengthen it.
 func (e Episode) replay() time.Duration {
 	d := replayTime
