@@ -315,10 +315,12 @@ func formatCallIDs(c *fsmpb.Call) string {
 	return strings.Join(list, " ")
 }
 
-// KeepCallIDs validates the call IDs that a hot standby learnt before its epoch began.
+// KeepCallIDs validates the call IDs that a hot standby learnt before its epoch began, except those
+// of calls that may have ended in a gap.
 func (src *Source) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
-		if c, ok := src.Calls.Get(src.calls.Successor(k.Call)); ok && state.ValidName(k.Name) {
+		c, ok := src.Calls.Get(src.calls.Successor(k.Call))
+		if ok && state.ValidName(k.Name) && (!src.TracksGaps() || src.observed(c) || !src.calls.HasWatchedParty(c)) {
 			d := src.edit(c)
 			d.setCallID(k.Name)
 			d.put()

@@ -120,6 +120,13 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	if src.TracksGaps() && !src.CallIDCurrent(bearer, name) { // an ID from before a gap may mean any call
 		bearer = 0
 	}
+	refuted := t.refutes(e, c)
+	if refuted && bearer == c.Model || t.refutes(e, t.RelayedCalls.At(bearer)) {
+		bearer = 0
+	}
+	if refuted {
+		c = nil
+	}
 	if src.TracksGaps() && !t.current(c) {
 		ownEvent := e != nil && src.SubjectOf(e) == t.via // so its call has a monitored party
 		if (bearer == 0 || bearer != c.GetModel()) && (ownEvent || !t.followed(c)) && !t.foundAgain(c, t.Calls.At(bearer)) {
@@ -149,6 +156,30 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	}
 	t.Counters.Call++
 	return t.bind(&fsmpb.RelayedCall{Id: t.Counters.Call, Switch: src.Switch}, name, model)
+}
+
+// refutes reports whether an event shows another call than c, which no stream observes, whatever the
+// model has concluded. Without a gap, a lagging monitor may still start a consultation that has merged into c.
+func (t *Relay) refutes(e *fsmpb.CallEvent, c *fsmpb.RelayedCall) bool {
+	if e == nil || c == nil || !t.src.TracksGaps() || t.observed(c) {
+		return false
+	}
+	dials := callmodel.Originates(e.Type) && t.src.SubjectOf(e) == t.via
+	switch linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); {
+	case linked > 0 || slices.Contains(t.Calls.At(c.Model).GetJoined(), e.Linkage):
+		return false
+	case dials && hasHungUp(state.PartIn(c, t.via)):
+		return true
+	case linked == 0:
+		return false
+	}
+	d, _ := t.DeviceByID(c.Switch, t.via)
+	return !t.src.HasNoGap(t.via) || dials && len(t.callsOf(d)) == 0
+}
+
+// hasHungUp reports whether a stream's last event of a call cleared its own connection.
+func hasHungUp(p *fsmpb.RelayedPart) bool {
+	return p.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !state.Present(p)
 }
 
 // followed reports whether a call has no monitored party, and is kept for a monitor or a response
@@ -229,7 +260,7 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	if t.Calls.At(model) == nil { // the later call can have ended while its events were held
 		return t.src.TracksGaps() && callmodel.CanStartCall(e.GetType()) && t.src.LeftSince(model, t.via) && t.hasOtherCaller(c, e)
 	}
-	if t.src.TracksGaps() && (t.endedUnmodelled(c) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
+	if t.src.TracksGaps() && (t.endedUnmodelled(c) || callerHasLeft(c, t.Calls.At(model)) || t.src.IsAnotherCall(t.Calls.At(model), c.Model)) {
 		return true
 	}
 	if e == nil || c.Model == 0 {
@@ -240,6 +271,12 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	}
 	lags := state.PartIn(c, t.via) == nil && state.ConnIn(t.Tombstones.At(c.Model).GetGone(), t.via) != nil && t.TimeMS < c.KeepMs
 	return !lags && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
+}
+
+// callerHasLeft reports whether the caller of the model's call has hung up in c, according to its own stream.
+func callerHasLeft(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
+	p := state.PartIn(c, model.Calling.GetId())
+	return hasHungUp(p) && state.ConnOf(model, p.Device) != nil
 }
 
 // hasOtherCaller reports whether an event names another calling party than a call has had.
@@ -270,13 +307,19 @@ func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.Rel
 	})
 }
 
-// KeepCallIDs binds the call IDs that a hot standby learnt before its epoch began.
+// KeepCallIDs binds the call IDs that a hot standby learnt before its epoch began, except those of
+// calls that may have ended in a gap.
 func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
-		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) {
+		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) && !t.mayHaveEnded(c) {
 			t.bind(c, k.Name, 0)
 		}
 	}
+}
+
+// mayHaveEnded reports whether all streams that have a call have had a gap since.
+func (t *Relay) mayHaveEnded(c *fsmpb.RelayedCall) bool {
+	return t.src.TracksGaps() && state.Ongoing(c) && !t.observed(c)
 }
 
 // Unmodelled yields a switch's relayed calls that may still get events although the model has

@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// reusingSwitch gives each call the lowest free ID and no linkage ID. Every call has a number of its
-// own, by which the test tells the calls apart.
+// reusingSwitch gives each call the lowest free ID. Every call has a number of its own, by which
+// the test tells the calls apart.
 type reusingSwitch struct {
 	gapRig
 	rnd       *rand.Rand
@@ -24,8 +25,11 @@ type reusingSwitch struct {
 	numbers   int
 	monitored map[string]bool
 	snapshots map[string]*pendingSnapshot
-	known     map[uint64]knownCall // by the clients' call ID
-	exits     map[string]bool      // by external number and device
+	known     map[uint64]knownCall   // by the clients' call ID
+	started   map[uint64]*switchCall // the call of an ID's last real event that shows which it is
+	hungUp    map[string]bool        // by the clients' call ID and device
+	byNumber  map[string]*switchCall
+	exits     map[string]bool // by external number and device
 	trace     []string
 
 	gapKind
@@ -35,6 +39,7 @@ type reusingSwitch struct {
 
 // gapKind selects what a run includes.
 type gapKind struct {
+	linkage  bool   // events other than exits, and snapshots, have linkage IDs
 	internal bool   // monitored devices also call each other
 	status   string // by which the switch reports a gap on a link that stays; empty for a new claim
 }
@@ -85,6 +90,9 @@ func (s *reusingSwitch) sendTo(device string, c *switchCall, typ, party, local, 
 	case "Originated", "Delivered", "Queued", "Established", "Failed":
 		more += fmt.Sprintf(" calling=%s called=%s", c.calling, c.called)
 	}
+	if s.linkage && typ != "ConnectionCleared" {
+		more += " linkage=" + c.number
+	}
 	line := fmt.Sprintf("%s: %s %s/%s local=%s %s", device, typ, c.id, party, local, more)
 	if !s.monitored[device] {
 		s.trace = append(s.trace, "(lost) "+line)
@@ -111,6 +119,7 @@ func (s *reusingSwitch) callsAt(device string) (calls []*switchCall) {
 func (s *reusingSwitch) start(id int) {
 	s.numbers++
 	c := &switchCall{id: strconv.Itoa(id), number: fmt.Sprint("+", s.numbers), device: reusingDevices[s.rnd.IntN(3)]}
+	s.byNumber[c.number] = c
 	c.far, c.calling, c.called = c.number, c.number, c.device
 	busy := len(s.callsAt(c.device)) > 0
 	if caller := reusingDevices[id%2]; s.internal && caller != c.device && len(s.callsAt(caller)) == 0 && !busy {
@@ -181,6 +190,9 @@ func (s *reusingSwitch) resync(device string) {
 			if c.far == device {
 				line = c.id + ":connected"
 			}
+			if s.linkage {
+				line += " linkage=" + c.number
+			}
 			if id, _ := strconv.Atoi(c.id); s.calls[id] != nil {
 				c = s.calls[id]
 				line += fmt.Sprintf(" calling=%s called=%s parties=%s:%s,%s:connected", c.calling, c.called, c.device, c.state, c.far)
@@ -246,6 +258,7 @@ func (s *reusingSwitch) check() {
 			number, _, _ = strings.Cut(string(e.Verbatim.Text), "#")
 		}
 		s.trace = append(s.trace, fmt.Sprintf("\t%s receives %v %d (%s) rebuilt=%v", e.Device, e.Type, id, number, e.Rebuilt != nil))
+		s.checkDistinct(e, id, number)
 		if s.checkStable(e); s.internal { // two calls between the same devices can look alike
 			continue
 		}
@@ -260,6 +273,23 @@ func (s *reusingSwitch) check() {
 			s.Fatalf("ID %d stands for the calls of %s and %s:\n%s", id, first.number, number, strings.Join(s.trace, "\n"))
 		}
 	}
+}
+
+// checkDistinct fails if real events show two linkage IDs under one ID, or if a device that has hung up
+// dials under the same one.
+func (s *reusingSwitch) checkDistinct(e *fsmpb.RelayedEvent, id uint64, number string) {
+	if e.Rebuilt != nil {
+		return
+	}
+	first, c := s.started[id], s.byNumber[number]
+	if e.Type == fsmpb.EventType_CONNECTION_CLEARED {
+		s.hungUp[fmt.Sprint(id, "/", e.Device)] = !state.Present(state.PartIn(fsmtest.Data(s.M).RelayedCalls.At(id), e.Device))
+		return
+	}
+	if first != nil && first != c && (s.linkage || callmodel.Originates(e.Type) && s.hungUp[fmt.Sprint(id, "/", c.calling)]) {
+		s.Fatalf("ID %d has had events of the calls of %s and %s:\n%s", id, first.number, number, strings.Join(s.trace, "\n"))
+	}
+	s.started[id] = c
 }
 
 // checkStable fails if a reconstructed event clears a live call that has had an event since the last gap.
@@ -280,7 +310,11 @@ func TestNoTwoCallsShareAnID(t *testing.T) {
 }
 
 func TestLiveInternalCallsAreNotCleared(t *testing.T) {
-	playGaps(t, gapKind{internal: true}, []uint64{6, 41, 170, 294})
+	playGaps(t, gapKind{internal: true}, []uint64{6, 41, 46, 92, 170, 246, 271, 294, 425})
+}
+
+func TestLinkageIDsTellCallsApart(t *testing.T) {
+	playGaps(t, gapKind{linkage: true, internal: true}, []uint64{25, 46, 126, 153, 173, 255, 567, 598})
 }
 
 func TestGapsWithinAnEpoch(t *testing.T) {
@@ -309,6 +343,7 @@ func playGaps(t *testing.T, kind gapKind, seeds []uint64) {
 				gapRig: newGapRig(t, ""), rnd: rand.New(rand.NewPCG(seed, 0)), calls: make([]*switchCall, 4),
 				monitored: map[string]bool{"100": true, "200": true, queue: true}, snapshots: map[string]*pendingSnapshot{}, known: map[uint64]knownCall{}, exits: map[string]bool{},
 				gapKind: kind, ids: map[string]uint64{},
+				started: map[uint64]*switchCall{}, hungUp: map[string]bool{}, byNumber: map[string]*switchCall{},
 			}
 			for range 200 {
 				switch n := s.rnd.IntN(100); {
@@ -335,38 +370,4 @@ func playGaps(t *testing.T, kind gapKind, seeds []uint64) {
 			}
 		})
 	}
-}
-
-func TestLaggingMonitorKeepsTheIDOfACallThatAMergerHasRetired(t *testing.T) {
-	for name, c := range map[string]struct{ merger, late, want string }{
-		"controller": {"y/200<y/200,y/+1<x/+1", "100: Delivered x/100 calling=+1 called=100 local=alerting", "100: delivered 2/100"},
-		"party":      {"y/200<y/200,y/300<x/300", "300: Originated x/300 calling=300 called=100 local=connected", "300: originated 2/300"},
-		"stranger":   {"y/200<y/200,y/+1<x/+1", "300: Originated x/300 calling=300 called=+2 local=connected", "300: originated 3/300"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newGapRig(t, `
-				200: Delivered y/200 calling=100 called=200 local=alerting
-				200: Transferred x/100 second=y/100 other=200 local=alerting list=`+c.merger)
-			r.Copies(c.late)
-			r.want(c.want)
-		})
-	}
-}
-
-// After an island, calls are in the model before any client has restarted its monitors.
-func TestDeviceWithoutClientsHasAGapToo(t *testing.T) {
-	r := newGapRig(t, inbound)
-	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Edit(fsmtest.Data(r.M).Monitors.At(1), func(m *fsmpb.Monitor) { m.Pending = true })
-	r.reclaim(nil).Copies("100: Held y/100 local=hold")
-	r.Snapshot("100", r.Ordinal, "y:hold calling=+2 called=100 parties=+2:connected,100:hold")
-	r.WantCalls("1 +1=connected; 2 +2=connected 100=hold") // the first ends when all devices are resynced
-}
-
-func TestConferenceInAGapKeepsTheIDThatTheSwitchKeptOnAnotherLink(t *testing.T) {
-	r := newGapRig(t, inbound+`
-		100: Held x/100 local=hold
-		100: Originated y/100 calling=100 called=+2 local=connected
-		100: Established y/+2 calling=100 called=+2 local=connected`)
-	r.Failover("100").Snapshot("100", r.Ordinal, "x:connected calling=+1 called=+2 parties=+1:connected,+2:connected,100:connected")
-	r.WantCalls("1 +1=connected 100=connected +2=connected; 2 +2=connected")
 }

@@ -1,0 +1,50 @@
+package streams_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+)
+
+func TestLaggingMonitorKeepsTheIDOfACallThatAMergerHasRetired(t *testing.T) {
+	for name, c := range map[string]struct{ merger, late, want string }{
+		"controller": {"y/200<y/200,y/+1<x/+1", "100: Delivered x/100 calling=+1 called=100 local=alerting", "100: delivered 2/100"},
+		"party":      {"y/200<y/200,y/300<x/300", "300: Originated x/300 calling=300 called=100 local=connected", "300: originated 2/300"},
+		"stranger":   {"y/200<y/200,y/+1<x/+1", "300: Originated x/300 calling=300 called=+2 local=connected", "300: originated 3/300"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, `
+				200: Delivered y/200 calling=100 called=200 local=alerting
+				200: Transferred x/100 second=y/100 other=200 local=alerting list=`+c.merger)
+			r.Copies(c.late)
+			r.want(c.want)
+		})
+	}
+}
+
+// After an island, calls are in the model before any client has restarted its monitors.
+func TestDeviceWithoutClientsHasAGapToo(t *testing.T) {
+	r := newGapRig(t, inbound)
+	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Edit(fsmtest.Data(r.M).Monitors.At(1), func(m *fsmpb.Monitor) { m.Pending = true })
+	r.reclaim(nil).Copies("100: Held y/100 local=hold")
+	r.Snapshot("100", r.Ordinal, "y:hold calling=+2 called=100 parties=+2:connected,100:hold")
+	r.WantCalls("1 +1=connected; 2 +2=connected 100=hold") // the first ends when all devices are resynced
+}
+
+func TestConferenceInAGapKeepsTheIDThatTheSwitchKeptOnAnotherLink(t *testing.T) {
+	r := newGapRig(t, inbound+`
+		100: Held x/100 local=hold
+		100: Originated y/100 calling=100 called=+2 local=connected
+		100: Established y/+2 calling=100 called=+2 local=connected`)
+	r.Failover("100").Snapshot("100", r.Ordinal, "x:connected calling=+1 called=+2 parties=+1:connected,+2:connected,100:connected")
+	r.WantCalls("1 +1=connected 100=connected +2=connected; 2 +2=connected")
+}
+
+func TestStandbysCallIDIsVoidIfTheCallMayHaveEndedInAGap(t *testing.T) {
+	r := newGapRig(t, inbound).Failover("100")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{Calls: []*fsmpb.KnownCall{{Call: 1, Name: "y"}}}}})
+	r.Snapshot("100", r.Ordinal).Seen()
+	r.Copies("100: ServiceInitiated y/100 local=initiated")
+	gapRig{r}.want("100: serviceinitiated 2/100")
+}
