@@ -41,6 +41,9 @@ func audit(dir string, logs raft.LogStore, snaps raft.SnapshotStore, log hclog.L
 	if last == 0 {
 		return nil
 	}
+	if first > last { // raft-wal has dropped a segment's entries from a corrupt one that was compacted
+		return damaged(fmt.Errorf("the Raft log starts at entry %d and ends at entry %d", first, last))
+	}
 	// Raft stores a received snapshot first and empties the log afterwards. After a crash
 	// in between, the next append would leave a gap, or follow entries of another history.
 	var l raft.Log

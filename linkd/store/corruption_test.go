@@ -160,6 +160,24 @@ func TestLostEntryIsMissedAfterTheLogIsDiscarded(t *testing.T) {
 	}
 }
 
+// raft-wal then reports a last index below its first one, and can neither read nor delete anything.
+func TestCorruptHeaderInTheCompactedPartOfASegment(t *testing.T) {
+	dir := fiveEntries(t, WAL, raft.Log{Index: 5, Term: 3})
+	s := openAs(t, dir, WAL)
+	if err := s.Logs.DeleteRange(1, 3); err != nil {
+		t.Fatal(err)
+	}
+	closeStore(t, s)
+	flip(t, logFile(t, dir, WAL), "entry 2", -12, 0x20)
+	s, err := openSmall(dir, WAL)
+	if err == nil {
+		closeStore(t, s)
+	}
+	if !errors.Is(err, ErrDamaged) {
+		t.Errorf("opening the directory returned %v, want ErrDamaged", err)
+	}
+}
+
 func TestLogIsReconciledWithTheSnapshot(t *testing.T) {
 	for name, c := range map[string]struct {
 		snapshot raft.Log
