@@ -32,6 +32,9 @@ func (src *Source) callEvent(e *fsmpb.CallEvent) Verdict {
 	e.Data, dropped = limitData(e.Data, int(src.Settings.CallDataBytes))
 	src.Counters.DataCut += uint64(dropped)
 	switch {
+	case src.followsOvertaking(e):
+		src.holdOvertaking(e)
+		return Verdict{Class: Overtaken}
 	case IsMerger(e.Type):
 		return src.applyMerger(e)
 	case src.Level >= state.LevelVoicemail && e.Voicemail:
@@ -64,7 +67,6 @@ func (src *Source) applyMatch(m callMatch) Verdict {
 		src.refuteCallID(e)
 		src.RequestSnapshots(dev, e.Via)
 		v.Deferred = true
-	case Overtaken: // its device is being rechecked, in case no other copy follows
 	case Ambiguous:
 		src.Counters.Ambiguous++
 		src.refuteCallID(e)

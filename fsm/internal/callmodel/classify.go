@@ -78,7 +78,7 @@ const (
 	Redundant
 	// Overtaken: the event would take its connection back to the start of the call, or to before a
 	// conference. It is counted.
-	// In step 1, also a copy that precedes the start of its call on a lagging monitor.
+	// Before step 1, also a copy that waits for a merger (overtaking.go).
 	// Example: "A: ServiceInitiated x/A" after B's monitor has reported the answer.
 	Overtaken
 	// Transition: the connection changes state, and the event is emitted.
@@ -185,8 +185,6 @@ func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
 	case m.call != nil:
 	case src.startsInProgress(e, m.device):
 		m.class = InProgress
-	case !CanStartCall(e.Type) && src.overtookSubject(e, m.device):
-		m.class = Overtaken
 	case !CanStartCall(e.Type) || !state.ValidName(m.device):
 		m.class = Unmatched
 	default:
@@ -202,18 +200,6 @@ func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
 	return m
 }
 
-// overtookSubject reports whether a copy with an unknown call ID comes from a monitor that is already
-// suspected to be ahead, as after overtookController. The subject's monitor has no gap, so it will carry
-// the start of the call, and its own copy.
-func (src *Source) overtookSubject(e *fsmpb.CallEvent, dev string) bool {
-	if !src.TracksGaps() || src.Relayed(src.Switch) || dev == e.Via {
-		return false
-	}
-	d, _ := src.DeviceByID(src.Switch, e.Via)
-	ahead := d.GetVerifiedEpoch() == recheckEpoch || len(d.GetDoubts()) > 0
-	return ahead && src.HasNoGap(dev) && src.HasNoGap(e.Via) && len(src.unidentifiedCalls(dev, e.Via)) == 0
-}
-
 // effectOn is step 2, for an event about dev's connection in c.
 func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class {
 	to, moves := TargetState(e, dev)
@@ -223,7 +209,7 @@ func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class
 	switch {
 	case e.Type == fsmpb.EventType_CALL_CLEARED:
 		return CallCleared
-	case x == nil && gone != nil && !CanStartCall(e.Type) && !src.rejoins(c, e, gone):
+	case x == nil && gone != nil && !CanStartCall(e.Type) && !src.rejoins(c, e, gone), x == nil && src.followsOwnExit(e, gone):
 		return Late
 	case !moves, e.Type == fsmpb.EventType_NETWORK_REACHED && !joins:
 		return Informational
@@ -352,6 +338,13 @@ func (src *Source) rejoins(c *fsmpb.Call, e *fsmpb.CallEvent, gone *fsmpb.Connec
 	}
 	followsExit := e.Via != gone.Device || gone.EndHeard
 	return followsExit && src.findTransition(c, e.Type, gone.Device, e.Via) < 0
+}
+
+// followsOwnExit reports whether another monitor lets a call ring at a device that has just reported its
+// exit. If the call has really returned, the device's own monitor will report that.
+func (src *Source) followsOwnExit(e *fsmpb.CallEvent, gone *fsmpb.Connection) bool {
+	recent := gone.GetEndHeard() && src.calls.LeftRecently(gone)
+	return recent && e.Type == fsmpb.EventType_DELIVERED && e.Via != gone.Device && src.TracksGaps() && src.HasNoGap(gone.Device)
 }
 
 // isNewsInSameState reports whether an event must be emitted although it leaves x in its state.

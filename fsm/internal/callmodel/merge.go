@@ -65,9 +65,15 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 		for _, device := range append(j.listed(), j.controller, e.Via) { // in case the controller sends no copy
 			src.devices.Recheck(state.DeviceKey(src.Switch, device))
 		}
+		src.holdOvertaking(e)
 		v.Class = Overtaken
 	default:
 		v.Class, v.Deferred = Merger, j.apply()
+		for _, x := range j.before {
+			if held := src.overtaking(x.Device); len(held) > 0 && held[0].GetCall().Subject.Call == e.Subject.Call {
+				src.releaseOvertaking(x.Device)
+			}
+		}
 	}
 	return v
 }

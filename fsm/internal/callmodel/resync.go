@@ -40,6 +40,10 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	if r.postpone(s) {
 		return
 	}
+	if s.CallsKnown && len(src.overtaking(d.Id)) > 0 {
+		src.releaseOvertaking(d.Id)
+		d = r.current()
+	}
 	featuresOnly := src.Level >= state.LevelFeatureSnapshots && !s.CallsKnown && !s.UnknownDevice && s.Error == ""
 	switch {
 	case featuresOnly:

@@ -414,17 +414,6 @@ func TestDeviceThatReturnedInAGapRejoinsBeforeAnotherPartyLeaves(t *testing.T) {
 	r.want("200: delivered* 1/200", "200: established* 1/200", "200: connectioncleared 1/100")
 }
 
-func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
-	const transfer = ": Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300"
-	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
-	r.Raise(state.LevelContinuity)
-	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
-	r.Say("200" + transfer + "\n200: Established y/300").Want("")
-	r.Snapshot("200", r.Ordinal, "y:connected parties=200:connected,300:connected").Want("")
-	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
-	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 200=connected 100=null 300=alerting")
-}
-
 func TestOwnEventAfterAGapIsNotOfAFollowedCall(t *testing.T) {
 	r := newGapRig(t, "100: Delivered x/+2 calling=+1 called=+2").reclaim(nil)
 	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
@@ -457,17 +446,6 @@ func TestIDThatAMergerHasFreedAfterAGapStartsANewCall(t *testing.T) {
 		200: Delivered y/200 calling=100 called=200
 		100: Transferred x/100 second=y/100 other=200 list=y/+1<x/+1,y/200<y/200`).Seen()
 	r.Say("300: Queued x/300 calling=+2 called=300").Want("3 queued 300 | +2=connected 300=queued")
-}
-
-func TestLaggingMergerDoesNotBringBackAPartyThatLeft(t *testing.T) {
-	const transfer = ": Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300"
-	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
-	r.Raise(state.LevelContinuity)
-	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
-	r.Say("200" + transfer + "\n200: ConnectionCleared y/200").Want("")
-	r.Snapshot("200", r.Ordinal).Seen()
-	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
-	r.Say("100" + transfer).Want("2 delivered 300 | 100=connected 300=alerting\n1 transferred 100 +2=2 | 100=null 300=alerting")
 }
 
 func TestLaggingStreamKnowsTheNewPartyOfItsTransfer(t *testing.T) {

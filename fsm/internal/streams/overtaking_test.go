@@ -1,0 +1,56 @@
+package streams_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
+	const transfer = ": Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300"
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200" + transfer + "\n200: Established y/300").Want("")
+	r.Snapshot("200", r.Ordinal, "y:connected parties=200:connected,300:connected").Want("")
+	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
+	r.Say("100" + transfer).Want(`2 delivered 300 | 100=connected 300=alerting
+		1 transferred 100 +2=2 | 200=connected 100=null 300=alerting
+		2 established 300 | 200=connected 300=connected`)
+}
+
+func TestLaggingMergerDoesNotBringBackAPartyThatLeft(t *testing.T) {
+	const transfer = ": Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300"
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200" + transfer + "\n200: ConnectionCleared y/200").Want("")
+	r.Snapshot("200", r.Ordinal).Want("")
+	r.Say("100: Held x/100\n100: Originated y/100 calling=100 called=300\n100: Delivered y/300 calling=100 called=300").Seen()
+	r.Say("100" + transfer).Want(`2 delivered 300 | 100=connected 300=alerting
+		1 transferred 100 +2=2 | 200=connected 100=null 300=alerting
+		2 connectioncleared 200 | 200=null 300=alerting`)
+}
+
+func TestEventsWaitForAMergerOnlyUntilASnapshotIsApplied(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200: Transferred x/100 second=y/100 other=+2 list=x/200<x/200,x/+2<y/+2\n200: Held x/200").Want("")
+	r.Change("200", callmodel.MarkForResync)
+	r.Snapshot("200", r.Ordinal, "x:hold").Want("1 held 200 | 200=hold 100=connected")
+}
+
+func TestLateCopyDoesNotRingADeviceThatHasLeft(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say(`100: Delivered x/100 calling=200 called=100
+		100: Established x/100
+		300: Delivered x/300 calling=200 called=300
+		300: ConnectionCleared x/200
+		300: ConnectionCleared x/300
+		200: Transferred x/100 other=300 list=x/200<x/200`).Seen()
+	r.Say("200: Delivered x/300 calling=200 called=300").Pass(state.Second).Want("")
+}
