@@ -175,10 +175,12 @@ func runsNothing(m *ami.Message) bool {
 	return m.Get("Application") == "" || m.Get("Application") == "(null)"
 }
 
-// wasCalled tells whether a row's channel was called by another one. Its application is AppDial or
-// AppQueue then, and none if a phone sent the call on to it.
+// wasCalled reports whether a row's channel was called by another one. Its application is AppDial or
+// AppQueue then, and none if a phone sent the call on to it. A caller has none between two priorities
+// of the dialplan, but it has not inherited its Linkedid.
 func wasCalled(m *ami.Message) bool {
-	return strings.HasPrefix(m.Get("Application"), "App") || runsNothing(m) && m.Get("ChannelStateDesc") != "Ring"
+	inherited := m.Get("Linkedid") != m.Get("Uniqueid")
+	return strings.HasPrefix(m.Get("Application"), "App") || runsNothing(m) && inherited && m.Get("ChannelStateDesc") != "Ring"
 }
 
 // connect joins the channels of the rows to calls. Nobody says who was called by whom until they meet
@@ -273,6 +275,9 @@ func called(caller, other *ami.Message) (fits int) {
 	}
 	if n := caller.Get("CallerIDNum"); n != "" && n == other.Get("ConnectedLineNum") && caller.Get("ConnectedLineNum") == other.Get("CallerIDNum") {
 		fits += 2
+	}
+	if fits == 0 && runsNothing(other) { // Dial gives its targets AppDial, and its data fit every channel of a trunk
+		return 0
 	}
 	if to, _ := split(other.Get("Channel")); app == "Dial" && dials(caller.Get("Data"), to) != "" {
 		fits += 1 + 3*min(fits, 1) // alone it is the weakest evidence: several callers may dial one phone

@@ -316,19 +316,21 @@ func TestWrapUpFollowsTheCall(t *testing.T) {
 	}
 }
 
+func statusRow(t *testing.T, text string) *ami.Message {
+	t.Helper()
+	m, err := ami.Parse("Event: Status\r\n" + strings.ReplaceAll(text, ", ", "\r\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
 // A call that was transferred while it rang: the phone that rings still has the consultation's Linkedid. The
 // rows are a real Asterisk's.
 func TestListedWhileATransferRings(t *testing.T) {
-	row := func(text string) *ami.Message {
-		m, err := ami.Parse("Event: Status\r\n" + strings.ReplaceAll(text, ", ", "\r\n"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
 	p := draw(lists{channels: []*ami.Message{
-		row("Channel: PJSIP/1003-0000000e, ChannelStateDesc: Up, Uniqueid: 1798065235.14, Linkedid: 1798065235.13, Application: Dial, CallerIDNum: 1003, ConnectedLineNum: 1002"),
-		row("Channel: PJSIP/1002-00000010, ChannelStateDesc: Ringing, Uniqueid: 1798065236.16, Linkedid: 1798065236.15, Application: AppDial, CallerIDNum: 1002, ConnectedLineNum: 1003"),
+		statusRow(t, "Channel: PJSIP/1003-0000000e, ChannelStateDesc: Up, Uniqueid: 1798065235.14, Linkedid: 1798065235.13, Application: Dial, CallerIDNum: 1003, ConnectedLineNum: 1002"),
+		statusRow(t, "Channel: PJSIP/1002-00000010, ChannelStateDesc: Ringing, Uniqueid: 1798065236.16, Linkedid: 1798065236.15, Application: AppDial, CallerIDNum: 1002, ConnectedLineNum: 1003"),
 	}}, everybody, func(string) []driver.Part {
 		return []driver.Part{{Tracking: []string{"1798065235.13", "1798065236.15"}, Calling: "1001", Called: "1003"}}
 	})
@@ -337,5 +339,22 @@ func TestListedWhileATransferRings(t *testing.T) {
 	}
 	if c := p.calls["1798065235.13"]; len(c.parts) != 2 || c.state("1002") != fsmpb.ConnectionState_ALERTING || c.calling != "1001" {
 		t.Errorf("%+v", c)
+	}
+}
+
+// A channel has no application between two priorities of the dialplan. A Dial to its trunk must not claim it.
+func TestListedCallerWithoutApplicationKeepsItsCall(t *testing.T) {
+	for name, linked := range map[string]string{"a caller": "5.1", "a transferred party": "5.0"} {
+		p := draw(lists{channels: []*ami.Message{
+			statusRow(t, "Channel: PJSIP/trunk-00000001, ChannelStateDesc: Up, Uniqueid: 5.1, Linkedid: "+linked+", Application: (null), CallerIDNum: 5550100"),
+			statusRow(t, "Channel: PJSIP/1002-00000002, ChannelStateDesc: Ring, Uniqueid: 5.2, Linkedid: 5.2, Application: Dial, Data: PJSIP/5550142@trunk, CallerIDNum: 1002"),
+			statusRow(t, "Channel: PJSIP/trunk-00000003, ChannelStateDesc: Ringing, Uniqueid: 5.3, Linkedid: 5.2, Application: AppDial, CallerIDNum: 5550142"),
+		}}, everybody, nobody)
+		if got, want := p.shape(), "1002 connected, 5550142 alerting; 5550100 connected"; got != want {
+			t.Errorf("%s: %s, want %s", name, got, want)
+		}
+		if c := p.channels["5.1"]; linked == c.id && c.call.calling != "5550100" {
+			t.Errorf("%s: the calling party is %q", name, c.call.calling)
+		}
 	}
 }

@@ -280,6 +280,9 @@ var lists = map[string]func(b *book, row func(event string, headers ...any)){
 				if c.queue != "" && x == c.channels[0] {
 					app = "Queue"
 				}
+				if x.visit != nil {
+					app = "Wait"
+				}
 				other := ""
 				if y := cmp.Or(x.dialler, c.other(x)); y != nil {
 					other = y.number
