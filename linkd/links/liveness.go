@@ -43,7 +43,7 @@ type vitals struct {
 	probing  bool
 	rtts     []time.Duration
 
-	overlapped bool // the connection was open while an active link worked
+	overlapped bool // the connection has been active or, below fsm.LevelNotes, was open while an active link worked
 
 	checked       time.Time
 	behind, muted int // surveys in a row
@@ -165,6 +165,8 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	sink, ok := v.sink, !v.mute()
 	l.mu.Unlock()
 	if needed && keeps {
+		p.Overlapped = p.Overlapped || keeper.Overlapped()
+		p.Gap = !p.Overlapped
 		if oldest := keeper.Uncommitted(); !oldest.IsZero() {
 			p.Uncommitted = max(time.Since(oldest), 1)
 		}

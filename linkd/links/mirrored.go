@@ -159,12 +159,13 @@ func (m *Manager) drivenSwitches(term uint64) map[string]time.Duration {
 // overlaps notes that the active link works, and last received something heard ago. If the switch
 // is idle, a dead path would have been probed within mirror.Quiet of the standby's first event.
 func (l *link) overlaps(heard time.Duration) {
+	provable := l.m.o.Replica.View().Level() >= fsm.LevelNotes // by a driver.Keeper itself
 	l.mu.Lock()
 	h, standing := l.standby, time.Time{}
 	if h != nil {
 		standing = l.vitals.standing
 	}
-	if l.conn != nil {
+	if l.conn != nil && !provable {
 		l.vitals.overlapped = true
 	}
 	l.mu.Unlock()
@@ -188,10 +189,15 @@ func (a *activeLink) continues(v *fsm.State) bool {
 // keptTooLittle reports whether the connection may lack events of the last active link's end. A driver
 // that keeps its events has only those since its connection opened.
 func (a *activeLink) keptTooLittle() bool {
-	_, keeps := a.conn.(driver.Keeper)
+	keeper, keeps := a.conn.(driver.Keeper)
+	if !keeps || keeper.Overlapped() {
+		return false
+	}
+	// An offered switchover proves nothing, as the old link may be silent. Older levels have no better proof.
+	offered := a.handedOver && a.m.o.Replica.View().Level() < fsm.LevelNotes
 	a.link.mu.Lock()
 	defer a.link.mu.Unlock()
-	return keeps && !a.link.vitals.overlapped && !a.handedOver
+	return !a.link.vitals.overlapped && !offered
 }
 
 // reportOutage begins a gap unless the connection is known to have overlapped the last active link.

@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -73,4 +75,27 @@ func TestResetAMIConnectionLeavesNoGap(t *testing.T) {
 	for _, delay := range []time.Duration{0, 5 * time.Millisecond} {
 		mustHold(t, Options{Seed: 1, Protocol: Asterisk, Delay: delay, Episodes: []Episode{reset, reset, reset}})
 	}
+}
+
+// The leader's AMI connection falls silent, and leadership moves to a node that connects after that.
+func TestSilentAMIConnectionOverlapsNoLaterOne(t *testing.T) {
+	t.Run("another standby has the events", func(t *testing.T) {
+		r := mustHold(t, Options{Seed: 1, Protocol: Asterisk, Nodes: 5, Episodes: []Episode{
+			{{Restart, 1, 0, 1500, 0}, {SwitchCut, 0, 500, 4500, 0}, {Transfer, 1, 3500, 100, 0}},
+		}})
+		if r.Resynced+r.Needless != 0 {
+			t.Errorf("the client received messagesLost:\n%s", strings.Join(r.History[r.LastEpisode:], "\n"))
+		}
+	})
+	t.Run("no node has them", func(t *testing.T) {
+		r := mustHold(t, Options{Seed: 1, Protocol: Asterisk, Trace: true, Episodes: []Episode{
+			{{SwitchCut, 0, 0, 4800, 0}, {Restart, 1, 100, 100, 0}, {Restart, 2, 1800, 100, 0}, {Transfer, 1, 3800, 100, 0}},
+		}})
+		history := strings.Join(r.History[r.LastEpisode:], "\n")
+		for device := 1000; device < 1000+agents; device++ {
+			if !strings.Contains(history, fmt.Sprintf("the events of device %d had a gap", device)) {
+				t.Errorf("no gap was reported for device %d", device)
+			}
+		}
+	})
 }

@@ -3,6 +3,8 @@ package amilink
 import (
 	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -32,7 +34,7 @@ const (
 
 // checkpoint is a connection's side of it.
 type checkpoint struct {
-	origin  *origin // nil: the checkpoint was taken, or too many events came first
+	origin  atomic.Pointer[origin] // nil: the checkpoint was taken, or too many events came first
 	taken   bool
 	last    *ami.Message      // the last event that has the same place in every connection's stream
 	written map[string]string // the state's notes once this link's facts are applied; nil: not read yet
@@ -44,8 +46,10 @@ type checkpoint struct {
 type origin struct {
 	lists    lists
 	events   []*ami.Message // starting with the span of the lists
-	index    map[string]int // by event ID
 	withheld map[string]bool
+
+	mu    sync.Mutex     // for Overlapped, which reads index out of turn
+	index map[string]int // by event ID
 }
 
 func newOrigin(l lists) *origin {
@@ -57,11 +61,15 @@ func newOrigin(l lists) *origin {
 }
 
 func (o *origin) add(m *ami.Message) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	o.index[eventID(m)] = len(o.events)
 	o.events = append(o.events, m)
 }
 
 func (o *origin) has(event string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	_, ok := o.index[event]
 	return ok
 }
@@ -71,7 +79,7 @@ func (c *Conn) follow(m *ami.Message) {
 	if handlers[m.Event()] != nil {
 		c.checkpoint.last = m
 	}
-	o := c.checkpoint.origin
+	o := c.checkpoint.origin.Load()
 	if o == nil {
 		return
 	}
@@ -79,13 +87,13 @@ func (c *Conn) follow(m *ami.Message) {
 		o.withheld[x.id] = true
 	}
 	if o.add(m); len(o.events) > maxOrigin {
-		c.checkpoint.origin = nil
+		c.checkpoint.origin.Store(nil)
 	}
 }
 
 // catchUp takes the checkpoint if it is at an event of this connection. It must be called in turn.
 func (c *Conn) catchUp() {
-	o := c.checkpoint.origin
+	o := c.checkpoint.origin.Load()
 	if o == nil || !o.has(c.notebook.Note(positionKey)) {
 		return
 	}
@@ -100,7 +108,7 @@ func (c *Conn) awaitCheckpoint() {
 	needed := false
 	c.InTurn(func() {
 		c.catchUp()
-		needed = c.checkpoint.origin != nil && c.notebook.Note(positionKey) != ""
+		needed = c.checkpoint.origin.Load() != nil && c.notebook.Note(positionKey) != ""
 	})
 	passed := make(chan struct{})
 	if needed && c.fence(func(error) { close(passed) }) == nil {
@@ -119,8 +127,9 @@ func (c *Conn) takeCheckpoint() {
 }
 
 func (c *Conn) applyCheckpoint(notes map[string]string) {
-	o, own := c.checkpoint.origin, c.picture
-	c.checkpoint.origin, c.checkpoint.taken = nil, true
+	o, own := c.checkpoint.origin.Load(), c.picture
+	c.checkpoint.taken = true
+	defer c.checkpoint.origin.Store(nil) // not before kept has the proof of an overlap
 	if notes[positionKey] == "" {
 		return
 	}
@@ -147,7 +156,7 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 		p.takeCalls(known, p.confirmed(known))
 	}
 	p.tell, c.picture = c.told, p
-	c.kept.forget()
+	c.kept.restart(exact)
 	for _, m := range o.events[len(l.span):] {
 		if x := p.channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.id] {
 			x.withheld = true

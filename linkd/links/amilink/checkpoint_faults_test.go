@@ -28,7 +28,7 @@ func trunkChannel(id string) *ami.Message {
 func TestStandbyWithoutOriginKeepsItsNewerCallsAndTimers(t *testing.T) {
 	l, _ := consultingLeader(t)
 	standby := connection(l.state, l.lists(nil))
-	standby.checkpoint.origin = nil // as after maxOrigin events
+	standby.checkpoint.origin.Store(nil) // as after maxOrigin events
 	ended := timer{at: l.picture.now.Add(time.Hour), kind: wrapUpTimer, device: "1003"}
 	running := timer{at: ended.at, kind: wrapUpTimer, device: "1004"}
 	l.picture.schedule(ended)

@@ -95,7 +95,7 @@ func (c *Conn) looked(l lists, err error) {
 	}
 	if err == nil {
 		if c.listed.IsZero() && c.notebook != nil {
-			c.checkpoint.origin = newOrigin(l)
+			c.checkpoint.origin.Store(newOrigin(l))
 		}
 		c.compare(draw(l, c.picture.directory, c.o.State.Parts), r.whole)
 	}

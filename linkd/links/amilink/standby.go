@@ -28,10 +28,12 @@ const (
 
 // kept are the facts of events while this connection isn't driven.
 type kept struct {
-	mu     sync.Mutex // for Uncommitted, which runs out of turn
+	mu     sync.Mutex // for Uncommitted and Overlapped, which run out of turn
 	facts  []keptFact
 	claims [2]uint64 // the last two of the switch that were seen
 	shed   bool      // the last fact that was dropped for its age or for room was not known to be committed
+
+	overlapped bool // the state is known to have had one of this connection's events
 }
 
 type keptFact struct {
@@ -88,10 +90,12 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	k.facts = slices.Delete(k.facts, 0, old)
 }
 
-func (k *kept) forget() {
+// restart forgets the facts, before the events since the checkpoint are replayed. exact says that the
+// checkpoint is at one of this connection's events.
+func (k *kept) restart(exact bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.facts, k.shed = nil, false
+	k.facts, k.shed, k.overlapped = nil, false, k.overlapped || exact
 }
 
 func (k *kept) claim(state driver.State) uint64 {
@@ -133,6 +137,20 @@ func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
 		return k.facts[from:]
 	}
 	return nil
+}
+
+// Overlapped implements driver.Keeper. Even an idle PBX gives the proof: the active link moves its
+// checkpoint to the fence behind this connection's lists.
+func (c *Conn) Overlapped() bool {
+	k := &c.kept
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.overlapped && c.notebook != nil {
+		o := c.checkpoint.origin.Load()
+		k.overlapped = o != nil && o.has(c.notebook.Note(positionKey)) ||
+			slices.ContainsFunc(k.facts, func(x keptFact) bool { return x.isCommitted(c.o.State) })
+	}
+	return k.overlapped
 }
 
 // Uncommitted implements driver.Keeper.

@@ -86,6 +86,9 @@ type Readier interface {
 type Keeper interface {
 	// Uncommitted returns when the oldest of those arrived; zero if there is none. It never waits.
 	Uncommitted() time.Time
+	// Overlapped reports whether the state has an event that this connection received while it stood by.
+	// No event can then be missing between the two. It needs fsm.LevelNotes, and never waits.
+	Overlapped() bool
 }
 
 // Querier is a Conn that relays clients' queries.
