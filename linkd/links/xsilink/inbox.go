@@ -18,6 +18,7 @@ type arrival struct {
 	claim   uint64 // of the switch when it came
 	ordinal uint64 // of the last fact when it came; 0 on a standby
 	extra   bool   // it is from a device's extra subscription
+	probed  bool   // a refresh was requested while it waited for older events
 }
 
 // Limits of what is kept of events.

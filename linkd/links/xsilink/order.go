@@ -18,6 +18,10 @@ import (
 // that newer events may be faster. They wait here until the older ones have come, or
 // until those have had time enough and count as lost. Where a leader before left off is
 // in the state.
+//
+// A number that is ahead may also be from before an Application Server restarted its count, which only
+// the leader of that time has seen. So a gap is first probed with a refresh: its snapshot has a higher
+// number than every event of the present count that arrived before the request.
 
 const (
 	gapWait    = 1500 * time.Millisecond // for events that are missing: longer than a node keeps what isn't its own
@@ -38,6 +42,22 @@ type ordering struct {
 	former       uint32             // last, when the count restarted; 0: unknown
 	droppedAt    time.Time          // when a snapshot outside the count was last dropped
 	droppedAfter uint32             // last, at that time
+}
+
+// holds reports whether an event is already waiting under its number.
+func (o *ordering) holds(n uint32, id string) bool {
+	a, ok := o.waiting[n]
+	return ok && a.event.EventID == id
+}
+
+// probing reports whether an event waits for the snapshot of a probe.
+func (o *ordering) probing() bool {
+	for _, a := range o.waiting {
+		if a.probed {
+			return true
+		}
+	}
+	return false
 }
 
 // fitsFormerCount reports whether a waiting event's number is nearer to the count before the
@@ -98,7 +118,14 @@ func (i *inbox) enter(a arrival) {
 		return
 	}
 	some, all := i.o.State.Heard(id)
+	snapshot := a.event.Data.EventType().IsSnapshot()
 	switch ahead := fsm.Ahead(o.last, n); {
+	case ahead > 0 && o.holds(n, id): // redelivered, and now to be answered on this channel
+		w := o.waiting[n]
+		w.channel = a.channel
+		o.waiting[n] = w
+	case ahead > 0 && snapshot && !some && o.probing():
+		i.closeGaps(device, o, n, a)
 	case ahead == 1:
 		i.event(device, a, false)
 		o.last = n
@@ -108,6 +135,9 @@ func (i *inbox) enter(a arrival) {
 		i.awaitGap(device, o)
 	case ahead > 1:
 		i.answer(a, xsi.StatusTryNext)
+	case o.skipped[n] && snapshot && !some: // it may refute the event that the count skipped to
+		o.lower[n] = a
+		i.awaitGap(device, o)
 	case o.skipped[n]:
 		delete(o.skipped, n)
 		i.dismiss(a) // a snapshot was asked for instead
@@ -153,11 +183,47 @@ func (i *inbox) dropFormerCount(device string, o *ordering) {
 		}
 	}
 	if len(o.waiting) < waited {
-		i.Tell(driver.MissedFact(device, tooLate))
+		i.reportDropped(device)
 	}
 }
 
-const tooLate = "events arrived too late"
+// reportDropped reports the loss of events outside the count, which requests a snapshot. No request
+// is sent while another is open, though, and the dropped events may include its snapshot.
+func (i *inbox) reportDropped(device string) {
+	i.Tell(driver.MissedFact(device, "events arrived too late"))
+	if len(i.subs.asked[device]) > 0 {
+		i.subs.refresh(device, func(bool) {})
+	}
+}
+
+// probe requests the snapshot for closeGaps.
+func (i *inbox) probe(device string, o *ordering) {
+	for n, a := range o.waiting {
+		a.probed = true
+		o.waiting[n] = a
+	}
+	i.subs.refresh(device, func(bool) {})
+}
+
+// closeGaps advances the count to the snapshot of a probe, whose number is n. It drops the events
+// that arrived before the probe and yet do not precede the snapshot.
+func (i *inbox) closeGaps(device string, o *ordering, n uint32, snapshot arrival) {
+	dropped := false
+	for m, a := range o.waiting {
+		if m == n || a.probed && fsm.Ahead(n, m) > 0 {
+			delete(o.waiting, m)
+			i.dropOutsider(o, a)
+			dropped = true
+		}
+	}
+	o.waiting[n] = snapshot
+	for i.drain(device, o); fsm.Ahead(o.last, n) > 0; {
+		i.skip(device, o)
+	}
+	if dropped {
+		i.reportDropped(device)
+	}
+}
 
 // dropOutsider drops an event whose number is outside the count.
 func (i *inbox) dropOutsider(o *ordering, a arrival) {
@@ -281,7 +347,11 @@ func (i *inbox) awaitGap(device string, o *ordering) {
 				if live && late(o.waiting, now) {
 					i.dropFormerCount(device, o)
 				}
-				if live && late(o.waiting, now) {
+				switch {
+				case !live || !late(o.waiting, now):
+				case o.key == device && !o.probing(): // an extra subscription has no snapshot
+					i.probe(device, o)
+				default:
 					i.skip(device, o)
 				}
 				if live && late(o.lower, now) {
@@ -309,7 +379,7 @@ func (i *inbox) giveUp(device string, o *ordering) {
 		}
 	}
 	if first == 0 {
-		i.Tell(driver.MissedFact(device, tooLate))
+		i.reportDropped(device)
 		return
 	}
 	snapshot := o.lower[first]

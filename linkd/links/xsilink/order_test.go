@@ -1,6 +1,7 @@
 package xsilink
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -68,7 +69,7 @@ func TestGap(t *testing.T) {
 		time.Sleep(gapWait / 2)
 		r.c.inbox.take(r.numbered(6, "e6"))
 		r.wantNumbers(1)
-		time.Sleep(gapWait)
+		time.Sleep(2 * gapWait) // no snapshot follows the probe
 		synctest.Wait()
 		doubted := 0
 		r.c.InTurn(func() {
@@ -381,5 +382,86 @@ func TestReplacedSubscriptionWaitsForItsFirstSnapshot(t *testing.T) {
 		r.c.inbox.take(r.numbered(2, "held"))
 		r.c.inbox.take(r.numberedSnapshot(1, "first"))
 		r.wantNumbers(1, 2)
+	})
+}
+
+// refreshes is the number of requests so far. The rig sends none of them.
+func (r *rig) refreshes() int { return r.c.Line.Info().Waiting }
+
+// outwaitOnce lets the events time out that have just arrived.
+func outwaitOnce() {
+	time.Sleep(gapWait)
+	synctest.Wait()
+}
+
+// A new leader does not know that the count restarted, and number 9 is from before.
+func TestSnapshotDecidesWhichWaitingEventsCount(t *testing.T) {
+	for name, c := range map[string]struct {
+		waiting  []int
+		snapshot int
+		want     []uint32
+	}{
+		"a former count":                 {[]int{9}, 7, []uint32{7}},
+		"next to the snapshot":           {[]int{8}, 7, []uint32{7}},
+		"with the snapshot's own number": {[]int{8}, 8, []uint32{8}},
+		"lost events":                    {[]int{8, 10}, 12, []uint32{8, 10, 12}},
+		"both":                           {[]int{8, 20}, 9, []uint32{8, 9}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t)
+				r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 6}
+				for _, n := range c.waiting {
+					r.c.inbox.take(r.numbered(n, fmt.Sprint("e", n)))
+				}
+				outwaitOnce()
+				if r.wantNumbers(); r.refreshes() != 1 {
+					t.Errorf("%d refreshes, want 1", r.refreshes())
+				}
+				r.c.inbox.take(r.numberedSnapshot(c.snapshot, "snapshot"))
+				if last := r.facts[len(r.facts)-1]; !last.GetLost().GetMissed() {
+					t.Errorf("the last fact is %v, want a reported loss", last)
+				}
+				r.wantNumbers(c.want...)
+				r.c.inbox.take(r.numbered(c.snapshot+1, "next"))
+				r.outwaitGap()
+				r.wantNumbers(uint32(c.snapshot + 1))
+			})
+		})
+	}
+}
+
+func TestRedeliveredSnapshotDecidesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 6}
+		r.c.inbox.take(r.numberedSnapshot(8, "e8"))
+		r.c.inbox.take(r.numbered(9, "e9"))
+		outwaitOnce()
+		r.c.inbox.take(r.numberedSnapshot(8, "e8"))
+		r.c.inbox.take(r.numberedSnapshot(10, "e10"))
+		r.wantNumbers(8, 9, 10)
+	})
+}
+
+// Number 9 of a former count has taken effect, because no snapshot came in time. The awaited one then
+// has a number that was given up.
+func TestDroppedSnapshotIsRequestedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 2}
+		r.c.inbox.take(r.numbered(9, "former"))
+		r.outwaitGap()
+		r.wantNumbers(9)
+		r.c.subs.asked["1000"] = []*ask{{done: func(bool) {}}}
+		before := r.refreshes()
+		r.c.inbox.take(r.numberedSnapshot(3, "first"))
+		if r.outwaitGap(); r.refreshes() != before+1 {
+			t.Errorf("%d refreshes, want 1", r.refreshes()-before)
+		}
+		r.c.inbox.take(r.numberedSnapshot(4, "second"))
+		r.outwaitGap()
+		r.c.inbox.take(r.numbered(5, "next"))
+		r.wantNumbers(4, 5)
 	})
 }

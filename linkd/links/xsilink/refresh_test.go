@@ -78,6 +78,7 @@ func TestMissingSequenceNumberIsReportedAsALoss(t *testing.T) {
 		r.snapshotOf1000(1)
 		r.snapshotOf1000(5)
 		time.Sleep(2 * gapWait)
+		synctest.Wait()
 		r.c.InTurn(func() {
 			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() }) {
 				t.Errorf("the facts are %v, want a loss that clients receive", r.facts)
