@@ -55,8 +55,11 @@ func newMonitor(device string) *monitor {
 func (m *monitor) resume(lost time.Time) (repeats int, faults []string) {
 	// What a replay that was cut short left in doubt comes first.
 	repeats, faults = m.settled()
+	if lost.Sub(m.opened) > replayWindow { // else the lost link's own replay may be unconfirmed
+		m.since = lost.Add(-replayWindow)
+	}
 	m.opened = time.Now()
-	m.window, m.at, m.doubt, m.ended, m.since = true, nil, nil, 0, lost.Add(-replayWindow)
+	m.window, m.at, m.doubt, m.ended = true, nil, nil, 0
 	return repeats, faults
 }
 

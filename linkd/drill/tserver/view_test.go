@@ -2,6 +2,7 @@ package tserver
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -117,5 +118,25 @@ func TestJoinedInAnUnknownState(t *testing.T) {
 		if _, faults := told(m, append([]string{"Conferenced", ""}, next...)...); len(faults) > 0 {
 			t.Errorf("%v: faults %v", next, faults)
 		}
+	}
+}
+
+// The client has not confirmed a replay when its link is lost again, so it receives the replay once more.
+func TestShortLinkDoesNotShortenTheNextReplay(t *testing.T) {
+	for lasted, legal := range map[time.Duration]bool{time.Second: true, 2 * replayWindow: false} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMonitor("1000")
+			m.synced = true
+			told(m, "Delivered", "alerting", "Established", "connected", "Held", "hold")
+			lost := time.Now()
+			time.Sleep(2 * replayWindow)
+			m.resume(lost)
+			told(m, "Held", "hold")
+			time.Sleep(lasted)
+			m.resume(time.Now())
+			if _, faults := told(m, "Held", "hold", "Retrieved", "connected"); (len(faults) == 0) != legal {
+				t.Errorf("after a link of %v: faults %v", lasted, faults)
+			}
+		})
 	}
 }
