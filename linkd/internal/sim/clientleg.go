@@ -17,6 +17,9 @@ import (
 // commitTime is the "0.1 s or so" in which a position is committed while no node is slow or partitioned.
 const commitTime = 250 * time.Millisecond
 
+// together is the time within which two sessions of one name both resume from the older position.
+const together = 10 * time.Second
+
 // clientLeg is what a further client has received. Its host's mutex guards it.
 type clientLeg struct {
 	received map[string][]receipt // by device
@@ -115,7 +118,7 @@ func (w *world) checkClients(want *expectation) {
 			switch {
 			case want == nil:
 			case lost == c.leg.lost:
-				w.compareClient(c, fresh, want)
+				w.compareClient(c, fresh, want, twins || c.leg.twins)
 			case want.quorum && !switchGap && !w.o.Island && !c.listener.lossy && !c.mayLose && !twins:
 				w.fail("%s received messagesLost although its events could be replayed", c.Name())
 			}
@@ -127,8 +130,8 @@ func (w *world) checkClients(want *expectation) {
 	}
 }
 
-func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expectation) {
-	repeatable := want.duplicates(c.host.doomed)
+func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expectation, twins bool) {
+	repeatable := want.duplicates(c.host.doomed, twins)
 	for _, device := range w.devices {
 		events, received, from := w.feed.events[device], c.leg.received[device], c.leg.checked[device]
 		start := len(events) - fresh[device]
@@ -149,8 +152,9 @@ func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expect
 }
 
 // duplicates returns the rule for the events that may be replayed after their connection has ended:
-// the last ones if its node exited, and otherwise those that the client had not confirmed.
-func (want *expectation) duplicates(doomed map[string]bool) func(receipt) bool {
+// the last ones if its node exited, and otherwise those that the client had not confirmed. With a second
+// session of its name, the replay may start where that one's would.
+func (want *expectation) duplicates(doomed map[string]bool, twins bool) func(receipt) bool {
 	slack := commitTime
 	prompt := want.quorum && !slices.ContainsFunc(want.episode, func(f Fault) bool { return f.Kind != Crash && f.Kind != Restart && !kinds[f.Kind].harmless })
 	if gap, _ := want.episode.allowedGap(); !want.quorum {
@@ -159,6 +163,9 @@ func (want *expectation) duplicates(doomed map[string]bool) func(receipt) bool {
 		slack += gap
 	}
 	return func(r receipt) bool {
+		if twins && r.conn.ended.Sub(r.arrived) < together+replayTime+slack {
+			return true
+		}
 		if prompt && r.conn.byNode && doomed[r.conn.node] {
 			return r.conn.arrived.Sub(r.arrived) < commitTime
 		}

@@ -3,6 +3,7 @@ package sim
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // Each habit meets an episode without harm, a crash of the leader and a planned switchover.
@@ -45,6 +46,19 @@ func TestFollowsAllowsOnlyRepeatableEventsAgain(t *testing.T) {
 		}
 		if got := follows(strings.Split("abcd", ""), 0, received, 0, func(r receipt) bool { return r.number < 'a' }); got != want {
 			t.Errorf("%q for abcd: %t", text, got)
+		}
+	}
+}
+
+func TestConfirmedEventsAreRepeatableOnlyWithASecondSession(t *testing.T) {
+	want, end := &expectation{quorum: true}, time.Now()
+	conn := &hostConn{ended: end, responses: []response{{end.Add(-time.Second), 1}}}
+	for _, c := range []struct {
+		twins, want bool
+		age         time.Duration
+	}{{false, false, 8 * time.Second}, {true, true, 8 * time.Second}, {true, false, 13 * time.Second}} {
+		if got := want.duplicates(nil, c.twins)(receipt{conn: conn, arrived: end.Add(-c.age)}); got != c.want {
+			t.Errorf("second session %t, event of %v before the end: repeatable is %t", c.twins, c.age, got)
 		}
 	}
 }
