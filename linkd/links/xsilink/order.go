@@ -196,6 +196,12 @@ func (i *inbox) reportDropped(device string) {
 	}
 }
 
+// canProbe reports whether a refresh can decide a gap. An extra subscription has no snapshot. One that
+// is still awaited is behind the gap, and the server may hold it until the waiting event is answered.
+func (i *inbox) canProbe(device string, o *ordering) bool {
+	return o.key == device && !o.probing() && !i.subs.awaits(device)
+}
+
 // probe requests the snapshot for closeGaps.
 func (i *inbox) probe(device string, o *ordering) {
 	for n, a := range o.waiting {
@@ -349,7 +355,7 @@ func (i *inbox) awaitGap(device string, o *ordering) {
 				}
 				switch {
 				case !live || !late(o.waiting, now):
-				case o.key == device && !o.probing(): // an extra subscription has no snapshot
+				case i.canProbe(device, o):
 					i.probe(device, o)
 				default:
 					i.skip(device, o)

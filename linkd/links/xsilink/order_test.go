@@ -465,3 +465,18 @@ func TestDroppedSnapshotIsRequestedAgain(t *testing.T) {
 		r.wantNumbers(4, 5)
 	})
 }
+
+// A server may send a user's next event only after the last is acknowledged. Further refreshes would
+// only lengthen its backlog.
+func TestGapIsNotProbedWhileASnapshotIsAwaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.places["1000"] = driver.Place{Subscription: "s1000", Sequence: 6}
+		r.c.subs.asked["1000"] = []*ask{{done: func(bool) {}}}
+		r.c.inbox.take(r.numbered(8, "e8"))
+		outwaitOnce()
+		if r.wantNumbers(8); r.refreshes() != 0 {
+			t.Errorf("%d refreshes, want none", r.refreshes())
+		}
+	})
+}

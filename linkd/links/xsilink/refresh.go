@@ -83,6 +83,11 @@ func (s *subscriptions) wasAsked(device string, now time.Time) bool {
 	return ok && now.Sub(at) < solicited || len(s.asked[device]) > 0
 }
 
+// awaits reports whether a device's last refresh has brought no snapshot yet.
+func (s *subscriptions) awaits(device string) bool {
+	return len(s.asked[device]) > 0 || s.overdue[device] != nil
+}
+
 // complete makes the fact of a snapshot that came. Other users' events can overtake it, so its span
 // begins at the oldest request that it may answer.
 func (s *subscriptions) complete(d *fsmpb.DeviceSnapshot) []*fsmpb.Fact {
