@@ -211,9 +211,7 @@ func (c *conn) lastReported(r clients.Request) bool {
 			for _, o := range p.Others {
 				states = append(states, cstamap.LocalState(o.State))
 			}
-			if !slices.Contains(states, "") {
-				info.LocalCallState.CompoundCallState = states
-			}
+			info.LocalCallState.CompoundCallState = compoundState(states)
 			infos = append(infos, info)
 		}
 		response, segments, err := csta.AnswerSnapshotDevice(infos, c.ownServiceRef(), c.edition)

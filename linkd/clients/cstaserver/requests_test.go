@@ -239,6 +239,29 @@ func TestSnapshotDevice(t *testing.T) {
 	})
 }
 
+// After a transfer or conference, a party's state is unknown until its own events report it.
+func TestSnapshotKeepsTheOwnStateBesideAnUnknownOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n := start(t, cl, Options{})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		n.monitored(c, "1001")
+		cl.delivered("78", "2001", "1000", "1000", fsmpb.ConnectionState_ALERTING)
+		cl.established("78", "2001", "1000", "1000")
+		cl.call(&fsmpb.CallEvent{Type: fsmpb.EventType_CONFERENCED, Via: "1000", Subject: swConn("78", "1000"), Device: party("1000"), Connections: []*fsmpb.ListItem{
+			{NewConnection: swConn("78", "1000")}, {NewConnection: swConn("78", "2001")},
+			{NewConnection: swConn("78", "1001"), State: fsmpb.ConnectionState_STATE_UNKNOWN, HasState: true},
+		}})
+		c.hear()
+		c.send("0042", "<SnapshotDevice><snapshotObject>1000</snapshotObject></SnapshotDevice>")
+		const connected = "<localConnectionState>connected</localConnectionState>"
+		if f := c.next(); !strings.Contains(f.xml, "<compoundCallState>"+connected+connected+"</compoundCallState>") {
+			t.Error(f)
+		}
+	})
+}
+
 // An unverified device is asked about first; what that brings to light is told
 // before the answer.
 func TestSnapshotOfAnUnverifiedDevice(t *testing.T) {

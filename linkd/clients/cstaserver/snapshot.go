@@ -1,6 +1,8 @@
 package cstaserver
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/cstamap"
@@ -38,11 +40,9 @@ func (c *conn) deviceSnapshot(v *fsm.State, d *fsm.Device) []csta.SnapshotDevice
 		call = c.Shown(call, &clients.Monitor{Device: d.Id})
 		info := csta.SnapshotDeviceResponseInfo{ConnectionIdentifier: cstamap.Connection(id, d.Id), CallLinkageData: cstamap.Linkage(call.Linkage)}
 		var own, others []csta.LocalConnectionState
-		known := true
 		far := ""
 		for _, p := range call.Connections {
 			state := cstamap.LocalState(p.State)
-			known = known && state != ""
 			if p.Device == d.Id {
 				own = append(own, state)
 			} else {
@@ -55,12 +55,19 @@ func (c *conn) deviceSnapshot(v *fsm.State, d *fsm.Device) []csta.SnapshotDevice
 		} else if len(others) == 1 {
 			info.EndpointDevice = csta.Subject(far)
 		}
-		if known {
-			info.LocalCallState.CompoundCallState = append(own, others...)
-		}
+		info.LocalCallState.CompoundCallState = compoundState(append(own, others...))
 		infos = append(infos, info)
 	}
 	return infos
+}
+
+// compoundState omits the unknown states of a call's connections, for which CSTA has no value. The
+// device's own comes first, and without it the whole call state is unknown.
+func compoundState(states []csta.LocalConnectionState) []csta.LocalConnectionState {
+	if len(states) == 0 || states[0] == "" {
+		return nil
+	}
+	return slices.DeleteFunc(states, func(s csta.LocalConnectionState) bool { return s == "" })
 }
 
 func (c *conn) snapshotCall(invoke uint16, m *csta.SnapshotCall) *csta.ErrorCode {
