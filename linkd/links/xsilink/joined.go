@@ -145,6 +145,22 @@ func (m *mapping) transfer(halves []*half, to string) {
 		e.Cause, e.Other = "transfer", named(second.far)
 		e.SecondaryOld = &fsmpb.SwitchConn{Call: second.tracking, Device: m.device}
 		e.Connections = append(e.Connections, m.farItem(second, first.tracking, second.tracking))
+		m.noteAhead(e.Connections[0], first, second)
+		m.noteAhead(e.Connections[1], second, first)
+	}
+}
+
+// noteAhead gives the far end of h its own state if it has already moved to the other half's tracking
+// ID. The state machine may have it in both calls by now, and only one of the two states is current.
+func (vs *views) noteAhead(i *fsmpb.ListItem, h, other *half) {
+	v := vs.byDevice[h.far]
+	if v == nil || h.tracking == other.tracking {
+		return
+	}
+	for _, far := range v.live() {
+		if far.tracking == other.tracking && far.goesBy(h.tracking) {
+			i.HasState, i.State = true, own(far)
+		}
 	}
 }
 

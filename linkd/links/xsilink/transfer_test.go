@@ -109,3 +109,22 @@ func TestRequestForAnEndedCallFindsNoOther(t *testing.T) {
 		t.Errorf("a request for the ended call would act on %s", h.id)
 	}
 }
+
+// The consulted party's events are ahead: it holds the call under the other tracking ID already. The
+// state may then have it in both calls, and must not take the consultation's outdated state.
+func TestLateTransferKeepsTheHoldOfAPartyThatIsAhead(t *testing.T) {
+	r := newRig(t)
+	r.watch("1001", "1002")
+	r.say("1001", told(xsi.CallWasHeld, call("b1", "t1", xsi.Terminator, xsi.CallHeld, "+15550100")))
+	r.say("1001", told(xsi.CallAnswered, call("b2", "t2", xsi.Originator, xsi.CallActive, "1002")))
+	r.say("1002", told(xsi.CallAnswered, call("c1", "t2", xsi.Terminator, xsi.CallActive, "1001")))
+	r.say("1002", told(xsi.CallTransferred, call("c1", "t1", xsi.Terminator, xsi.CallActive, "+15550100")))
+	r.say("1002", told(xsi.CallWasHeld, call("c1", "t1", xsi.Terminator, xsi.CallHeld, "+15550100")))
+	r.c.inbox.take(r.event("1001", &xsi.CallsRedirected{Calls: []xsi.Call{
+		call("b1", "t1", xsi.Terminator, xsi.CallDetached, "+15550100"), call("b2", "t2", xsi.Originator, xsi.CallDetached, "1002"),
+	}}))
+	list := r.facts[0].GetCall().GetConnections()
+	if len(list) != 2 || list[0].HasState || list[1].State != fsmpb.ConnectionState_HOLD {
+		t.Errorf("the connections are %v, want 1002 on hold", list)
+	}
+}
