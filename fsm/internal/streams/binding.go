@@ -182,6 +182,16 @@ func hasHungUp(p *fsmpb.RelayedPart) bool {
 	return p.GetType() == fsmpb.EventType_CONNECTION_CLEARED && !state.Present(p)
 }
 
+// unbindEnded takes a switch's ID from a call in which every monitored party has hung up, before a
+// merger names it. The ID has probably been reused at a device without a monitor.
+func (t *Relay) unbindEnded(name string) {
+	c := t.byCallID(name)
+	remains := func(p *fsmpb.RelayedPart) bool { return !hasHungUp(p) }
+	if t.src.TracksGaps() && len(c.GetParts()) > 0 && !slices.ContainsFunc(c.Parts, remains) && !t.followed(c) && t.Calls.At(c.Model) == nil {
+		t.edit(c, func(c *fsmpb.RelayedCall) { c.Name = nil })
+	}
+}
+
 // followed reports whether a call has no monitored party, and is kept for a monitor or a response
 // that named it. No snapshot will confirm its ID.
 func (t *Relay) followed(c *fsmpb.RelayedCall) bool {

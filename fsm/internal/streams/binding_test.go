@@ -1,6 +1,8 @@
 package streams_test
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -47,4 +49,27 @@ func TestStandbysCallIDIsVoidIfTheCallMayHaveEndedInAGap(t *testing.T) {
 	r.Snapshot("100", r.Ordinal).Seen()
 	r.Copies("100: ServiceInitiated y/100 local=initiated")
 	gapRig{r}.want("100: serviceinitiated 2/100")
+}
+
+// 900 has no monitor, and has a new call under the ID x.
+func TestMergerFromAnUnmonitoredDeviceDoesNotNameAnEndedCall(t *testing.T) {
+	for name, c := range map[string]struct{ before, merger string }{
+		"single step": {"", "200: Conferenced x/900 other=200 local=connected list=x/+2,x/900,x/200"},
+		"consultation": {
+			"200: Delivered y/200 calling=900 called=200 local=alerting",
+			"200: Transferred x/900 second=y/900 other=200 local=alerting list=x/+2<x/+2,x/200<y/200",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, inbound+"\n100: ConnectionCleared x/100 local=null\n"+c.before)
+			for _, rec := range r.Copies(c.merger).Seen() {
+				if slices.Contains(rec.GetRelayed().GetVerbatim().GetIds(), 1) {
+					t.Errorf("the merger names the ended call: %v", rec)
+				}
+			}
+			if got := maps.Collect(fsmtest.Data(r.M).Stream("pbx", "200")); len(got) != 1 {
+				t.Errorf("the stream has the calls %v, want one", got)
+			}
+		})
+	}
 }

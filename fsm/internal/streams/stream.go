@@ -240,6 +240,8 @@ func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string)
 	if state.IsDevice(e.Device) {
 		controller = t.PartyID(t.src.Switch, e.Device.Id)
 	}
+	t.unbindEnded(e.Subject.Call)
+	t.unbindEnded(e.GetSecondaryOld().GetCall())
 	old := []uint64{t.resolve(e.Subject.Call, nil).Id}
 	if name := e.GetSecondaryOld().GetCall(); state.ValidName(name) && name != e.Subject.Call {
 		old = append(old, t.resolve(name, nil).Id)
