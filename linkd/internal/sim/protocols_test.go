@@ -89,7 +89,7 @@ func TestSilentAMIConnectionOverlapsNoLaterOne(t *testing.T) {
 	})
 	t.Run("no node has them", func(t *testing.T) {
 		r := mustHold(t, Options{Seed: 1, Protocol: Asterisk, Trace: true, Episodes: []Episode{
-			{{SwitchCut, 0, 0, 4800, 0}, {Restart, 1, 100, 100, 0}, {Restart, 2, 1800, 100, 0}, {Transfer, 1, 3800, 100, 0}},
+			{{SwitchCut, 0, 0, 9000, 0}, {Restart, 1, 100, 100, 0}, {Restart, 2, 1800, 100, 0}, {Transfer, 1, 3800, 100, 0}},
 		}})
 		history := strings.Join(r.History[r.LastEpisode:], "\n")
 		for device := 1000; device < 1000+agents; device++ {
