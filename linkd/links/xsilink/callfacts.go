@@ -261,7 +261,7 @@ func (m *mapping) remote(typ fsmpb.EventType) {
 func (m *mapping) releasing() {
 	failing := m.h.far
 	if failing == "" {
-		failing = m.device
+		failing, m.h.failed = m.device, true
 	}
 	e := m.add(fsmpb.EventType_FAILED, failing)
 	e.Cause = releaseCause(m.call.ReleaseCause)

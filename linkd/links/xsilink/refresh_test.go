@@ -86,3 +86,12 @@ func TestMissingSequenceNumberIsReportedAsALoss(t *testing.T) {
 		})
 	})
 }
+
+// A half keeps its state while the caller hears the failure treatment.
+func TestSnapshotKeepsAFailedConnection(t *testing.T) {
+	r := newRig(t)
+	c := call("a1", "t1", xsi.Originator, xsi.CallAlerting, "")
+	r.say("1000", told(xsi.CallOriginated, c))
+	r.say("1000", told(xsi.CallReleasing, c))
+	r.want(r.say("1000", &xsi.CallSnapshot{Type: xsi.CallSubscription, Calls: []xsi.Call{c}}), "snapshot 1000 t1:fail:")
+}

@@ -64,6 +64,9 @@ func (vs *views) snapshotCall(device string, was, h *half, call *xsi.Call) *fsmp
 	if call.Personality == xsi.ClickToDial && call.State == xsi.CallAlerting && call.Endpoint != nil {
 		s.State = fsmpb.ConnectionState_CONNECTED // the user's own phone is off the hook
 	}
+	if h.failed && s.State == fsmpb.ConnectionState_CONNECTED {
+		s.State = fsmpb.ConnectionState_FAIL
+	}
 	return s
 }
 

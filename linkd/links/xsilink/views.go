@@ -246,6 +246,7 @@ type half struct {
 // lasting is what only the sequence of a half's events shows. A snapshot leaves it unchanged.
 type lasting struct {
 	treated bool // the call has left its queue, and hears a policy's announcement
+	failed  bool // the user's own connection has failed, and hears a treatment
 
 	// A supervisor's half.
 	dialled    bool   // it has had another personality than Terminator
