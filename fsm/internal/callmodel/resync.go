@@ -298,6 +298,9 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 	case touchedSince(r.Source, x, r.began), x == nil && touchedSince(r.Source, state.ConnIn(d.c.Gone, p.device), r.began):
 		r.conflict = true
 		return
+	case r.inUserOrder() && LeftAndReturned(held, p.state) && r.current().Tries == 0 && r.Settings.SnapshotTries > 1:
+		r.conflict = true // it may answer an earlier leader's request, and so predate its span
+		return
 	case x == nil && len(d.c.Connections) >= state.MaxParties:
 		r.Counters.Illegal++
 		return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -383,4 +384,20 @@ func TestExitAfterASnapshotHasRestoredAUserIsNoCopy(t *testing.T) {
 	r.Seen()
 	sequenced(r, "A: ConnectionCleared x/A")
 	r.Want("1 connectioncleared A | B=alerting A=null")
+}
+
+// The first snapshot may be one that an earlier leader requested before the call rang.
+func TestSnapshotMustBeRepeatedToRestartAConnection(t *testing.T) {
+	r := fsmtest.NewRig(t, "A", "C")
+	fsmtest.Data(r.M).Level = state.LevelUserOrder
+	r.Say("C: Delivered x/C calling=A called=C").Change("A", callmodel.MarkForResync)
+	snapshot := func(st fsmpb.ConnectionState) {
+		r.Fact(&fsmpb.Fact{Target: "A", Subscription: "s", Sequence: uint32(r.Ordinal), Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+			Device: "A", Began: r.Ordinal, CallsKnown: true, Calls: []*fsmpb.SnapshotCall{{Call: "x", State: st}},
+		}}})
+	}
+	snapshot(fsmpb.ConnectionState_INITIATED)
+	r.WantCalls("1 A=connected C=alerting").WantVerified("A", false)
+	snapshot(fsmpb.ConnectionState_ALERTING) // a recall
+	r.WantCalls("1 A=alerting C=alerting").WantVerified("A", true)
 }
