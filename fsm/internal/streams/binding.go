@@ -187,7 +187,8 @@ func hasHungUp(p *fsmpb.RelayedPart) bool {
 func (t *Relay) unbindEnded(name string) {
 	c := t.byCallID(name)
 	remains := func(p *fsmpb.RelayedPart) bool { return !hasHungUp(p) }
-	if t.src.TracksGaps() && len(c.GetParts()) > 0 && !slices.ContainsFunc(c.Parts, remains) && !t.followed(c) && t.Calls.At(c.Model) == nil {
+	ended := len(c.GetParts()) > 0 && !slices.ContainsFunc(c.Parts, remains) && t.Calls.At(c.Model) == nil
+	if ended && t.src.TracksGaps() && !t.followed(c) && !t.lagsBehindEnd(c) {
 		t.edit(c, func(c *fsmpb.RelayedCall) { c.Name = nil })
 	}
 }
@@ -279,8 +280,13 @@ func (t *Relay) reused(c *fsmpb.RelayedCall, model uint64, e *fsmpb.CallEvent) b
 	if linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); linked != 0 {
 		return linked < 0
 	}
-	lags := state.PartIn(c, t.via) == nil && state.ConnIn(t.Tombstones.At(c.Model).GetGone(), t.via) != nil && t.TimeMS < c.KeepMs
-	return !lags && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
+	return !t.lagsBehindEnd(c) && (callmodel.Originates(e.Type) || e.Cause == callmodel.CauseNewCall)
+}
+
+// lagsBehindEnd reports whether the present stream has yet to carry the start of an ended call that its
+// device was in.
+func (t *Relay) lagsBehindEnd(c *fsmpb.RelayedCall) bool {
+	return state.PartIn(c, t.via) == nil && state.ConnIn(t.Tombstones.At(c.Model).GetGone(), t.via) != nil && t.TimeMS < c.KeepMs
 }
 
 // callerHasLeft reports whether the caller of the model's call has hung up in c, according to its own stream.

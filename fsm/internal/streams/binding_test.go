@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 func TestLaggingMonitorKeepsTheIDOfACallThatAMergerHasRetired(t *testing.T) {
@@ -72,4 +73,18 @@ func TestMergerFromAnUnmonitoredDeviceDoesNotNameAnEndedCall(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLaggingMonitorJoinsAnEndedCallUnderItsID(t *testing.T) {
+	const conferenced = ": Conferenced x/100 other=300 local=connected list=x/100<x/100,x/+1<x/+1,x/300"
+	r := newGapRig(t, inbound+"\n100"+conferenced+"\n100: ConnectionCleared x/300 local=connected\n100: ConnectionCleared x/100 local=null")
+	r.Pass(2 * state.Second).Copies("300" + conferenced)
+	r.want("300: conferenced 1/100")
+}
+
+func TestAnotherPartysExitHidesNoChangeInAGap(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: Held x/100 local=hold").reclaim(nil)
+	r.Copies("100: ConnectionCleared x/200 local=connected")
+	r.Snapshot("100", r.Ordinal, "x:connected calling=+1 called=100 parties=+1:connected,100:connected")
+	r.want("100: connectioncleared 1/200", "100: retrieved* 1/100", "100: messagesLost")
 }

@@ -164,8 +164,10 @@ func (t *Relay) carryChange(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.Call
 			}
 		default:
 			setOther(p, subject, to)
-			if state.Present(p) || !known || !callmodel.Clears(e.Type) {
-				p.State = ownState(p, e, to)
+			switch own, exit := ownState(p, e, to), callmodel.Clears(e.Type); {
+			case exit && state.Present(p) && own != fsmpb.ConnectionState_NULL && d.EventsLost: // the snapshot reconstructs a change
+			case state.Present(p) || !known || !exit:
+				p.State = own
 			}
 			if !state.Present(p) && !callmodel.Clears(e.Type) {
 				t.extendBinding(c)
