@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"testing"
-	"time"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
@@ -32,11 +31,13 @@ func testLinksByPriority(t *testing.T, bed *testbed.Bed) {
 	r.driven(t, "b")
 	r.talk(t, c)
 
+	r.anchored(t, "a")
 	r.breaks(t, switchsim.Fault{Kind: "refuse", Link: 2, Seconds: 2})
 	r.breaks(t, switchsim.Fault{Kind: "drop", Link: 2})
 	r.driven(t, "a")
 	r.talk(t, c)
 
+	r.anchored(t, "b")
 	r.breaks(t, switchsim.Fault{Kind: "blackhole", Link: 1}) // half-open: found by keepalives
 	eventually(t, "link b, after link a went silent", func() bool { return r.link(t) == "b" })
 	r.talk(t, c)
@@ -46,8 +47,7 @@ func testLinksByPriority(t *testing.T, bed *testbed.Bed) {
 	r.driven(t, "a")
 	r.talk(t, c)
 	r.change(t, apipb.ChangeLinkRequest_ENABLE, "b")
-	eventually(t, "b is a spare again", func() bool { return r.stands(t, "b") == "spare" })
-	time.Sleep(time.Second) // until b has anchored its devices, another node's standby would take over
+	r.anchored(t, "b")
 	r.change(t, apipb.ChangeLinkRequest_RESTART, "a")
 	r.driven(t, "b")
 	r.talk(t, c)
@@ -116,6 +116,24 @@ func (r *rig) stands(t testing.TB, link string) string {
 		}
 	}
 	return ""
+}
+
+// anchored waits until the leader's spare covers all devices. Until then, a failure of the active link
+// would move leadership to another node's standby.
+func (r *rig) anchored(t testing.TB, link string) {
+	t.Helper()
+	eventually(t, "the spare "+link+" covers all devices", func() bool {
+		r.findLeader(t)
+		var spare, active *apipb.LinkInfo
+		for _, l := range r.links(t) {
+			if l.State == "active" {
+				active = l
+			} else if l.Name == link && l.Node == r.leader.ID && l.State == "spare" {
+				spare = l
+			}
+		}
+		return active != nil && spare.GetCovered() > 0 && spare.Covered >= uint64(active.Monitors)
+	})
 }
 
 func (r *rig) links(t testing.TB) []*apipb.LinkInfo {
