@@ -2049,7 +2049,7 @@ type Device struct {
 	Compared        bool         `protobuf:"varint,53,opt,name=compared,proto3" json:"compared,omitempty"` // level 4: with the switch, since its events are heard
 	// Level 11, on a relayed switch.
 	Gap             bool           `protobuf:"varint,54,opt,name=gap,proto3" json:"gap,omitempty"`                                                  // the next snapshot repairs its stream at once, other parties and owed agent events included
-	HeldEvents      []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`                   // wait for a snapshot that identifies their calls, oldest first
+	HeldEvents      []*Fact        `protobuf:"bytes,55,rep,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"`                   // wait for a snapshot that identifies their calls, or without the relay for a merger; oldest first
 	MonitorData     []byte         `protobuf:"bytes,56,opt,name=monitor_data,json=monitorData,proto3" json:"monitor_data,omitempty"`                // private data that its clients gave in MonitorStart
 	MonitorPrivate  []byte         `protobuf:"bytes,57,opt,name=monitor_private,json=monitorPrivate,proto3" json:"monitor_private,omitempty"`       // private data of the switch's response
 	Owed            []*AgentChange `protobuf:"bytes,58,rep,name=owed,proto3" json:"owed,omitempty"`                                                 // agent events that only another monitor has carried so far
