@@ -94,6 +94,17 @@ func (s *factSink) beforeClaim(f func(buffer)) {
 	}
 }
 
+// keepSkipping takes over the copies that the connection's earlier sink had yet to skip. A monitor
+// can lag by more than a term lasts.
+func (s *factSink) keepSkipping(earlier *factSink) {
+	earlier.mu.Lock()
+	copies := earlier.buffer
+	earlier.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.copies = copies
+}
+
 // fence notes the switch's first response after the claim.
 func (s *factSink) fence() {
 	s.stopWatching()

@@ -3,12 +3,14 @@ package links
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/anchor"
 	"github.com/holdline/holdline/linkd/links/mirror"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -120,6 +122,40 @@ func TestReelectedLeaderKeepsCallIDs(t *testing.T) {
 		}
 		if n := r.state().Counters(); n.Unsynced+n.Repairs != 0 || r.state().CallCount() != 1 {
 			t.Errorf("snapshots corrected %d parties and %d streams, and %d calls are up", n.Unsynced, n.Repairs, r.state().CallCount())
+		}
+	})
+}
+
+// Each station's monitor is late on one association in three, so the standby has copies left to skip.
+func TestReelectedLeaderSkipsTheCopiesThatWereDue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lag = 3 * time.Second
+		r := newRig(t, func(o *switchsim.Options) { o.CSTA.Variety.LateMonitors = lag }, "a", "b")
+		defer r.close()
+		r.begin("a")
+		time.Sleep(2 * anchor.MaxLag)
+		var initiated atomic.Int32
+		defer r.nodes["b"].WatchFacts(func(f *fsmpb.Fact) {
+			if f.GetCall().GetType() == fsmpb.EventType_SERVICE_INITIATED {
+				initiated.Add(1)
+			}
+		})()
+		for _, device := range []string{"1900", "1901", "1902"} {
+			r.do(switchsim.Move{Action: "dial", Device: device, To: "+15550000001"})
+		}
+		time.Sleep(100 * time.Millisecond)
+		r.nodes["a"].kill()
+		for range 2 {
+			before := r.epoch()
+			r.nodes["b"].lead()
+			r.await(time.Second, "the next epoch", func(*fsm.State) bool { return r.epoch() > before })
+			time.Sleep(100 * time.Millisecond)
+			r.nodes["b"].resign()
+			time.Sleep(100 * time.Millisecond)
+		}
+		time.Sleep(2 * lag)
+		if n := initiated.Load(); n != 3 {
+			t.Errorf("%d ServiceInitiated events were committed for 3 calls", n)
 		}
 	})
 }

@@ -29,6 +29,7 @@ type factSink struct {
 	unwatch  func()        // ends the buffer's view of the Raft log
 	kept     []*fsmpb.Fact // without a buffer
 	resumed  *fsmpb.Fact   // the inheritance of a connection that was driven before; else nil
+	copies   buffer        // what such a connection had yet to skip; may be nil
 	opened   chan struct{} // closed when all that was kept is on its way
 	overflow chan struct{} // closed when more than limit facts are kept
 	epoch    uint64
@@ -63,6 +64,10 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 		s.unsent()
 		return
 	}
+	s.sendUnlessCopy(f)
+}
+
+func (s *factSink) sendUnlessCopy(f *fsmpb.Fact) {
 	before, f := s.judge(f)
 	if before != nil {
 		s.send(before)
@@ -163,6 +168,10 @@ func (s *factSink) open(epoch uint64, before *fsm.State, first *fsmpb.Fact, unap
 	}
 	gap := s.gap()
 	s.cover.reported = gap != ""
+	forward := s.send
+	if s.copies != nil {
+		s.buffer, s.copies, forward = s.copies, nil, s.sendUnlessCopy
+	}
 	s.mu.Unlock()
 	if gap != "" {
 		s.m.log.Warn("events may have been lost before the link became active: clients receive messagesLost", "link", s.link, "reason", gap)
@@ -173,7 +182,7 @@ func (s *factSink) open(epoch uint64, before *fsm.State, first *fsmpb.Fact, unap
 	}
 	s.send(first)
 	for i, f := range left {
-		s.send(f)
+		forward(f)
 		s.place(i + 1)
 	}
 	s.mu.Lock()

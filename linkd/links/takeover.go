@@ -113,6 +113,7 @@ func (a *activeLink) resume(ctx context.Context) error {
 	if !a.before.flush(ctx) {
 		return errBehind
 	}
+	a.sink.keepSkipping(a.before)
 	return nil
 }
 
