@@ -78,17 +78,27 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 		own, monitored := "", false
 		for _, x := range c.Connections {
 			if own == "" && s.buffer.Monitors(x.Device) {
-				own, monitored = s.buffer.Name(x.Device, c.Names[0]), true
+				own, monitored = s.ownID(x.Device, c), true
 			}
 		}
 		if !monitored && !slices.ContainsFunc(c.Connections, wanted) {
-			own = s.buffer.Name("", c.Names[0])
+			own = s.ownID("", c)
 		}
 		if own != "" {
 			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
 		}
 	}
 	return known
+}
+
+// ownID returns a call's ID on this connection, by the newest of its IDs that the buffer has paired.
+func (s *factSink) ownID(device string, c *fsm.Call) string {
+	for _, theirs := range c.Names {
+		if own := s.buffer.Name(device, theirs); own != "" {
+			return own
+		}
+	}
+	return ""
 }
 
 // knownRelayed is knownCalls for the relayed calls that the model does not have.

@@ -31,7 +31,8 @@ type Buffer struct {
 
 	stamps     stamps
 	ids        *callIDs
-	round      *Round // under way; nil: none
+	earlierIDs *callIDs // of the previous active link; may be nil
+	round      *Round   // under way; nil: none
 	lastLogged time.Time
 	mismatches uint64
 }

@@ -159,6 +159,23 @@ func TestCallIDsArePaired(t *testing.T) {
 	}
 }
 
+// A call that is silent while another link is briefly active still has its ID from before in the state.
+func TestCallIDsOutliveAChangeOfTheActiveLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "b")
+		s.rounds(anchor.MaxLag)
+		s.own("1000 DELIVERED 1", "1001 DELIVERED 2", "1001 CONNECTION_CLEARED 2", "1001 DELIVERED 2")
+		s.log("1000 DELIVERED 7", "1001 DELIVERED 8", "1001 CONNECTION_CLEARED 8")
+		reuse := event("1001 DELIVERED 30")
+		reuse.Link, reuse.Epoch = "c", 2
+		s.Commit(reuse)
+		got := []string{s.Name("1000", &fsmpb.CallName{Link: "a", Call: "7", Epoch: 1}), s.Name("1001", &fsmpb.CallName{Link: "a", Call: "8", Epoch: 1})}
+		if diff := cmp.Diff([]string{"1", ""}, got); diff != "" {
+			t.Errorf("IDs of the silent call and of the one whose ID was reused (-want +got):\n%s", diff)
+		}
+	})
+}
+
 // countingReader parses the texts of event.
 type countingReader struct{ parsed int }
 

@@ -100,12 +100,18 @@ func (c *callIDs) prune(v *fsm.State, sw, link string) {
 	}
 }
 
-// Name returns the standby's ID of a call; empty if it is not known.
+// Name returns the standby's ID of a call, given its ID on the active link or on the one before;
+// empty if it is not known.
 func (b *Buffer) Name(_ string, theirs *fsmpb.CallName) string {
-	if theirs.Epoch != b.stamps.names {
-		return ""
+	switch ids := b.callIDs(); {
+	case theirs.Epoch == ids.epoch:
+		return ids.ownID(theirs.Call)
+	case b.earlierIDs != nil && theirs.Epoch == b.earlierIDs.epoch && theirs.Epoch != 0:
+		if own := b.earlierIDs.ownID(theirs.Call); ids.theirs[own] == "" { // else a later call has it
+			return own
+		}
 	}
-	return b.callIDs().ownID(theirs.Call)
+	return ""
 }
 
 // Theirs returns the active link and its ID of one of the standby's calls. The ID is empty unless
@@ -120,7 +126,7 @@ func (b *Buffer) Sweep(v *fsm.State) { b.callIDs().prune(v, b.sw, b.stamps.link)
 // callIDs returns the pairs for the active link's present call IDs.
 func (b *Buffer) callIDs() *callIDs {
 	if b.ids == nil || b.ids.epoch != b.stamps.names {
-		b.ids = newCallIDs(b.stamps.names, b.stamps.link == b.link)
+		b.earlierIDs, b.ids = b.ids, newCallIDs(b.stamps.names, b.stamps.link == b.link)
 	}
 	return b.ids
 }
