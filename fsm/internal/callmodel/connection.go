@@ -81,8 +81,8 @@ func (t *Devices) indexCall(sw, device string, call uint64, has bool, left *fsmp
 	t.Reap(d)
 }
 
-// canPrecede reports whether a connection in a state can be the subject of an event.
-func canPrecede(s fsmpb.ConnectionState, typ fsmpb.EventType) bool {
+// CanPrecede reports whether a connection in a state can be the subject of an event.
+func CanPrecede(s fsmpb.ConnectionState, typ fsmpb.EventType) bool {
 	switch typ {
 	case fsmpb.EventType_HELD:
 		return s == fsmpb.ConnectionState_CONNECTED

@@ -93,8 +93,12 @@ func (src *Source) knownByContinuity(e *fsmpb.CallEvent) *fsmpb.Call {
 	}
 	found := slices.DeleteFunc(src.unidentifiedCalls(e.Via), func(c *fsmpb.Call) bool {
 		x := state.ConnOf(c, src.resolveExternal(c, e, src.subjectDevice(c, e)))
-		return x == nil || matchLinkage(c, e.Linkage) < 0 || !canPrecede(x.State, e.Type)
+		return x == nil || matchLinkage(c, e.Linkage) < 0 || !CanPrecede(x.State, e.Type)
 	})
+	lacksSubject := func(c *fsmpb.Call) bool { return state.ConnOf(c, src.subjectDevice(c, e)) == nil }
+	if exact := slices.DeleteFunc(slices.Clone(found), lacksSubject); len(exact) > 0 { // over another spelling
+		found = exact
+	}
 	if len(found) > 1 {
 		found = slices.DeleteFunc(found, func(c *fsmpb.Call) bool { return src.namesNewCaller(c, e) })
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // A switch's call ID is valid on one link, in one epoch and in those that inherit it. An ID from
@@ -325,6 +326,19 @@ func (src *Source) KeepCallIDs(known []*fsmpb.KnownCall) {
 			d.setCallID(k.Name)
 			d.put()
 		}
+	}
+}
+
+// AddCallID gives an unidentified call, live or ended, the switch's ID that a stream has found for it.
+func (src *Source) AddCallID(id uint64, name string) {
+	if c, live := src.Calls.Get(id); live && !hasCurrentID(c, src) {
+		d := src.edit(c)
+		d.setCallID(name)
+		d.put()
+	} else if b, ended := src.Tombstones.Get(id); ended && src.CallFor(src.Link.Name, name) == 0 {
+		b = proto.CloneOf(b)
+		b.Names = append(b.Names, &fsmpb.CallName{Link: src.Link.Name, Call: name, Epoch: src.NameEpoch()})
+		src.calls.tombstoneTable.Put(b)
 	}
 }
 

@@ -164,12 +164,7 @@ func (j *merger) identifyOldCall(name string) {
 	if id := j.CallFor(j.Link.Name, name); !state.ValidName(name) || id != 0 && j.CallIDCurrent(id, name) {
 		return
 	}
-	var devices []string
-	for _, i := range j.e.Connections {
-		if id := j.cameFrom(i, name); id != "" && id != j.controller {
-			devices = append(devices, id)
-		}
-	}
+	devices := slices.DeleteFunc(j.PartiesFrom(j.e, name), func(id string) bool { return id == j.controller })
 	if len(devices) == 0 {
 		return
 	}
@@ -181,6 +176,17 @@ func (j *merger) identifyOldCall(name string) {
 		d.setCallID(name)
 		d.put()
 	}
+}
+
+// PartiesFrom returns the devices that a merger lists as coming from the old call with an ID.
+func (src *Source) PartiesFrom(e *fsmpb.CallEvent, name string) (devices []string) {
+	j := &merger{Source: src, e: e}
+	for _, i := range e.Connections {
+		if id := j.cameFrom(i, name); id != "" {
+			devices = append(devices, id)
+		}
+	}
+	return devices
 }
 
 // cameFrom is the device of an item's connection in the old call with an ID, or "". An item without

@@ -107,7 +107,8 @@ func (j *merger) lacksOldCall(device string) bool {
 		return false
 	}
 	ahead := device != j.e.Via && slices.ContainsFunc(j.old(), func(c *fsmpb.Call) bool { return j.calls.LeftRecently(state.ConnIn(c.Gone, device)) })
-	return (ahead || !j.HasNoGap(device)) && !state.HasDevice(j.before, device) && !state.IsParty(j.e.Other, device)
+	singleStep := state.IsParty(j.e.Other, device) && j.e.GetSecondaryOld().GetCall() == "" // which needs no old call
+	return (ahead || !j.HasNoGap(device)) && !state.HasDevice(j.before, device) && !singleStep
 }
 
 // becameNothing reports whether an item lists an old connection only.

@@ -405,6 +405,16 @@ func TestModelledMergerAroundAGap(t *testing.T) {
 			t.Errorf("300 has joined without an event of its own: %v", c)
 		}
 	})
+	for _, merger := range []string{"Transferred", "Conferenced"} {
+		t.Run("leaves a consulted party with a gap to its snapshot: "+merger, func(t *testing.T) {
+			r := start(t)
+			r.Change("300", func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+			r.Say("100: " + merger + " x/100 second=y/100 other=300 list=x/+1<x/+1,x/300<y/300")
+			if c, _ := r.M.View().Call(1); c == nil || state.ConnOf(c, "300") != nil {
+				t.Errorf("the call must wait for 300, whose clients have had no event of it: %v", c)
+			}
+		})
+	}
 }
 
 func TestDeviceThatReturnedInAGapRejoinsBeforeAnotherPartyLeaves(t *testing.T) {
@@ -508,6 +518,32 @@ func TestOnlyAnOperatorsResyncIsAppliedAtOnce(t *testing.T) {
 			r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx", Device: "100", ForClient: by == "client"}}})
 			r.Snapshot("100", r.Ordinal).WantVerified("100", true)
 			r.want(want...)
+		})
+	}
+}
+
+func TestStreamIdentifiesTheCallOfALaggingMonitor(t *testing.T) {
+	const ringing = fsmtest.RelayedRinging + "\n100: Established x/200 calling=100 called=200 local=connected"
+	for name, c := range map[string]struct{ before, after, want string }{
+		"an answer": {ringing, "200: Established z/200 calling=100 called=200 local=connected", "200: established 1/200"},
+		"an exit": {
+			fsmtest.RelayedTalking + "\n100: ConnectionCleared x/100 local=null",
+			"200: ConnectionCleared z/100 local=connected", "200: connectioncleared 1/100",
+		},
+		"an ended call": {
+			fsmtest.RelayedTalking + "\n200: ConnectionCleared x/100 local=connected\n200: ConnectionCleared x/200 local=null",
+			"100: ConnectionCleared z/100 local=null", "100: connectioncleared 1/100",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, c.before)
+			for _, device := range []string{"100", "200"} {
+				r.Change(device, func(d *fsmpb.Device) { d.Compared = true })
+			}
+			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+			r.Seen()
+			r.Copies(c.after)
+			r.want(c.want)
 		})
 	}
 }

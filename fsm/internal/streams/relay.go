@@ -83,6 +83,9 @@ func (t *Relay) Receive(f *fsmpb.Fact) (subject string) {
 		t.releaseBeforeReuse(f)
 	}
 	if e := f.GetCall(); on && e != nil {
+		if d, _ := t.DeviceByID(t.src.Switch, t.via); len(d.GetHeldEvents()) == 0 {
+			t.identify(d, e)
+		}
 		return t.src.SubjectOf(e)
 	}
 	return ""

@@ -235,13 +235,17 @@ func ownState(p *fsmpb.RelayedPart, e *fsmpb.CallEvent, to fsmpb.ConnectionState
 	return p.State
 }
 
+// controllerOf returns the device that has made a transfer or conference.
+func (t *Relay) controllerOf(e *fsmpb.CallEvent, subject string) string {
+	if state.IsDevice(e.Device) {
+		return t.PartyID(t.src.Switch, e.Device.Id)
+	}
+	return subject
+}
+
 // carryMerger records a transfer or conference in the present stream.
 func (t *Relay) carryMerger(d *fsmpb.Device, e *fsmpb.CallEvent, subject string) {
-	via := t.via
-	controller := subject
-	if state.IsDevice(e.Device) {
-		controller = t.PartyID(t.src.Switch, e.Device.Id)
-	}
+	via, controller := t.via, t.controllerOf(e, subject)
 	t.unbindEnded(e.Subject.Call)
 	t.unbindEnded(e.GetSecondaryOld().GetCall())
 	old := []uint64{t.resolve(e.Subject.Call, nil).Id}

@@ -1,0 +1,99 @@
+package streams
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A failover to another link can leave calls whose IDs on that link are unknown. A stream without a gap
+// has carried the start of all its device's calls, so an event that continues a call means one of those.
+// The stream's view decides which, because the model and snapshots can be ahead of a lagging monitor.
+
+// callTest is a condition on one of a stream's calls, and on the stream's view of it.
+type callTest func(*fsmpb.RelayedCall, *fsmpb.RelayedPart) bool
+
+// identify binds the unknown call IDs of the next event of d's stream, where only one call fits.
+func (t *Relay) identify(d *fsmpb.Device, e *fsmpb.CallEvent) {
+	if e == nil || !t.src.TracksGaps() || !d.GetCompared() || d.Gap || d.EventsLost {
+		return
+	}
+	for _, name := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
+		if !state.ValidName(name) || t.knows(name) {
+			continue
+		}
+		if c := t.continuedCall(d, e, name); c != nil {
+			t.src.AddCallID(c.Model, name)
+			t.bind(c, name, 0)
+		}
+	}
+}
+
+// continuedCall returns the unidentified call of d's stream that an event means by an ID, or nil.
+func (t *Relay) continuedCall(d *fsmpb.Device, e *fsmpb.CallEvent, name string) *fsmpb.RelayedCall {
+	required, preferred := t.changeTests(e)
+	if callmodel.IsMerger(e.Type) {
+		required, preferred = t.mergerTests(e, name)
+	}
+	passing := func(list []*fsmpb.RelayedCall, test callTest) []*fsmpb.RelayedCall {
+		return slices.DeleteFunc(slices.Clone(list), func(c *fsmpb.RelayedCall) bool { return !test(c, state.PartIn(c, d.Id)) })
+	}
+	found := passing(slices.DeleteFunc(t.callsOf(d), t.current), required)
+	hadID := func(c *fsmpb.RelayedCall, _ *fsmpb.RelayedPart) bool { return c.Name.GetCall() == name }
+	for _, test := range append(preferred, hadID) {
+		if fewer := passing(found, test); len(fewer) > 0 {
+			found = fewer
+		}
+	}
+	if len(found) != 1 {
+		return nil
+	}
+	return found[0]
+}
+
+// changeTests returns what the call of an event other than a merger must satisfy, and what decides
+// between several such calls, the strongest evidence first.
+func (t *Relay) changeTests(e *fsmpb.CallEvent) (required callTest, preferred []callTest) {
+	subject := t.src.SubjectOf(e)
+	required = func(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart) bool {
+		own, starts := subject == p.Device, callmodel.CanStartCall(e.Type)
+		switch linked := callmodel.CompareLinkage(c.Linkage, e.Linkage); {
+		case linked != 0:
+			return linked > 0
+		case starts && own:
+			return e.Type == fsmpb.EventType_ORIGINATED && p.State == fsmpb.ConnectionState_INITIATED
+		case starts: // the device's own call reaches another party
+			return hasParty(c, p, subject) || p.Subject == p.Device && callmodel.Originates(p.Type)
+		case own:
+			return callmodel.CanPrecede(p.State, e.Type) && (e.Type != fsmpb.EventType_ESTABLISHED || !t.hasOtherCaller(c, e))
+		}
+		return hasParty(c, p, subject)
+	}
+	return required, []callTest{
+		func(c *fsmpb.RelayedCall, _ *fsmpb.RelayedPart) bool { return !t.hasOtherCaller(c, e) },
+		func(_ *fsmpb.RelayedCall, p *fsmpb.RelayedPart) bool {
+			return subject != p.Device && p.State == e.Local
+		},
+	}
+}
+
+// mergerTests is changeTests for one of the old calls of a transfer or conference.
+func (t *Relay) mergerTests(e *fsmpb.CallEvent, name string) (required callTest, preferred []callTest) {
+	controller, parties := t.controllerOf(e, t.src.SubjectOf(e)), t.src.PartiesFrom(e, name)
+	required = func(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart) bool {
+		if p.Device != controller {
+			return slices.Contains(parties, p.Device) && hasParty(c, p, controller)
+		}
+		return slices.ContainsFunc(parties, func(id string) bool { return id != controller && hasParty(c, p, id) })
+	}
+	return required, []callTest{func(_ *fsmpb.RelayedCall, p *fsmpb.RelayedPart) bool {
+		return p.Device == controller && (p.State == fsmpb.ConnectionState_HOLD) == (name == e.Subject.Call)
+	}}
+}
+
+// hasParty reports whether a stream has shown another party in a call. A caller has no event of its own.
+func hasParty(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart, device string) bool {
+	return device != "" && (otherState(p, device) != fsmpb.ConnectionState_NULL || device == c.Calling)
+}
