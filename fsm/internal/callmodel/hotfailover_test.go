@@ -179,7 +179,7 @@ func playHotFailovers(t *testing.T, seed uint64, lag int64) {
 // those meet a limit that guarantees.md states.
 func TestRelayedCallsKeepTheirIDsAcrossHotFailovers(t *testing.T) {
 	fsmtest.SingleRun(t, "it sets its own level")
-	for lag, seeds := range map[int64][]uint64{0: {93, 153, 176, 250}, 300: {64, 72, 94, 150, 169, 179, 263, 268}} {
+	for lag, seeds := range map[int64][]uint64{0: {93, 153, 176, 250}, 300: {64, 72, 94, 150, 169, 179, 263, 268}, 1500: {1, 52, 82, 90}} {
 		if n, err := strconv.ParseUint(os.Getenv("IDENTITY_SEEDS"), 10, 64); err == nil {
 			seeds = nil
 			for seed := range n {

@@ -331,6 +331,9 @@ func (src *Source) KeepCallIDs(known []*fsmpb.KnownCall) {
 
 // AddCallID gives an unidentified call, live or ended, the switch's ID that a stream has found for it.
 func (src *Source) AddCallID(id uint64, name string) {
+	if src.CallIDCurrent(src.CallFor(src.Link.Name, name), name) {
+		return
+	}
 	if c, live := src.Calls.Get(id); live && !hasCurrentID(c, src) {
 		d := src.edit(c)
 		d.setCallID(name)

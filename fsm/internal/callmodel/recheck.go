@@ -150,8 +150,12 @@ func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
 	if d := r.current(); !r.StillVerified(d) || d.EventsLost || !isUnidentified(r.Source, c) {
 		return true
 	}
-	x := state.ConnOf(c, r.device)
-	mayBeListed := slices.ContainsFunc(reported, func(s *snapshotCall) bool { return s.call == nil })
+	relayed, x := r.RelayedCalls.At(c.Id), state.ConnOf(c, r.device)
+	complete := relayed != nil && r.streamIsComplete() // so it identifies the call by itself
+	if complete && relayed.Name.GetEpoch() == r.NameEpoch() {
+		return true
+	}
+	mayBeListed := !complete && slices.ContainsFunc(reported, func(s *snapshotCall) bool { return s.call == nil })
 	if !mayBeListed && !r.persists(state.Decimal(c.Id)+state.Sep+r.device, x.GetEpoch(), x.GetOrdinal()) {
 		r.ambiguous[c.Id] = true
 		return false

@@ -84,6 +84,7 @@ type Data struct {
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
 	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
 	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
+	secondBindings  int                    // see SecondOn
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number

@@ -3,11 +3,31 @@ package state
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
 func boundKey(link, name string) string { return link + Sep + name }
+
+// SecondOn is the link in the name of a second binding: that of a relayed call which some streams have
+// for a switch's call, while the others have another.
+func SecondOn(link string) string { return link + Sep }
+
+func isSecond(n *fsmpb.CallName) int {
+	if strings.HasSuffix(n.GetLink(), Sep) {
+		return 1
+	}
+	return 0
+}
+
+// SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
+func (s *Data) SecondBindingFor(link, call string) *fsmpb.RelayedCall {
+	if s.secondBindings == 0 {
+		return nil
+	}
+	return s.RelayedCalls.At(s.bindings.At(boundKey(SecondOn(link), call)))
+}
 
 func streamKey(c *fsmpb.RelayedCall, device string) string {
 	return DeviceKey(c.Switch, device) + Sep + IDKey(c.Id)
@@ -16,6 +36,7 @@ func streamKey(c *fsmpb.RelayedCall, device string) string {
 func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
 		s.callIDChanges++
+		s.secondBindings += isSecond(is) - isSecond(was)
 		if was != nil && s.bindings.At(boundKey(was.Link, was.Call)) == old.Id {
 			s.bindings.delete(boundKey(was.Link, was.Call))
 		}

@@ -70,8 +70,14 @@ func (t *Relay) extendBinding(c *fsmpb.RelayedCall) {
 	}
 }
 
-// byCallID returns the call that a switch's call ID was last bound to on the fact's link, or nil.
-func (t *Relay) byCallID(name string) *fsmpb.RelayedCall { return t.BindingFor(t.src.Link.Name, name) }
+// byCallID returns the call that a switch's call ID was last bound to on the fact's link, or nil. A
+// stream that has the call of a second binding gets that one.
+func (t *Relay) byCallID(name string) *fsmpb.RelayedCall {
+	if c := t.SecondBindingFor(t.src.Link.Name, name); t.current(c) && state.PartIn(c, cmp.Or(t.via, t.about)) != nil {
+		return c
+	}
+	return t.BindingFor(t.src.Link.Name, name)
+}
 
 // current reports whether a call is bound in the present fact's epoch.
 func (t *Relay) current(c *fsmpb.RelayedCall) bool {
@@ -309,8 +315,9 @@ func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.Rel
 	if named && (model == 0 || model == c.Model) {
 		return c
 	}
-	if o := t.byCallID(name); o != nil && o.Id != c.Id {
-		t.edit(o, func(o *fsmpb.RelayedCall) { o.Name = nil })
+	if !named {
+		t.unbind(t.BindingFor(src.Link.Name, name), c)
+		t.unbind(t.SecondBindingFor(src.Link.Name, name), c)
 	}
 	t.calls.AssignClientID(src.Switch, c.Id, cmp.Or(model, c.Model), name)
 	return t.edit(c, func(c *fsmpb.RelayedCall) {
@@ -323,12 +330,19 @@ func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.Rel
 	})
 }
 
+// unbind takes the switch's ID from a call, unless that is nil or the one to get it.
+func (t *Relay) unbind(from, to *fsmpb.RelayedCall) {
+	if from != nil && from.Id != to.Id {
+		t.edit(from, func(c *fsmpb.RelayedCall) { c.Name = nil })
+	}
+}
+
 // KeepCallIDs binds the call IDs that a hot standby learnt before its epoch began, except those of
 // calls that may have ended in a gap.
 func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
 		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) && !t.mayHaveEnded(c) {
-			t.bind(c, k.Name, 0)
+			t.bindFound(c, k.Name)
 		}
 	}
 }

@@ -547,3 +547,25 @@ func TestStreamIdentifiesTheCallOfALaggingMonitor(t *testing.T) {
 		})
 	}
 }
+
+// The caller's monitor was so late that its first event comes on the new link, under an unknown ID.
+func TestStreamsThatHaveStartedOneCallTwiceKeepTheirIDs(t *testing.T) {
+	const answer = ": Established z/200 calling=100 called=200 local=connected"
+	for name, known := range map[string][]*fsmpb.KnownCall{"by an event": nil, "by a late copy": {{Call: 1, Name: "z"}}} {
+		t.Run(name, func(t *testing.T) {
+			r := newGapRig(t, "200: Delivered x/200 calling=100 called=200 local=alerting")
+			for _, device := range []string{"100", "200"} {
+				r.Change(device, func(d *fsmpb.Device) { d.Compared = true })
+			}
+			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+			r.Copies("100: ServiceInitiated z/100 local=initiated\n100: Originated z/100 calling=100 called=200 local=connected").Seen()
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{Calls: known}}})
+			r.Copies("200" + answer + "\n100" + answer)
+			fsmtest.CheckRestored(t, r.M)
+			r.Copies("200: ConnectionCleared z/200 local=null\n100: ConnectionCleared z/100 local=null")
+			r.want("200: established 1/200", "100: established 2/200", "200: connectioncleared 1/200", "100: connectioncleared 2/100")
+			r.Pass(6 * state.Second).Copies("200: Delivered z/200 calling=+1 called=200 cause=newCall local=alerting")
+			r.want("200: delivered 3/200")
+		})
+	}
+}

@@ -5,6 +5,7 @@
 //
 //	relay.go    the setting, and the path of a fact
 //	binding.go  the clients' call ID for each of the switch's
+//	identify.go the call that an event continues under an unknown ID
 //	stream.go   the connections that each device's stream has reported
 //	hold.go     events that wait for a snapshot to identify their call
 //	repair.go   events that close a gap

@@ -20,15 +20,32 @@ func (t *Relay) identify(d *fsmpb.Device, e *fsmpb.CallEvent) {
 	if e == nil || !t.src.TracksGaps() || !d.GetCompared() || d.Gap || d.EventsLost {
 		return
 	}
+	if callmodel.CanStartCall(e.Type) && e.Type != fsmpb.EventType_ORIGINATED && t.src.SubjectOf(e) == d.Id {
+		return
+	}
 	for _, name := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
-		if !state.ValidName(name) || t.knows(name) {
+		if c := t.byCallID(name); !state.ValidName(name) || t.current(c) && state.PartIn(c, d.Id) != nil {
 			continue
 		}
 		if c := t.continuedCall(d, e, name); c != nil {
 			t.src.AddCallID(c.Model, name)
-			t.bind(c, name, 0)
+			t.bindFound(c, name)
 		}
 	}
+}
+
+// bindFound binds the switch's ID that has been found for an unidentified call. Other streams may have
+// started that call anew in the meantime. They keep their call, and this one gets a second binding.
+func (t *Relay) bindFound(c *fsmpb.RelayedCall, name string) {
+	link := t.src.Link.Name
+	if other := t.BindingFor(link, name); !t.src.TracksGaps() || !t.current(other) || !t.observed(other) {
+		t.bind(c, name, 0)
+		return
+	}
+	t.unbind(t.SecondBindingFor(link, name), c)
+	t.edit(c, func(c *fsmpb.RelayedCall) {
+		c.Name = &fsmpb.CallName{Link: state.SecondOn(link), Call: name, Epoch: t.src.NameEpoch()}
+	})
 }
 
 // continuedCall returns the unidentified call of d's stream that an event means by an ID, or nil.
@@ -63,7 +80,7 @@ func (t *Relay) changeTests(e *fsmpb.CallEvent) (required callTest, preferred []
 		case linked != 0:
 			return linked > 0
 		case starts && own:
-			return e.Type == fsmpb.EventType_ORIGINATED && p.State == fsmpb.ConnectionState_INITIATED
+			return p.State == fsmpb.ConnectionState_INITIATED
 		case starts: // the device's own call reaches another party
 			return hasParty(c, p, subject) || p.Subject == p.Device && callmodel.Originates(p.Type)
 		case own:
