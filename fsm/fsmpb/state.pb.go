@@ -3238,6 +3238,7 @@ type CallName struct {
 	Link          string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
 	Call          string                 `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Second        bool                   `protobuf:"varint,4,opt,name=second,proto3" json:"second,omitempty"` // level 12, of a relayed call: other streams have another call under this ID
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3291,6 +3292,13 @@ func (x *CallName) GetEpoch() uint64 {
 		return x.Epoch
 	}
 	return 0
+}
+
+func (x *CallName) GetSecond() bool {
+	if x != nil {
+		return x.Second
+	}
+	return false
 }
 
 type Connection struct {
@@ -9018,11 +9026,12 @@ const file_state_proto_rawDesc = "" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x18\n" +
 	"\achecked\x18\x04 \x01(\x04R\achecked\x12\x12\n" +
 	"\x04gone\x18\x05 \x01(\bR\x04gone\x12\x1a\n" +
-	"\bassigned\x18\x06 \x01(\x04R\bassigned\"H\n" +
+	"\bassigned\x18\x06 \x01(\x04R\bassigned\"`\n" +
 	"\bCallName\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xfd\x02\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06second\x18\x04 \x01(\bR\x06second\"\xfd\x02\n" +
 	"\n" +
 	"Connection\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +

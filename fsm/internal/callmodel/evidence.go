@@ -30,7 +30,8 @@ func (r *resync) mayContinue(s *snapshotCall, c *fsmpb.Call) bool {
 	case left:
 		return false
 	default:
-		return hadID(c, s.Call) || len(s.others) == 0 && !sw.Interrupted && sw.KeptIds < keptIDsProof
+		noFarParty := len(s.others) == 0 || r.isDialling(c)
+		return hadID(c, s.Call) || noFarParty && !sw.Interrupted && sw.KeptIds < keptIDsProof
 	}
 }
 
@@ -42,7 +43,13 @@ func hadID(c *fsmpb.Call, id string) bool {
 // partiesAgree reports whether a snapshot's call has evidence of being c, other than its ID.
 func (r *resync) partiesAgree(s *snapshotCall, c *fsmpb.Call) bool {
 	sameEnds := state.IsDevice(s.Calling) && state.IsParty(c.Calling, s.Calling.Id) && !differentDevices(s.Called, c.Called)
-	return matchLinkage(c, s.Linkage) > 0 || r.matchFarParty(s, c) > 0 || sameEnds
+	return matchLinkage(c, s.Linkage) > 0 || r.matchFarParty(s, c) > 0 || sameEnds && !r.isDialling(c)
+}
+
+// isDialling reports whether the device has started a call that has no destination yet. Any later call
+// of the device has the same parties.
+func (r *resync) isDialling(c *fsmpb.Call) bool {
+	return state.ConnOf(c, r.device).GetState() == fsmpb.ConnectionState_INITIATED && len(c.Connections) == 1 && !state.IsDevice(c.Called)
 }
 
 // farHasRecovered reports whether a snapshot's far party has failed in c, but not in the snapshot. A

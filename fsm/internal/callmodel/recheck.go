@@ -70,11 +70,10 @@ func (r *resync) isRoutine() bool {
 	return r.StillVerified(d) && d.VerifiedEpoch != r.Epoch && !d.EventsLost && !d.Gap && len(r.unidentifiedCalls(d.Id)) == 0
 }
 
-// streamIsComplete reports whether the device's relayed stream has no gap. The model may need a
+// HasCompleteStream reports whether a device's relayed stream has no gap. The model may need a
 // snapshot nevertheless, for example because one monitor lags behind another.
-func (r *resync) streamIsComplete() bool {
-	d := r.current()
-	return r.TracksGaps() && r.Relayed(r.Switch) && d.Compared && !d.EventsLost && !d.Gap
+func (src *Source) HasCompleteStream(d *fsmpb.Device) bool {
+	return src.TracksGaps() && src.Relayed(src.Switch) && d.GetCompared() && !d.EventsLost && !d.Gap
 }
 
 // postpone handles a routine snapshot whose calls differ from the model, and reports whether it did.
@@ -151,7 +150,7 @@ func (r *resync) believesAbsence(c *fsmpb.Call, reported []*snapshotCall) bool {
 		return true
 	}
 	relayed, x := r.RelayedCalls.At(c.Id), state.ConnOf(c, r.device)
-	complete := relayed != nil && r.streamIsComplete() // so it identifies the call by itself
+	complete := relayed != nil && r.HasCompleteStream(r.current()) // the stream's own events will identify the call
 	if complete && relayed.Name.GetEpoch() == r.NameEpoch() {
 		return true
 	}
@@ -174,7 +173,7 @@ func (r *resync) believesData(c *fsmpb.Call) bool {
 // a request waits for them, because some switches send no event for its effect.
 func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
 	d := r.current()
-	if !s.CallsKnown || !r.isRoutine() && !r.streamIsComplete() || r.featuresTouched(d) {
+	if !s.CallsKnown || !r.isRoutine() && !r.HasCompleteStream(r.current()) || r.featuresTouched(d) {
 		return true
 	}
 	agents, _ := agentChanges(d, loggedOn(s.Agents))

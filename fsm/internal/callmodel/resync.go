@@ -63,7 +63,7 @@ func (src *Source) DeviceSnapshot(s *fsmpb.DeviceSnapshot) {
 	believed := r.believesFeatures(s) // before the repair ends a gap
 	if !featuresOnly && src.Relayed(src.Switch) {
 		c := Comparison{Device: r.device, Snapshot: s, Conflict: r.conflict, Ambiguous: r.ambiguous, Outdated: r.outdated}
-		if r.streamIsComplete() {
+		if r.HasCompleteStream(r.current()) {
 			c.Persists = r.persists
 		}
 		r.calls.notify.Streams.Repair(c)

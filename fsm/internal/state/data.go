@@ -83,8 +83,8 @@ type Data struct {
 	SignOnsByOwner  Tree[string, struct{}] // SignOn.By and SignOnKey
 	DevicesBySite   Tree[string, struct{}] // site and DeviceKey of its signed-on DNs
 	bindings        Tree[string, uint64]   // link and the switch's call ID → relayed call
+	secondBindings  Tree[string, uint64]   // the same, for those with CallName.Second
 	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
-	secondBindings  int                    // see SecondOn
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
@@ -175,9 +175,9 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [24]index {
+func (s *Data) indexes() [25]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.streams, &s.expiredOrder,
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.expiredOrder,
 		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
 }
 

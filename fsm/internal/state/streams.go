@@ -3,30 +3,25 @@ package state
 import (
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
 func boundKey(link, name string) string { return link + Sep + name }
 
-// SecondOn is the link in the name of a second binding: that of a relayed call which some streams have
-// for a switch's call, while the others have another.
-func SecondOn(link string) string { return link + Sep }
-
-func isSecond(n *fsmpb.CallName) int {
-	if strings.HasSuffix(n.GetLink(), Sep) {
-		return 1
-	}
-	return 0
-}
-
 // SecondBindingFor returns the relayed call with a second binding to a switch's call ID, or nil.
 func (s *Data) SecondBindingFor(link, call string) *fsmpb.RelayedCall {
-	if s.secondBindings == 0 {
+	if s.secondBindings.Len() == 0 { // the usual case needs no key
 		return nil
 	}
-	return s.RelayedCalls.At(s.bindings.At(boundKey(SecondOn(link), call)))
+	return s.RelayedCalls.At(s.secondBindings.At(boundKey(link, call)))
+}
+
+func (s *Data) bindingsOf(n *fsmpb.CallName) *Tree[string, uint64] {
+	if n.Second {
+		return &s.secondBindings
+	}
+	return &s.bindings
 }
 
 func streamKey(c *fsmpb.RelayedCall, device string) string {
@@ -36,12 +31,11 @@ func streamKey(c *fsmpb.RelayedCall, device string) string {
 func (s *Data) relayedChanged(old, c *fsmpb.RelayedCall) {
 	if was, is := old.GetName(), c.GetName(); was != is {
 		s.callIDChanges++
-		s.secondBindings += isSecond(is) - isSecond(was)
-		if was != nil && s.bindings.At(boundKey(was.Link, was.Call)) == old.Id {
-			s.bindings.delete(boundKey(was.Link, was.Call))
+		if was != nil && s.bindingsOf(was).At(boundKey(was.Link, was.Call)) == old.Id {
+			s.bindingsOf(was).delete(boundKey(was.Link, was.Call))
 		}
 		if is != nil {
-			s.bindings.put(boundKey(is.Link, is.Call), c.Id)
+			s.bindingsOf(is).put(boundKey(is.Link, is.Call), c.Id)
 		}
 	}
 	for _, p := range old.GetParts() {

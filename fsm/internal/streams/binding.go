@@ -70,13 +70,20 @@ func (t *Relay) extendBinding(c *fsmpb.RelayedCall) {
 	}
 }
 
-// byCallID returns the call that a switch's call ID was last bound to on the fact's link, or nil. A
-// stream that has the call of a second binding gets that one.
+// byCallID returns the call that a switch's call ID was last bound to on the fact's link, or nil. Of two
+// bindings, a stream gets the one whose call it has, and else one that goes on.
 func (t *Relay) byCallID(name string) *fsmpb.RelayedCall {
-	if c := t.SecondBindingFor(t.src.Link.Name, name); t.current(c) && state.PartIn(c, cmp.Or(t.via, t.about)) != nil {
-		return c
+	first, second := t.BindingFor(t.src.Link.Name, name), t.SecondBindingFor(t.src.Link.Name, name)
+	if second == nil || !t.current(second) {
+		return first
 	}
-	return t.BindingFor(t.src.Link.Name, name)
+	device := cmp.Or(t.via, t.queried)
+	switch p, q := state.PartIn(first, device), state.PartIn(second, device); {
+	case state.Present(p):
+	case state.Present(q), p == nil && (q != nil || state.Ongoing(second) && !state.Ongoing(first)):
+		return second
+	}
+	return first
 }
 
 // current reports whether a call is bound in the present fact's epoch.
@@ -307,8 +314,8 @@ func (t *Relay) hasOtherCaller(c *fsmpb.RelayedCall, e *fsmpb.CallEvent) bool {
 	return caller != "" && state.IsDevice(e.Calling) && t.DeviceID(c.Switch, e.Calling.Id) != caller
 }
 
-// bind binds a switch's call ID to a call in the present fact's epoch, and unbinds it from any
-// other.
+// bind binds a switch's call ID to a call in the present fact's epoch, and takes an ID that is
+// new to the call from any other.
 func (t *Relay) bind(c *fsmpb.RelayedCall, name string, model uint64) *fsmpb.RelayedCall {
 	src := t.src
 	named := t.current(c) && c.Name.Call == name
@@ -342,7 +349,7 @@ func (t *Relay) unbind(from, to *fsmpb.RelayedCall) {
 func (t *Relay) KeepCallIDs(known []*fsmpb.KnownCall) {
 	for _, k := range known {
 		if c, ok := t.RelayedCalls.Get(k.GetCall()); ok && !t.current(c) && state.ValidName(k.Name) && !t.mayHaveEnded(c) {
-			t.bindFound(c, k.Name)
+			t.bindOrAddSecond(c, k.Name)
 		}
 	}
 }

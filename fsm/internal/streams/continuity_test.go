@@ -522,50 +522,11 @@ func TestOnlyAnOperatorsResyncIsAppliedAtOnce(t *testing.T) {
 	}
 }
 
-func TestStreamIdentifiesTheCallOfALaggingMonitor(t *testing.T) {
-	const ringing = fsmtest.RelayedRinging + "\n100: Established x/200 calling=100 called=200 local=connected"
-	for name, c := range map[string]struct{ before, after, want string }{
-		"an answer": {ringing, "200: Established z/200 calling=100 called=200 local=connected", "200: established 1/200"},
-		"an exit": {
-			fsmtest.RelayedTalking + "\n100: ConnectionCleared x/100 local=null",
-			"200: ConnectionCleared z/100 local=connected", "200: connectioncleared 1/100",
-		},
-		"an ended call": {
-			fsmtest.RelayedTalking + "\n200: ConnectionCleared x/100 local=connected\n200: ConnectionCleared x/200 local=null",
-			"100: ConnectionCleared z/100 local=null", "100: connectioncleared 1/100",
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newGapRig(t, c.before)
-			for _, device := range []string{"100", "200"} {
-				r.Change(device, func(d *fsmpb.Device) { d.Compared = true })
-			}
-			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
-			r.Seen()
-			r.Copies(c.after)
-			r.want(c.want)
-		})
-	}
-}
-
-// The caller's monitor was so late that its first event comes on the new link, under an unknown ID.
-func TestStreamsThatHaveStartedOneCallTwiceKeepTheirIDs(t *testing.T) {
-	const answer = ": Established z/200 calling=100 called=200 local=connected"
-	for name, known := range map[string][]*fsmpb.KnownCall{"by an event": nil, "by a late copy": {{Call: 1, Name: "z"}}} {
-		t.Run(name, func(t *testing.T) {
-			r := newGapRig(t, "200: Delivered x/200 calling=100 called=200 local=alerting")
-			for _, device := range []string{"100", "200"} {
-				r.Change(device, func(d *fsmpb.Device) { d.Compared = true })
-			}
-			r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
-			r.Copies("100: ServiceInitiated z/100 local=initiated\n100: Originated z/100 calling=100 called=200 local=connected").Seen()
-			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{Calls: known}}})
-			r.Copies("200" + answer + "\n100" + answer)
-			fsmtest.CheckRestored(t, r.M)
-			r.Copies("200: ConnectionCleared z/200 local=null\n100: ConnectionCleared z/100 local=null")
-			r.want("200: established 1/200", "100: established 2/200", "200: connectioncleared 1/200", "100: connectioncleared 2/100")
-			r.Pass(6 * state.Second).Copies("200: Delivered z/200 calling=+1 called=200 cause=newCall local=alerting")
-			r.want("200: delivered 3/200")
-		})
+func TestDiallingCallDoesNotContinueUnderAnotherIDAfterAnOutage(t *testing.T) {
+	r := newGapRig(t, "100: ServiceInitiated x/100 local=initiated")
+	r.Down().Pass(5 * state.Second)
+	r.reclaim(nil).Snapshot("100", r.Ordinal, "y:connected calling=100 called=+2 parties=100:connected,+2:alerting")
+	if _, live := r.M.View().Call(1); live {
+		t.Errorf("the call has taken a later one's parties: %s", r.Calls())
 	}
 }

@@ -39,7 +39,8 @@ func (t *Relay) release(d *fsmpb.Device, all bool) bool {
 		link := cmp.Or(t.Links.At(f.Link), &fsmpb.Link{Name: f.Link})
 		src := t.calls.Source(d.Switch, link, f.Epoch, f.Ordinal)
 		t.message = message{src: &src, verbatim: f.Verbatim, via: d.Id}
-		if t.identify(d, f.GetCall()); !t.identified(f) || t.awaitsSnapshot(d, f) {
+		t.identify(d, f.GetCall())
+		if !t.identified(f) || t.awaitsSnapshot(d, f) {
 			if !all {
 				break
 			}

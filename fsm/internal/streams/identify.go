@@ -15,28 +15,36 @@ import (
 // callTest is a condition on one of a stream's calls, and on the stream's view of it.
 type callTest func(*fsmpb.RelayedCall, *fsmpb.RelayedPart) bool
 
-// identify binds the unknown call IDs of the next event of d's stream, where only one call fits.
+// identify binds the call IDs that are new to d's stream in its next event, where only one call fits.
 func (t *Relay) identify(d *fsmpb.Device, e *fsmpb.CallEvent) {
-	if e == nil || !t.src.TracksGaps() || !d.GetCompared() || d.Gap || d.EventsLost {
+	if !state.ValidName(e.GetSubject().GetCall()) || !t.src.HasCompleteStream(d) || !t.Reported(d) {
 		return
 	}
 	if callmodel.CanStartCall(e.Type) && e.Type != fsmpb.EventType_ORIGINATED && t.src.SubjectOf(e) == d.Id {
 		return
 	}
 	for _, name := range []string{e.Subject.GetCall(), e.SecondaryOld.GetCall()} {
-		if c := t.byCallID(name); !state.ValidName(name) || t.current(c) && state.PartIn(c, d.Id) != nil {
+		bound := t.byCallID(name)
+		if !state.ValidName(name) || t.current(bound) && state.PartIn(bound, d.Id) != nil {
 			continue
 		}
-		if c := t.continuedCall(d, e, name); c != nil {
+		if c := t.continuedCall(d, e, name); c != nil && (!t.current(bound) || mayBeOneCall(c, bound, d.Id)) {
 			t.src.AddCallID(c.Model, name)
-			t.bindFound(c, name)
+			t.bindOrAddSecond(c, name)
 		}
 	}
 }
 
-// bindFound binds the switch's ID that has been found for an unidentified call. Other streams may have
-// started that call anew in the meantime. They keep their call, and this one gets a second binding.
-func (t *Relay) bindFound(c *fsmpb.RelayedCall, name string) {
+// mayBeOneCall reports whether a call of a device's stream and one of other streams have a party in
+// common. A call that only a snapshot has bound has none to compare.
+func mayBeOneCall(c, other *fsmpb.RelayedCall, device string) bool {
+	shared := func(p *fsmpb.RelayedPart) bool { return hasParty(c, state.PartIn(c, device), p.Device) }
+	return len(other.Parts) == 0 || c.Calling != "" && c.Calling == other.Calling || slices.ContainsFunc(other.Parts, shared)
+}
+
+// bindOrAddSecond binds the switch's ID that has been found for an unidentified call. Other streams may have
+// started that call again in the meantime. They keep their call, and this one gets a second binding.
+func (t *Relay) bindOrAddSecond(c *fsmpb.RelayedCall, name string) {
 	link := t.src.Link.Name
 	if other := t.BindingFor(link, name); !t.src.TracksGaps() || !t.current(other) || !t.observed(other) {
 		t.bind(c, name, 0)
@@ -44,7 +52,7 @@ func (t *Relay) bindFound(c *fsmpb.RelayedCall, name string) {
 	}
 	t.unbind(t.SecondBindingFor(link, name), c)
 	t.edit(c, func(c *fsmpb.RelayedCall) {
-		c.Name = &fsmpb.CallName{Link: state.SecondOn(link), Call: name, Epoch: t.src.NameEpoch()}
+		c.Name = &fsmpb.CallName{Link: link, Call: name, Epoch: t.src.NameEpoch(), Second: true}
 	})
 }
 
@@ -84,7 +92,8 @@ func (t *Relay) changeTests(e *fsmpb.CallEvent) (required callTest, preferred []
 		case starts: // the device's own call reaches another party
 			return hasParty(c, p, subject) || p.Subject == p.Device && callmodel.Originates(p.Type)
 		case own:
-			return callmodel.CanPrecede(p.State, e.Type) && (e.Type != fsmpb.EventType_ESTABLISHED || !t.hasOtherCaller(c, e))
+			mayBeFirst := e.Type == fsmpb.EventType_ESTABLISHED || e.Type == fsmpb.EventType_DIVERTED // of a pickup, or of a forwarded call
+			return callmodel.CanPrecede(p.State, e.Type) && !(mayBeFirst && t.hasOtherCaller(c, e))
 		}
 		return hasParty(c, p, subject)
 	}

@@ -40,7 +40,7 @@ func (t *Relay) VoidAllIDs(sw string) {
 }
 
 func voidBinding(c *fsmpb.RelayedCall) {
-	c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call}
+	c.Name = &fsmpb.CallName{Link: c.Name.Link, Call: c.Name.Call, Second: c.Name.Second}
 }
 
 // observed reports whether a stream would have carried the end of a call: it has no gap, or its

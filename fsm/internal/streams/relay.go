@@ -28,7 +28,7 @@ type message struct {
 	src      *callmodel.Source
 	verbatim *fsmpb.Verbatim // the switch's message, if the fact carries it
 	via      string          // the device whose monitor received it
-	about    string          // the device of a snapshot or a response
+	queried  string          // the device of a snapshot or a response
 }
 
 // Tables are the tables that the relay changes. Of a switch it changes only Relayed.

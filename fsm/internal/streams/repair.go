@@ -282,7 +282,7 @@ func (x repair) hasEnded(name string) bool {
 func (t *Relay) Repair(r callmodel.Comparison) {
 	key := state.DeviceKey(t.src.Switch, r.Device)
 	s, d := r.Snapshot, t.Devices.At(key)
-	t.about = r.Device
+	t.queried = r.Device
 	final := !r.Conflict || d.Tries+1 >= t.Settings.SnapshotTries
 	if len(d.HeldEvents) > 0 {
 		if !t.release(d, final) {

@@ -52,7 +52,7 @@ func (t *Relay) Response(i *fsmpb.Intent, o *fsmpb.Outcome, done *fsmpb.RequestD
 	if t.Level < state.LevelRelay || r.GetRelay() == nil {
 		return
 	}
-	t.about = t.DeviceID(i.Switch, cmp.Or(r.Device, r.First.GetDevice()))
+	t.queried = t.DeviceID(i.Switch, cmp.Or(r.Device, r.First.GetDevice()))
 	watched := slices.ContainsFunc([]string{r.Device, r.First.GetDevice()}, func(id string) bool { return t.Watched(i.Switch, id) })
 	switch d, ok := t.Device(i.Switch, o.Reported.GetDevice()); {
 	case !ok || !t.Relayed(i.Switch):
