@@ -27,6 +27,8 @@ type Result struct {
 	ID    uint64   // what the command created or found: an epoch, session, attachment, monitor or intent
 	Err   *Refusal // nil if the command took effect, now or when it was first proposed
 	Again bool     // the fact had already been applied
+	// Replaced is the epoch that a claim has ended; 0 if another node has applied the command.
+	Replaced uint64
 }
 
 // Refusal explains why a command changed nothing. Category and Value are those of a CSTAErrorCode
@@ -66,7 +68,7 @@ func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, error) {
 	results := make([]Result, 0, len(e.Commands))
 	err := m.inner().Apply(index, term, e, func(r state.Result) {
-		results = append(results, Result{ID: r.ID, Err: (*Refusal)(r.Err), Again: r.Again})
+		results = append(results, Result{ID: r.ID, Err: (*Refusal)(r.Err), Again: r.Again, Replaced: r.Replaced})
 	})
 	if err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ func (m *Manager) anchors(v *fsm.State) bool {
 // startBuffer begins to pair a connection's events with the Raft log. None has arrived yet.
 func (s *factSink) startBuffer(l *link, conn driver.Conn) {
 	s.unwatch = s.m.o.Applied(func(f *fsmpb.Fact) { // which holds the replica's lock
-		if f == nil || l.sibling(f.Link) {
+		if f == nil || l.sharesSwitch(f.Link) {
 			s.beforeClaim(func(b buffer) { b.Commit(f) })
 		}
 	})
@@ -56,6 +56,15 @@ func (s *factSink) startBuffer(l *link, conn driver.Conn) {
 	} else {
 		s.buffer = newMirrored(s, l)
 	}
+}
+
+// sharesSwitch is sibling for the link of an applied fact, which l's configuration may not list yet.
+func (l *link) sharesSwitch(name string) bool {
+	if l.sibling(name) {
+		return true
+	}
+	other, _ := l.m.o.Replica.View().Link(name)
+	return other.GetSwitch() == l.config.Load().Switch
 }
 
 // wantedMonitors counts the monitors that run in state v and that a client wants.

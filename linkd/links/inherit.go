@@ -39,9 +39,10 @@ func (s *factSink) inherit() (first *fsmpb.Fact, left []*fsmpb.Fact) {
 }
 
 // inheritResumed keeps the monitors and call IDs of a connection that this node also drove in the
-// epoch before. v and sw are the state before the claim.
-func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch) {
-	if a.before != nil && a.before.epoch == sw.Epoch && v.Level() >= fsm.LevelInheritance {
+// epoch that the claim has replaced. v and sw are from before the claim, so they may lack a late claim
+// of a former leader.
+func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch, replaced uint64) {
+	if a.before != nil && a.before.epoch == replaced && v.Level() >= fsm.LevelInheritance {
 		a.sink.resumed = inheritanceFact(&fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)})
 	}
 }

@@ -86,8 +86,9 @@ func (s *factSink) afterClaim(f *fsmpb.Fact) {
 	}
 }
 
-// keep keeps a fact if it is not yet time to send it and there is room. A hot
-// standby makes room: its connection must be read on.
+// keep keeps a fact if it is not yet time to send it and there is room. A buffer always takes it, because
+// a reader that waits would block the requests that precede the claim: a hot standby makes room, and
+// any other sink has the link claimed at once.
 func (s *factSink) keep(f *fsmpb.Fact) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,23 +98,30 @@ func (s *factSink) keep(f *fsmpb.Fact) bool {
 	if s.stream != nil {
 		return false
 	}
-	if s.hot && s.buffer != nil && s.buffer.Full() {
-		s.buffer.Forget()
-	}
 	switch {
 	case s.buffer == nil && len(s.kept) < s.limit:
 		s.kept = append(s.kept, f)
-	case s.buffer == nil || s.buffer.Full():
-		select {
-		case <-s.overflow:
-		default:
-			close(s.overflow)
-		}
+		return true
+	case s.buffer == nil:
+		s.signalOverflow()
 		return false
+	case !s.buffer.Full():
+	case s.hot:
+		s.buffer.Forget()
 	default:
-		s.buffer.Add(f)
+		s.signalOverflow()
 	}
+	s.buffer.Add(f)
 	return true
+}
+
+// signalOverflow closes overflow once. The caller holds mu.
+func (s *factSink) signalOverflow() {
+	select {
+	case <-s.overflow:
+	default:
+		close(s.overflow)
+	}
 }
 
 // FactUnread implements driver.UnreadSink.

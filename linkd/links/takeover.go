@@ -62,7 +62,7 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 		return fmt.Errorf("make link %s the active link: %w", a.link.name, err)
 	}
 	a.epoch, a.leader.complete = claim.ID, false
-	a.inheritResumed(v, sw)
+	a.inheritResumed(v, sw, claim.Replaced)
 	gaps, buffered := a.sink.open(a.epoch, before, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
 	a.reportOutage(v, sw)
 	a.read() // not before: what a driver kept may be more than the sink keeps

@@ -80,7 +80,7 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 		}
 	}
 	t.Counters.Epoch++
-	epoch := t.Counters.Epoch
+	epoch, replaced := t.Counters.Epoch, s.Epoch
 	for _, o := range others {
 		if o.Rejections > 0 { // the login works
 			o = t.table.Edit(o, func(o *fsmpb.Link) { o.Rejections, o.RejectedMs = 0, 0 })
@@ -105,7 +105,7 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	if t.Level >= state.LevelClaimEndsRoutes {
 		t.routes.EpochChanged(s.Name) // a selection would now go out on another association
 	}
-	return state.Result{ID: epoch}
+	return state.Result{ID: epoch, Replaced: replaced}
 }
 
 // SetUp records that a link is up, or why it is down.

@@ -76,7 +76,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 // continues reports whether a new monitor's events follow the device's last ones without a gap.
 func continues(src *callmodel.Source, d *fsmpb.Device, m *fsmpb.UpstreamMonitor) bool {
 	if src.TracksGaps() {
-		return m.Stood && !m.Incomplete
+		return m.Stood && !m.Incomplete && !d.EventsLost
 	}
 	return src.Level < state.LevelMissedEvents || !m.Incomplete && !d.EventsLost
 }

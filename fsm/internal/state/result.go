@@ -19,6 +19,8 @@ type Result struct {
 	Err *Refusal
 	// Again marks a fact that had already been applied.
 	Again bool
+	// Replaced is the epoch that a claim has ended.
+	Replaced uint64
 }
 
 // Refusal explains why a command changed nothing. Category and Value are those of a CSTAErrorCode

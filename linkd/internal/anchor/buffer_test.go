@@ -144,6 +144,22 @@ func TestCopiesAreSkippedByCountAfterTheClaim(t *testing.T) {
 	})
 }
 
+// The copies that were due may be among the events that the switch has lost.
+func TestLossAfterTheClaimEndsSkipping(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "a")
+		s.rounds(anchor.MaxLag)
+		s.log(ready)
+		s.claim()
+		s.Fence()
+		s.Judge(driver.LostFact("", "the switch did not respond to a keepalive"))
+		time.Sleep(time.Hour) // the gap has been repaired and reported
+		if s.Judge(event(ready)) == anchor.Skip {
+			t.Error("a new event was skipped as the copy of one from before the loss")
+		}
+	})
+}
+
 func TestCallIDsArePaired(t *testing.T) {
 	for _, link := range []string{"a", "b"} { // on link a the switch counts per association
 		synctest.Test(t, func(t *testing.T) {

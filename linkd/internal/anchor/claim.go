@@ -159,8 +159,11 @@ const (
 
 // Judge takes a fact that arrives after the claim.
 func (b *Buffer) Judge(f *fsmpb.Fact) Verdict {
-	if status := f.GetStatus().GetStatus(); status == fsm.StatusEnabled || status == fsm.StatusDisabled {
+	switch status, lost := f.GetStatus().GetStatus(), f.GetLost(); { // the copies may be among the lost events
+	case status == fsm.StatusEnabled, status == fsm.StatusDisabled, status == fsm.StatusMessagesLost, lost != nil && lost.Device == "":
 		b.Forget()
+	case lost != nil && !lost.Unrepaired:
+		b.restart(lost.Device)
 	}
 	s := b.streams[cmp.Or(Device(f), f.GetMonitor().GetDevice())]
 	if s == nil || len(s.logged) == 0 {
