@@ -166,7 +166,7 @@ func (j *Judge) follow(r *review, fresh []receipt, p Promise) {
 			r.view.restate(e.message)
 			continue
 		}
-		if p.KeepsCalls && r.clearsLiveCall(e.message) && !(p.NoLinkage && r.partiesReplaced(e.call)) {
+		if p.KeepsCalls && r.clearsLiveCall(e.message) && !(p.NoLinkage && (r.partiesReplaced(e.call) || r.missedConference(e.call))) {
 			r.fail(e.at, "a call that continues was cleared: %s at %s", e.message, j.clock(e.at))
 		}
 		if illegal := r.view.apply(e.message); illegal != "" && !(r.repeatsLogons && e.setting == agent) {
@@ -181,6 +181,15 @@ func (r *review) clearsLiveCall(e *message) bool {
 	}
 	life, began := r.lives[r.paired[e.call]], r.view.began[e.call]
 	return life != nil && !life.returned && !life.from.After(began) && (life.to.IsZero() || life.to.After(e.at))
+}
+
+// missedConference reports whether a gap has hidden a conference of a call. Nothing but a linkage ID
+// shows which of its two calls continues.
+func (r *review) missedConference(call string) bool {
+	received := slices.Collect(maps.Values(r.matches))
+	return slices.ContainsFunc(r.sent, func(e *message) bool {
+		return e.name == "Conferenced" && len(e.calls) > 1 && slices.Contains(e.calls, r.paired[call]) && !slices.Contains(received, e)
+	})
 }
 
 // partiesReplaced reports whether a call was transferred, or lost a party after a conference. If a gap
