@@ -350,6 +350,7 @@ func (c *Conn) settle(now time.Time) {
 	if s := &c.Switch; !passing && s.Told != "" && !s.Quiet && s.Told != status {
 		c.TellStatus(status)
 	}
+	c.Session.attachIfDue()
 	c.Session.drainQueue()
 	c.Session.failStranded(now)
 	c.Session.wanted()

@@ -115,7 +115,7 @@ func (c *Conn) reportLoss() {
 // requests in flight included.
 func (c *Conn) resume(v *fsm.State, s *fsm.Session, to fsm.Position) {
 	after := make(map[uint64]fsm.Position) // by monitor: where its replay starts
-	hasGap := false
+	hasGap := c.l.o.Resume == Snapshot     // even if its monitors have ended
 	for m := range v.Monitors() {
 		if m.Session == s.Id && m.Claimed && !m.Pending && !to.Before(fsm.PositionOf(m.Started)) {
 			resumed := newMonitor(m)

@@ -55,6 +55,7 @@ type Session struct {
 	met        bool         // the record of the attachment came by
 	toldBefore fsm.Position // up to here the client was told on earlier connections
 	caughtUp   bool         // what became of earlier requests was told
+	attachDue  bool         // see AttachWhenServing
 	stopping   bool         // it ends as the client wishes
 	stream     proposer.Stream
 	reports    *Report
@@ -74,6 +75,20 @@ type Session struct {
 
 // Attached tells whether the session is this connection's, or about to be.
 func (s *Session) Attached() bool { return s.state != unattached }
+
+// AttachWhenServing attaches the session as soon as this node serves, without a further request.
+func (s *Session) AttachWhenServing() {
+	s.attachDue = true
+	s.attachIfDue()
+}
+
+func (s *Session) attachIfDue() {
+	if s.attachDue && s.c.Switch.Serving() {
+		if s.attachDue = false; s.state == unattached {
+			s.Attach()
+		}
+	}
+}
 
 // Unanswered are the client's requests of this connection that have no answer yet, in their order.
 func (s *Session) Unanswered() (all []Request) {

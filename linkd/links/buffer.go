@@ -44,8 +44,9 @@ func (m *Manager) anchors(v *fsm.State) bool {
 
 // startBuffer begins to pair a connection's events with the Raft log. None has arrived yet.
 func (s *factSink) startBuffer(l *link, conn driver.Conn) {
+	ofSwitch := l.switchFilter()
 	s.unwatch = s.m.o.Applied(func(f *fsmpb.Fact) { // which holds the replica's lock
-		if f == nil || l.sharesSwitch(f.Link) {
+		if f == nil || ofSwitch(f) {
 			s.beforeClaim(func(b buffer) { b.Commit(f) })
 		}
 	})
@@ -58,13 +59,22 @@ func (s *factSink) startBuffer(l *link, conn driver.Conn) {
 	}
 }
 
-// sharesSwitch is sibling for the link of an applied fact, which l's configuration may not list yet.
-func (l *link) sharesSwitch(name string) bool {
-	if l.sibling(name) {
-		return true
+// switchFilter returns a test for the applied facts of l's switch, to be called by one goroutine. It
+// asks the state once per link and epoch, because l's configuration may not list a new link yet.
+func (l *link) switchFilter() func(*fsmpb.Fact) bool {
+	foreign := make(map[string]uint64) // the epoch in which a link was found to be another switch's
+	return func(f *fsmpb.Fact) bool {
+		if l.sibling(f.Link) {
+			return true
+		}
+		if foreign[f.Link] != f.Epoch {
+			if other, _ := l.m.o.Replica.View().Link(f.Link); other.GetSwitch() == l.config.Load().Switch {
+				return true
+			}
+			foreign[f.Link] = f.Epoch
+		}
+		return false
 	}
-	other, _ := l.m.o.Replica.View().Link(name)
-	return other.GetSwitch() == l.config.Load().Switch
 }
 
 // wantedMonitors counts the monitors that run in state v and that a client wants.

@@ -85,7 +85,8 @@ func (j *merger) overtookController() bool {
 		return false
 	}
 	id := j.e.GetSecondaryOld().GetCall()
-	unknown := id != "" && j.secondary == nil && j.CallFor(j.Link.Name, id) == 0
+	ended := j.Tombstones.At(j.CallFor(j.Link.Name, id)) // the switch may have reused its ID
+	unknown := id != "" && j.secondary == nil && !(j.endedAs(ended, id) && j.calls.LeftRecently(state.ConnIn(ended.GetGone(), j.controller)))
 	return unknown && state.ConnOf(j.primary, j.controller) != nil && len(j.unidentifiedCalls(j.controller)) == 0
 }
 

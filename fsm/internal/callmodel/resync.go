@@ -349,6 +349,11 @@ func (r *resync) conclude() {
 		}
 		// No snapshot could settle the device: report the gap and continue.
 		r.Counters.LostReports++
+		if len(r.overtaking(d.Id)) > 0 {
+			r.releaseOvertaking(d.Id)
+			r.BeginGap(d.Id)
+			d = state.CopyDevice(r.current())
+		}
 	}
 	r.report(d)
 	d.EventsLost = r.current().EventsLost

@@ -255,8 +255,9 @@ func (t *Links) eventsLost(src *callmodel.Source) {
 	sw := src.Switch
 	src.VoidAllIDs()
 	for _, d := range slices.Collect(t.DevicesOf(sw)) {
-		if t.Reported(d) {
+		if t.Reported(d) && src.TracksGaps() {
 			src.BeginGap(d.Id)
+			src.RequestSnapshots(d.Id)
 		}
 	}
 	if t.Relayed(sw) {

@@ -82,8 +82,11 @@ func (t *Monitors) succeedsExpired(m *fsmpb.Monitor) bool {
 		return true
 	}
 	expiring := func(o *fsmpb.Monitor) bool {
+		s := t.Sessions.At(o.Session)
 		otherFilter := o.Session == m.Session && !o.Claimed
-		return !o.Pending && (otherFilter || t.Sessions.At(o.Session).GetFormerIdentity() == identity)
+		// A client can return to another session of its name than the one that it has left.
+		left := o.Session != m.Session && s.GetIdentity() == identity && (!o.Claimed || s.Attachment == 0 || s.Behind != nil || s.Ambiguous)
+		return !o.Pending && (otherFilter || left || s.GetFormerIdentity() == identity)
 	}
 	return m.Call == 0 && state.Any(t.MonitorsOn(m.Switch, m.Device), expiring) || forgotten(t.Switches.At(m.Switch), identity)
 }

@@ -530,3 +530,12 @@ func TestDiallingCallDoesNotContinueUnderAnotherIDAfterAnOutage(t *testing.T) {
 		t.Errorf("the call has taken a later one's parties: %s", r.Calls())
 	}
 }
+
+func TestSnapshotFromBeforeALossDoesNotEndItsGap(t *testing.T) {
+	r := newGapRig(t, "")
+	began := r.Ordinal
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: state.StatusMessagesLost}}})
+	r.Snapshot("100", began).WantVerified("100", false)
+	r.Snapshot("100", r.Ordinal, "x:alerting calling=+1 called=100")
+	r.want("100: delivered* 1/100", "100: messagesLost")
+}

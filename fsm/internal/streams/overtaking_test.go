@@ -3,6 +3,7 @@ package streams_test
 import (
 	"testing"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -19,6 +20,14 @@ func TestMergerWaitsForTheControllersLaggingMonitor(t *testing.T) {
 	r.Say("100" + transfer).Want(`2 delivered 300 | 100=connected 300=alerting
 		1 transferred 100 +2=2 | 200=connected 100=null 300=alerting
 		2 established 300 | 200=connected 300=connected`)
+}
+
+func TestMergerWaitsAlthoughAnEndedCallHadTheConsultationsID(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("300: Delivered y/300 calling=+1 called=300\n300: ConnectionCleared y/300")
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200: Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300").Want("")
 }
 
 func TestLaggingMergerDoesNotBringBackAPartyThatLeft(t *testing.T) {
@@ -53,4 +62,17 @@ func TestLateCopyDoesNotRingADeviceThatHasLeft(t *testing.T) {
 		300: ConnectionCleared x/300
 		200: Transferred x/100 other=300 list=x/200<x/200`).Seen()
 	r.Say("200: Delivered x/300 calling=200 called=300").Pass(state.Second).Want("")
+}
+
+func TestEventsThatWaitForAMergerAreReportedIfSnapshotsFail(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200")}
+	r.Raise(state.LevelContinuity)
+	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Device: "200", Claimed: true})
+	r.Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200: Transferred x/100 second=y/100 other=+2 list=x/200<x/200,x/+2<y/+2\n200: Held x/200").Want("")
+	for range fsmtest.Data(r.M).Settings.SnapshotTries {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "200", Began: r.Ordinal, Error: "serviceNotSupported"}}})
+	}
+	r.want("200: messagesLost")
+	r.WantCalls("1 200=hold 100=connected")
 }

@@ -141,8 +141,8 @@ func (a *application) started(invoke uint16) {
 	})
 	c.introduce()
 	c.Flush()
-	if s.Resume != 0 && s.Resume == s.ID && c.Switch.Serving() {
-		s.Attach()
+	if s.Resume != 0 && s.Resume == s.ID {
+		s.AttachWhenServing()
 	}
 }
 

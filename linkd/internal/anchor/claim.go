@@ -90,7 +90,7 @@ func (b *Buffer) Inherit(v *fsm.State, sw *fsm.Switch) (h *fsmpb.Inheritance, mo
 	if len(b.streams) == 0 {
 		return h, nil, events
 	}
-	b.compareMonitors(v, differ)
+	b.compareMonitors(v, sw, differ)
 	if b.stamps.monitors == 0 || len(differ) > MaxExcept {
 		return h, b.monitorFacts(slices.Sorted(maps.Keys(b.streams))), events
 	}
@@ -120,12 +120,12 @@ func (b *Buffer) takeBacklog() (events []*fsmpb.Fact) {
 
 // compareMonitors adds the devices whose monitors differ from the state's. If none does, the
 // checksums show it at once.
-func (b *Buffer) compareMonitors(v *fsm.State, differ map[string]bool) {
+func (b *Buffer) compareMonitors(v *fsm.State, sw *fsm.Switch, differ map[string]bool) {
 	if v.MonitorsIn(b.sw, b.stamps.monitors) == b.monitors {
 		return
 	}
 	for d := range v.MonitoredIn(b.sw, b.stamps.monitors) {
-		if s := b.streams[d.Id]; s == nil || !bytes.Equal(s.monitor.GetMonitor().Data, d.MonitorData) {
+		if s := b.streams[d.Id]; s == nil || sw.Relayed && !bytes.Equal(s.monitor.GetMonitor().Data, d.MonitorData) {
 			differ[d.Id] = true
 		}
 	}
