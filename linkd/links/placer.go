@@ -34,7 +34,7 @@ const (
 type placer struct {
 	m     *Manager
 	term  uint64
-	asks  chan chan<- bool // for a decision now; each receives the result of place
+	asks  chan chan<- bool // for a decision now; each receives whether a claim may follow
 	calls sync.WaitGroup
 	// abandoned has, by switch, the epoch whose node commits no more events, even if it responds.
 	abandoned sync.Map
@@ -44,6 +44,8 @@ type placer struct {
 	measured time.Time
 	failed   time.Time       // the last transfer
 	warned   map[string]bool // about a failed transfer to these nodes
+	// coverFailed is when a transfer to a standby with missing events last failed.
+	coverFailed time.Time
 
 	mu      sync.Mutex
 	sources map[route]*source
@@ -86,7 +88,7 @@ func (p *placer) run(ctx context.Context) {
 	var asked chan<- bool
 	for {
 		if informed := p.place(ctx); asked != nil {
-			asked <- informed
+			asked <- informed && time.Since(p.coverFailed) > quorumWait
 		}
 		select {
 		case asked = <-p.asks:
@@ -101,6 +103,7 @@ func (p *placer) run(ctx context.Context) {
 // consult returns after a new survey and its consequences, for a switch that is about to be claimed
 // without a planned switchover. ctx has ended if leadership moved. The survey is repeated until a
 // majority of the voters responds: the claim cannot commit without them, and one may have the events.
+// A failed transfer to that one is repeated within the same bound.
 func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
 	p.abandoned.Store(sw.Name, sw.Epoch)
 	end := time.Now().Add(quorumWait)
@@ -110,18 +113,18 @@ func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
 	return ctx.Err()
 }
 
-// placeNow asks the run loop for an immediate call of place, and returns its result.
-func (p *placer) placeNow(ctx context.Context) (informed bool) {
+// placeNow asks the run loop for an immediate call of place, and reports whether a claim may follow.
+func (p *placer) placeNow(ctx context.Context) (decided bool) {
 	result := make(chan bool, 1)
 	select {
 	case p.asks <- result:
 		select {
-		case informed = <-result:
+		case decided = <-result:
 		case <-ctx.Done():
 		}
 	case <-ctx.Done():
 	}
-	return informed
+	return decided
 }
 
 // survey checks this node's links, sends the survey to all members, and waits for those that are
@@ -353,6 +356,9 @@ func (p *placer) move(ctx context.Context, move placement.Move) bool {
 	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
 		if p.failed, p.warned[move.Next] = time.Now(), true; !quiet {
 			p.m.log.Warn("leadership transfer failed", "to", move.Next, "error", err)
+		}
+		if move.Reason == placement.Cover {
+			p.coverFailed = p.failed
 		}
 		return false
 	}
