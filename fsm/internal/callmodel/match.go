@@ -282,7 +282,8 @@ func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
 		return 0
 	}
 	for _, id := range s.others {
-		if state.ConnOf(c, id) != nil || state.IsParty(c.Calling, id) || state.IsParty(c.Called, id) {
+		left := r.inGap(r.device) && state.ConnIn(c.Gone, id).GetEndHeard() // by its own event, so it is in a later call
+		if state.ConnOf(c, id) != nil || !left && (state.IsParty(c.Calling, id) || state.IsParty(c.Called, id)) {
 			return 1
 		}
 	}

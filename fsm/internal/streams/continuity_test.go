@@ -539,3 +539,14 @@ func TestSnapshotFromBeforeALossDoesNotEndItsGap(t *testing.T) {
 	r.Snapshot("100", r.Ordinal, "x:alerting calling=+1 called=100")
 	r.want("100: delivered* 1/100", "100: messagesLost")
 }
+
+func TestPartyThatHasLeftDoesNotIdentifyACallAfterAGap(t *testing.T) {
+	r := newGapRig(t, `100: Originated x/100 calling=100 called=+1 local=connected
+		100: Established x/+1 calling=100 called=+1 local=connected
+		200: Conferenced x/100 other=200 local=connected list=x/100<x/100,x/+1<x/+1,x/200
+		100: Conferenced x/100 other=200 local=connected list=x/100<x/100,x/+1<x/+1,x/200
+		100: ConnectionCleared x/100 local=null
+		200: ConnectionCleared x/100 local=connected`).reclaim(nil)
+	r.Snapshot("200", r.Ordinal, "y:connected calling=100 called=200 parties=100:connected,200:connected")
+	r.want("200: connectioncleared* 1/200", "200: delivered* 2/200", "200: established* 2/200", "200: messagesLost")
+}
