@@ -259,9 +259,19 @@ func (t *TServer) messagesLost(l *link) {
 	}
 }
 
-// askSnapshot asks for a device's calls until it gets them or the link ends.
+// askSnapshot asks for a device's calls until it gets them or the link ends. After messagesLost, only
+// the response to a later request counts.
 func (t *TServer) askSnapshot(l *link, device string) {
+	losses := func() uint64 {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return t.report.Lost
+	}
+	before := losses()
 	_ = l.request("SnapshotDevice", "<snapshotObject>"+device+"</snapshotObject>", func(e *element) {
+		if losses() != before && !t.o.NoSnapshots {
+			return
+		}
 		if e.name() == "SnapshotDeviceResponse" {
 			t.snapshot(device, e)
 			return
