@@ -241,10 +241,11 @@ func (d *draft) emitUnchanged(e *fsmpb.CallEvent, dev string, before []*fsmpb.Co
 // Established before Held.
 func (d *draft) reconstructPrecondition(e *fsmpb.CallEvent, dev string) {
 	held, needs := state.ConnOf(d.c, dev).GetState(), fsmpb.ConnectionState_CONNECTED
+	mayLackStart := func() bool { return d.inGap(e.Via) || d.TracksGaps() && d.Watched(d.Switch, dev) && !d.HasNoGap(dev) }
 	switch {
 	case e.Type == fsmpb.EventType_RETRIEVED:
 		needs = fsmpb.ConnectionState_HOLD
-	case e.Type == fsmpb.EventType_ESTABLISHED && held == fsmpb.ConnectionState_NULL && d.inGap(e.Via):
+	case e.Type == fsmpb.EventType_ESTABLISHED && held == fsmpb.ConnectionState_NULL && mayLackStart():
 		needs = fsmpb.ConnectionState_ALERTING
 	case e.Type != fsmpb.EventType_HELD && (e.Type != fsmpb.EventType_ESTABLISHED || held != fsmpb.ConnectionState_HOLD):
 		return

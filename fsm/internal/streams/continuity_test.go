@@ -405,6 +405,20 @@ func TestModelledMergerAroundAGap(t *testing.T) {
 			t.Errorf("300 has joined without an event of its own: %v", c)
 		}
 	})
+	t.Run("rings a party without a monitor before its answer", func(t *testing.T) {
+		r := start(t)
+		r.Change("300", func(d *fsmpb.Device) { d.MonitoredEpoch = 0 })
+		r.Say("100: Transferred x/+1 second=y/+1 other=300 list=x/100<x/100,x/300<y/300").Seen()
+		var got []fsmpb.EventType
+		for _, rec := range r.Say("100: Established x/300").Seen() {
+			if ch := rec.GetCall(); ch != nil {
+				got = append(got, ch.Type)
+			}
+		}
+		if len(got) != 2 || got[0] != fsmpb.EventType_DELIVERED {
+			t.Errorf("events %v, want Delivered and Established", got)
+		}
+	})
 	for _, merger := range []string{"Transferred", "Conferenced"} {
 		t.Run("leaves a consulted party with a gap to its snapshot: "+merger, func(t *testing.T) {
 			r := start(t)
