@@ -160,6 +160,23 @@ func TestLossAfterTheClaimEndsSkipping(t *testing.T) {
 	})
 }
 
+// The lagging copy arrives while probe L waits for a leader, so that round cannot refute the offset.
+func TestSlowRoundProvesNoAgreement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "a")
+		s.log(ready)
+		s.rounds(0)
+		r := s.Begin()
+		s.own(ready)
+		time.Sleep(2 * anchor.MinAgreement)
+		s.Commit(probeFact(r.Number))
+		s.Finish(r, s.v)
+		if backlog, gaps := s.claim(); len(backlog) > 0 && len(gaps) == 0 {
+			t.Errorf("the copy %v is committed again, without a gap", backlog)
+		}
+	})
+}
+
 func TestCallIDsArePaired(t *testing.T) {
 	for _, link := range []string{"a", "b"} { // on link a the switch counts per association
 		synctest.Test(t, func(t *testing.T) {

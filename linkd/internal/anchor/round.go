@@ -14,6 +14,7 @@ type Round struct {
 	// Logged is closed when probe L has been committed.
 	Logged chan struct{}
 	logged bool
+	began  time.Time // at probe A
 }
 
 // Searching counts the devices that need another round, and those among them that are not covered.
@@ -33,7 +34,7 @@ func (b *Buffer) uncovered() (n int) {
 
 // Begin starts a round in the place of the response to probe A, and abandons any earlier one.
 func (b *Buffer) Begin() *Round {
-	b.round = &Round{Number: rand.Uint64(), Logged: make(chan struct{})}
+	b.round = &Round{Number: rand.Uint64(), Logged: make(chan struct{}), began: time.Now()}
 	for _, s := range b.searching {
 		s.search.current = &lengths{own: len(s.own)}
 	}
@@ -69,7 +70,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		if d, _ := v.Device(b.sw, device); s.search.current == nil || !v.Reported(d) {
 			continue
 		}
-		s.finishRound(b.callIDs(), now)
+		s.finishRound(b.callIDs(), r.began, now)
 		switch q := s.search; {
 		case q.agreed < MaxLag:
 		case q.found:

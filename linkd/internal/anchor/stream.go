@@ -45,7 +45,7 @@ type search struct {
 	found    bool // offset is consistent with all events and with the last round
 	offset   int
 	since    time.Time     // of the first round with the present result
-	agreed   time.Duration // from then to the last round
+	agreed   time.Duration // from then to the start of the last round
 	disputed bool          // an earlier offset was refuted, so a monitor may be lagging
 }
 
@@ -75,8 +75,9 @@ func (q *search) refute() {
 	q.found, q.disputed, q.since, q.agreed = false, true, time.Time{}, 0
 }
 
-// finishRound evaluates a round at probe B.
-func (s *stream) finishRound(ids *callIDs, now time.Time) {
+// finishRound evaluates a round at probe B. It confirms an offset only for the time of probe A, because
+// a lagging copy that arrives during the round looks like a new event.
+func (s *stream) finishRound(ids *callIDs, began, now time.Time) {
 	q, at := s.search, s.search.current
 	if q.current = nil; q.first == nil {
 		q.first = at
@@ -92,7 +93,7 @@ func (s *stream) finishRound(ids *callIDs, now time.Time) {
 			q.since = now
 		}
 	}
-	q.agreed = now.Sub(q.since)
+	q.agreed = max(0, began.Sub(q.since))
 }
 
 // onlyOffset returns the consistent offset in a range, if there is exactly one.
