@@ -75,10 +75,14 @@ func (s *switchLeader) choose(ctx context.Context) *activeLink {
 // pick is the choice at this moment; nil if there is none yet.
 func (s *switchLeader) pick(all []*link, late bool) *link {
 	var best *link
+	var working []*link
 	var first time.Time
 	awaited := int32(math.MinInt32) // the highest priority that may still come to work
 	for _, l := range all {         // highest priority first
 		since, up, pending := l.availability()
+		if up {
+			working = append(working, l)
+		}
 		switch {
 		case up && l == s.preferred.Load():
 			return l
@@ -88,10 +92,28 @@ func (s *switchLeader) pick(all []*link, late bool) *link {
 			awaited = max(awaited, l.priority())
 		}
 	}
-	if best != nil && !late && awaited > best.priority() {
+	if best == nil {
+		return nil
+	}
+	waits := !late && awaited > best.priority()
+	if waits || len(working) > 1 && !best.continuesWithoutGap() { // a failback can follow without loss
+		if i := slices.IndexFunc(working, (*link).continuesWithoutGap); i >= 0 {
+			return working[i]
+		}
+	}
+	if waits {
 		return nil
 	}
 	return best
+}
+
+// continuesWithoutGap reports whether the link has anchored every device, or is still being read.
+func (l *link) continuesWithoutGap() bool {
+	l.mu.Lock()
+	read := l.draining != nil
+	l.mu.Unlock()
+	p, works := l.path(true)
+	return works && (read || p.Proven)
 }
 
 // withoutLink is what there is to do for a switch that no link leads to: the log must

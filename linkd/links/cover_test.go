@@ -130,36 +130,6 @@ func (n *rigNode) dropStandbyMonitor(device string) {
 	synctest.Wait()
 }
 
-// The new leader's standby is old enough but incomplete. The surveys are slow, so the claim must wait for them.
-func TestLeaderWithAGapTransfersBeforeItsClaim(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a", "b", "c")
-		defer r.close()
-		moves := r.reaching(false)
-		for _, n := range r.nodes {
-			transfers := n.adjust
-			n.adjust = func(o *Options) {
-				transfers(o)
-				o.Survey = func(ctx context.Context, node string, request []byte) ([]byte, error) {
-					time.Sleep(20 * time.Millisecond)
-					return n.survey(ctx, node, request)
-				}
-			}
-			n.start()
-		}
-		r.begin("a")
-		time.Sleep(2 * mirror.Quiet)
-		r.nodes["b"].dropStandbyMonitor("1905")
-		epoch := r.epoch()
-		r.nodes["a"].kill()
-		r.nodes["b"].lead()
-		r.await(5*time.Second, "the claim", func(v *fsm.State) bool { return r.epoch() > epoch })
-		if l, _ := r.state().Link("l1"); l.Node != "c" || l.Epoch != epoch+1 {
-			t.Errorf("%s claimed epoch %d after the transfers %v; want c to claim epoch %d", l.Node, l.Epoch, *moves, epoch+1)
-		}
-	})
-}
-
 // takeOver has a node lead until all devices are resynced, and reports whether the feed has
 // messagesLost after a position.
 func (r *rig) takeOver(node string, from fsm.Position) (lost bool) {

@@ -42,10 +42,9 @@ type placer struct {
 	down     map[string]time.Time // since when each switch has not been served
 	retried  map[string]bool      // its links were retried, because another node has one
 	measured time.Time
-	failed   time.Time       // the last transfer
 	warned   map[string]bool // about a failed transfer to these nodes
-	// coverFailed is when a transfer to a standby with missing events last failed.
-	coverFailed time.Time
+	// When a move last failed. An optional one must not delay an urgent one.
+	optionalFailed, urgentFailed time.Time
 
 	mu      sync.Mutex
 	sources map[route]*source
@@ -87,8 +86,8 @@ func (p *placer) run(ctx context.Context) {
 	defer tick.Stop()
 	var asked chan<- bool
 	for {
-		if informed := p.place(ctx); asked != nil {
-			asked <- informed && time.Since(p.coverFailed) > quorumWait
+		if mayClaim := p.place(ctx); asked != nil {
+			asked <- mayClaim
 		}
 		select {
 		case asked = <-p.asks:
@@ -315,31 +314,35 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 
 // place surveys, and moves leadership if the policy says so. If a successor does not take over, the
 // next best one is tried, because a claim may be waiting for the outcome. It reports whether a
-// majority of the voters took part.
-func (p *placer) place(ctx context.Context) (informed bool) {
+// majority of the voters took part, and no urgent move is still to be repeated.
+func (p *placer) place(ctx context.Context) (mayClaim bool) {
 	for refused := []string{}; ; {
 		p.survey(ctx)
 		c := p.cluster()
-		informed = c.HasQuorum()
+		first := len(refused) == 0
+		mayClaim = first && c.HasQuorum()
 		p.reclaimAssociations(ctx, c)
 		for i, m := range c.Others {
 			c.Others[i].Voter = m.Voter && !slices.Contains(refused, m.ID)
 		}
 		p.retry(c)
 		move, due := p.m.policy.Decide(time.Now(), c)
-		if !due || ctx.Err() != nil || p.m.o.HandOver == nil || len(refused) == 0 && time.Since(p.failed) < moveRetry {
-			return informed
+		failed := &p.urgentFailed
+		if move.Optional {
+			failed = &p.optionalFailed
 		}
-		if move.Optional && !p.reachesAll(ctx, move.To, c) {
-			p.failed = time.Now()
-			return informed
-		}
+		switch {
+		case !due || ctx.Err() != nil || p.m.o.HandOver == nil:
+			return mayClaim
+		case first && time.Since(*failed) < moveRetry:
+			return mayClaim && move.Optional
+		case move.Optional && !p.reachesAll(ctx, move.To, c):
 		// Only the first attempt is charged, or a candidate that keeps failing would use up the budget.
-		if len(refused) == 0 && !p.m.policy.Spend(time.Now(), move) {
-			return informed
+		case first && !p.m.policy.Spend(time.Now(), move), p.move(ctx, move):
+			return mayClaim
 		}
-		if p.move(ctx, move) || move.Optional {
-			return informed
+		if *failed = time.Now(); move.Optional {
+			return mayClaim
 		}
 		refused = append(refused, move.Next)
 	}
@@ -354,11 +357,8 @@ func (p *placer) move(ctx context.Context, move placement.Move) bool {
 		p.m.log.Info("transferring leadership", "to", move.To, "reason", move.Reason)
 	}
 	if err := p.m.o.HandOver(ctx, move.Next); err != nil && ctx.Err() == nil {
-		if p.failed, p.warned[move.Next] = time.Now(), true; !quiet {
+		if p.warned[move.Next] = true; !quiet {
 			p.m.log.Warn("leadership transfer failed", "to", move.Next, "error", err)
-		}
-		if move.Reason == placement.Cover {
-			p.coverFailed = p.failed
 		}
 		return false
 	}

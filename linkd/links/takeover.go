@@ -88,10 +88,12 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 func (a *activeLink) consult(ctx context.Context) error {
 	p, v := a.m.placer.Load(), a.m.o.Replica.View()
 	sw, _ := v.Switch(a.sw)
-	if p == nil || sw.GetEpoch() == 0 || a.continues(v) && !a.keptTooLittle() || a.settings.Standby != Hot {
+	if p == nil || sw.GetEpoch() == 0 || a.settings.Standby != Hot {
 		return nil
 	}
-	if own, _ := a.link.path(true); own.Proven || own.Standby >= mirror.Quiet && !own.Gap && !a.keptTooLittle() {
+	own, _ := a.link.path(true)
+	unanchored := own.Gap && a.m.anchors(v) && a.before == nil && !a.conn.Redelivers() // whatever the old leader has offered
+	if own.Proven || (a.continues(v) && !unanchored || own.Standby >= mirror.Quiet && !own.Gap) && !a.keptTooLittle() {
 		return nil
 	}
 	if err := p.consult(ctx, sw); err != nil {

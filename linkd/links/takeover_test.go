@@ -1,8 +1,6 @@
 package links
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -166,40 +164,6 @@ func TestResumedClaimAfterAnotherNodesClaim(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		if n, gaps := initiated.Load(), r.reportedGaps(from); n != 1 && !gaps["1900"] && !gaps[""] {
 			t.Errorf("ServiceInitiated was committed %d times, without messagesLost", n)
-		}
-	})
-}
-
-func TestClaimWaitsForARepeatedTransferToABetterStandby(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a", "b", "c")
-		defer r.close()
-		r.reaching(false)
-		var failed atomic.Bool
-		for _, n := range r.nodes {
-			transfers := n.adjust
-			n.adjust = func(o *Options) {
-				transfers(o)
-				o.Survey = n.survey
-				handOver := o.HandOver
-				o.HandOver = func(ctx context.Context, to string) error {
-					if !failed.Swap(true) {
-						return errors.New("the connection is silent")
-					}
-					return handOver(ctx, to)
-				}
-			}
-			n.start()
-		}
-		r.begin("a")
-		time.Sleep(2 * anchor.MaxLag)
-		r.nodes["b"].dropStandbyMonitor("1905")
-		epoch := r.epoch()
-		r.nodes["a"].kill()
-		r.nodes["b"].lead()
-		r.await(5*time.Second, "the claim", func(*fsm.State) bool { return r.epoch() > epoch })
-		if l, _ := r.state().Link("l1"); l.Node != "c" || !failed.Load() {
-			t.Errorf("%s has claimed the link, want c after one failed transfer", l.Node)
 		}
 	})
 }

@@ -302,7 +302,7 @@ func (b *Buffer) Monitors(device string) bool {
 	return b.streams[device] != nil || device == "" && len(b.streams) > 0
 }
 
-// Oldest returns when the oldest event arrived that the Raft log is known to lack; zero if there is none.
+// Oldest returns when the oldest event arrived that a claim would commit; zero if there is none.
 func (b *Buffer) Oldest() (oldest time.Time) {
 	for _, s := range b.streams {
 		if at := b.uncommittedSince(s); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
@@ -319,6 +319,9 @@ func (b *Buffer) Unheard(before time.Time) (n int) {
 		return 0
 	}
 	for _, s := range b.streams {
+		if s.search != nil && !s.search.found { // a guess must not close the active link
+			continue
+		}
 		if at := b.uncommittedSince(s); !at.IsZero() && at.Before(before) && b.lastLogged.Before(at) {
 			n++
 		}
@@ -328,10 +331,10 @@ func (b *Buffer) Unheard(before time.Time) (n int) {
 
 func (b *Buffer) uncommittedSince(s *stream) time.Time {
 	next := 0
-	if q := s.search; q != nil && !q.found {
-		return time.Time{}
-	} else if q != nil {
+	if q := s.search; q != nil && q.found {
 		_, next = s.overlap(q.offset)
+	} else if q != nil {
+		_, next = s.overlap(s.guess(b.callIDs()))
 	}
 	for i := next; i < len(s.own); i++ {
 		if s.own[i].parse() != nil {

@@ -250,3 +250,18 @@ func TestKnownLagDelaysCover(t *testing.T) {
 		}
 	})
 }
+
+// Placement needs them to prefer this standby to a new link, which has none of the events.
+func TestUncommittedEventsAreReportedWithoutAnAnchor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStandby(t, "a")
+		s.own("1000 DELIVERED 7")
+		if s.log("1000 DELIVERED 7"); !s.Oldest().IsZero() {
+			t.Error("a committed event counts as missing")
+		}
+		time.Sleep(time.Second)
+		if s.own("1000 ESTABLISHED 7"); !s.Oldest().Equal(time.Now()) {
+			t.Errorf("the oldest missing event is from %v, want %v", s.Oldest(), time.Now())
+		}
+	})
+}
