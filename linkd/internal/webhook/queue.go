@@ -118,6 +118,12 @@ func (q *queue) push(v *fsm.State, key laneKey, number uint64, e *appevent.Event
 	q.size++
 }
 
+// waits reports whether a lane's next message is about the switch, and another lane has an older one.
+// The receiver replaces its state at a reset, so no older event may follow it.
+func (q *queue) waits(l *lane) bool {
+	return l.key == laneKey{} && slices.ContainsFunc(q.lanes, func(o *lane) bool { return o.items[0].number < l.items[0].number })
+}
+
 // pop removes a lane's first item.
 func (q *queue) pop(l *lane) {
 	*l = lane{key: l.key, items: l.items[1:], due: time.Now()}

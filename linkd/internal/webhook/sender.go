@@ -145,7 +145,7 @@ func (s *sender) next() (next *lane, wait time.Duration) {
 		return nil, 0
 	}
 	for _, l := range s.queue.lanes {
-		if !l.sending && (next == nil || l.due.Before(next.due)) {
+		if !l.sending && (next == nil || l.due.Before(next.due)) && !s.queue.waits(l) {
 			next = l
 		}
 	}

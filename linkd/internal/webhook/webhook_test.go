@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -223,7 +224,7 @@ func TestSingleDNsAreHeld(t *testing.T) {
 
 func TestRetryIsNotStarvedByNewEvents(t *testing.T) {
 	now := time.Now()
-	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{failures: 1, due: now.Add(-time.Second)}}}}
+	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{key: laneKey{call: 1}, failures: 1, due: now.Add(-time.Second)}}}}
 	s.queue.push(fsm.New().View(), laneKey{call: 2}, 2, new(appevent.Event))
 	if l, wait := s.next(); l.failures != 1 || wait > 0 {
 		t.Errorf("next is %+v, in %s", l, wait)
@@ -239,6 +240,26 @@ func TestOverflowIsReported(t *testing.T) {
 		r.lead()
 		if got := r.after(time.Second); got["reset"] != "overflow" || got["1"] != "" || got["420"] != "4" {
 			t.Errorf("reset %q, first call %q, last call %q", got["reset"], got["1"], got["420"])
+		}
+	})
+}
+
+// The receiver replaces its state at the reset, and would never learn the end of a call that followed it.
+func TestOverflowFollowsOlderEvents(t *testing.T) {
+	inBubble(t, func(o *Options) { o.Backlog = 50_000 }, func(r *rig) {
+		r.fail(http.StatusServiceUnavailable, "")
+		for i := range fsm.MaxPending / 4 { // four events each fill the window
+			r.call(fmt.Sprint("old", i))
+		}
+		r.after(time.Second)
+		for i := range 420 {
+			r.call(fmt.Sprint(i), make([]byte, 16_000)...)
+		}
+		r.fail(0, "")
+		r.after(time.Hour)
+		reset := slices.IndexFunc(r.bodies, func(body string) bool { return strings.Contains(body, appevent.ReasonOverflow) })
+		if reset < 0 || slices.ContainsFunc(r.bodies[reset+1:], func(body string) bool { return len(body) < 16_000 }) {
+			t.Errorf("the reset is message %d, and must follow all %d old ones", reset, fsm.MaxPending)
 		}
 	})
 }
