@@ -167,6 +167,11 @@ func (s *scene) joined(k *fsmpb.CallChange, local fsmpb.ConnectionState) {
 		meet(k.Call)
 		meet(k.SecondaryCall)
 	}
+	for _, x := range k.Connections { // a resumed client may still have the call that its device came from
+		if !s.wants.current && x.Device == s.monitor.Device && x.OldCall != k.ResultCall {
+			meet(x.OldCall)
+		}
+	}
 	stays := s.monitor.Device == "" || there(k, s.monitor.Device)
 	if stays || s.monitor.Device != k.Device { // the event names the result to a party that has already left it, too
 		meet(k.ResultCall)

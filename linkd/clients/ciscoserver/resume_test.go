@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/transport/ged188"
 )
 
 // Only an orderly close shows that a client has read its events.
@@ -41,4 +42,43 @@ func TestLossIsReportedUnlessTheClientClosedInOrder(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestResumedDesktopLearnsThatItsCallWasMerged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001", "1002")
+		n, m := follower(t, cl, clients.Options{}), follower(t, cl, clients.Options{})
+		a := n.dial(24)
+		a.openReq(ged188.ServiceClientEvents, nil, instrumentOf("1002"))
+		a.next()
+		cl.ring("a")
+		cl.talk("a")
+		cl.consult()
+		time.Sleep(time.Second)
+		n.stop()
+		a.ended()
+		cl.join(fsmpb.EventType_TRANSFERRED, "a", "1000")
+		b := m.dial(24)
+		b.openReq(ged188.ServiceClientEvents, nil, instrumentOf("1002"))
+		b.next()
+		b.expect("BEGIN_CALL 2 1002", "BEGIN_CALL 1 1002", "TRANSFERRED 1 1002 and 2 1002: 1 1000, 1 1002",
+			"ORIGINATED 1 1002 snapshot", "ESTABLISHED 1 1002 snapshot", "END_CALL 2 1002")
+	})
+}
+
+func TestGapIsReportedBeforeTheNodeStopsServing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n := follower(t, cl, clients.Options{})
+		a := n.dial(24)
+		a.open(ged188.ServiceClientEvents)
+		cl.Claim()
+		cl.Watch("1001")
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: "1001", CallsKnown: true, Began: 1 << 30}}})
+		a.expect() // the switch is not ready yet
+		n.set(false, false)
+		if got, want := a.ended(), []string{"SYSTEM 5 0 events were lost: take snapshots", "FAILURE 15"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }

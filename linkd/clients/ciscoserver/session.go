@@ -323,12 +323,12 @@ func (c *conn) Status(status string) {
 		c.refuse(c.opens.InvokeID, ged188.ServerOffline)
 		c.End(clients.ErrOffline)
 	case c.phase != open && c.phase != standby:
+	case c.phase == open && status == fsm.StatusMessagesLost: // the next node would not repeat it
+		c.tellSystem(ged188.TextFYI, 0, "events were lost: take snapshots")
 	case !c.Switch.Serving():
 		c.End(clients.ErrOffline)
 	case c.phase == standby: // told when it is active
 		c.online = online(status)
-	case status == fsm.StatusMessagesLost:
-		c.tellSystem(ged188.TextFYI, 0, "events were lost: take snapshots")
 	case online(status) != c.online:
 		c.online = online(status)
 		c.tellPeripheral()
