@@ -67,6 +67,11 @@ func (x *Crossings) Watch(ctx context.Context, r Replica) {
 				x.note(sw.Name, before, now, is.GetCutOff())
 			}
 		}
+		for was := range before.Switches() {
+			if sw, _ := now.Switch(was.Name); was.Island != "" && was.Island != sw.GetIsland() && isCutOff(before, was.Island) {
+				x.note(was.Name, before, now, isCutOff(now, sw.GetIsland())) // that node's return will not end it
+			}
+		}
 		before = now
 		if !hasIsland(now) { // most clusters: do not wake for every entry
 			changed = nil
@@ -78,6 +83,11 @@ func (x *Crossings) Watch(ctx context.Context, r Replica) {
 			return
 		}
 	}
+}
+
+func isCutOff(v *fsm.State, node string) bool {
+	n, _ := v.Node(node)
+	return n.GetCutOff()
 }
 
 func hasIsland(v *fsm.State) bool {
