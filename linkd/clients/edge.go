@@ -15,11 +15,11 @@ import (
 // stranded reports whether this node is an edge that has lost the cluster.
 func (s *Session) stranded() bool { return s.c.l.d.Edge && !s.c.l.d.Role.Live() }
 
-// failStranded fails the overdue requests of a stranded session. A pending request may have been
-// committed, so it gets the error for an unknown outcome. Monitor and routing commands have no
-// deadline, and keep waiting for the cluster.
+// failStranded fails a session's overdue requests while it is stranded or has no leader. A pending
+// request may have been committed, so it gets the error for an unknown outcome. Monitor and routing
+// commands have no deadline, and keep waiting for the cluster.
 func (s *Session) failStranded(now time.Time) {
-	if s.strandedDue = (time.Time{}); !s.stranded() {
+	if s.strandedDue = (time.Time{}); len(s.pending) == 0 || !s.stranded() && !s.c.Leaderless() {
 		return
 	}
 	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond

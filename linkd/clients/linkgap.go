@@ -36,6 +36,21 @@ func (c *Conn) linkGapRead(r *fsm.Record) {
 	}
 }
 
+// unclaimedMonitorEnded handles a monitor that the client did not start again. The last connection
+// may have left its report to that monitor's gap, so any gap since then is reported.
+func (c *Conn) unclaimedMonitorEnded(at fsm.Position) {
+	feed, from := c.View().Feed(), c.Session.toldBefore
+	if from.Before(feed.Floor()) {
+		from = feed.Floor()
+	}
+	if c.linkGap.reported != (fsm.Position{}) || len(c.Session.monitors.byXref) == 0 {
+		return
+	}
+	if gaps, _ := c.l.d.Gaps.of(feed, subjectOf{sw: c.l.place.Switch, gaps: allGaps}, from, at); len(gaps) > 0 {
+		c.noteLinkGap(gaps[len(gaps)-1])
+	}
+}
+
 func (c *Conn) noteLinkGap(at fsm.Position) {
 	if c.linkGap.reported.Before(at) {
 		c.linkGap.owed, c.linkGap.recurs = true, false
@@ -83,7 +98,7 @@ func (c *Conn) awaitsRepair(v *fsm.State) bool {
 		return d != nil && v.Wanted(d) && !d.Refused && d.Silent == 0
 	}
 	last, _ := v.Device(sw, g.pending)
-	if !pending(last) { // find the one that is probably repaired last, so that few searches are needed
+	if !pending(last) || len(t.byDevice[g.pending])+t.unbounded == 0 { // find the one that is probably repaired last, so that few searches are needed
 		last = nil
 		consider := func(d *fsm.Device) {
 			if pending(d) && d.Id > last.GetId() {

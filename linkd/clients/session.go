@@ -529,8 +529,15 @@ func (s *Session) filterChanged(k *fsmpb.FilterChanged) {
 
 // monitorEnded tells the end of a monitor that the client didn't stop itself.
 func (s *Session) monitorEnded(r *fsm.Record, k *fsmpb.MonitorEnded) {
-	if k.Session == s.ID && s.monitors.drop(k.Xref) && !k.ByClient {
+	if k.Session != s.ID {
+		return
+	}
+	switch claimed := s.monitors.drop(k.Xref); {
+	case k.ByClient:
+	case claimed:
 		s.c.dialect.Notice(r)
+	default:
+		s.c.unclaimedMonitorEnded(fsm.PositionOf(r.Position))
 	}
 }
 

@@ -43,3 +43,26 @@ func TestKeepAliveGetsAResponseWithoutALeader(t *testing.T) {
 		}
 	})
 }
+
+func TestRequestFailsAtItsDeadlineWithoutALeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000")
+		n := start(t, cl, Options{Serve: clients.ServeAny})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		cl.Mute(true)
+		n.role.set(false, false, true)
+		c.send("0041", aCall)
+		time.Sleep(time.Duration(cl.View().Settings().IntentMs)*time.Millisecond - time.Millisecond)
+		c.quiet()
+		time.Sleep(2 * time.Millisecond)
+		c.expect("0041 <CSTAErrorCode><operation>generic</operation></CSTAErrorCode>")
+		cl.Mute(false)
+		n.role.set(true, true, true)
+		time.Sleep(time.Second)
+		c.quiet()
+		for range cl.View().Intents() {
+			t.Error("the request was accepted after its failure")
+		}
+	})
+}

@@ -15,6 +15,17 @@ func (cl *cluster) claimAfterGap() {
 	cl.Watch("1000", "1001")
 }
 
+func (cl *cluster) loseEvents(devices ...string) {
+	for _, device := range devices {
+		cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device}}})
+	}
+}
+
+func (cl *cluster) repair(device string) {
+	cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, Began: 1 << 30}}})
+	time.Sleep(2 * time.Second)
+}
+
 func TestGapBetweenLinksIsReportedAfterTheResync(t *testing.T) {
 	for _, level := range []uint32{fsm.LevelGaps - 1, fsm.LevelGaps} {
 		synctest.Test(t, func(t *testing.T) {
@@ -60,17 +71,51 @@ func TestOneMessagesLostFollowsTheRepairOfAClientsDevices(t *testing.T) {
 		n.monitored(affected, "1000")
 		n.monitored(affected, "1001")
 		n.monitored(other, "1002")
-		for _, device := range []string{"1000", "1001"} {
-			cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: device}}})
-		}
-		repair := func(device string) {
-			cl.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, Began: 1 << 30}}})
-			time.Sleep(2 * time.Second)
-		}
-		repair("1000")
+		cl.loseEvents("1000", "1001")
+		cl.repair("1000")
 		affected.quiet()
-		repair("1001")
+		cl.repair("1001")
 		affected.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
 		other.quiet()
+	})
+}
+
+func TestGapIsReportedToAClientThatDropsItsUnrepairedDevices(t *testing.T) {
+	for _, whileAway := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			cl := newCluster(t, "1000", "1001")
+			n := start(t, cl, Options{})
+			c := n.client(4)
+			n.monitored(c, "1000")
+			n.monitored(c, "1001")
+			cl.loseEvents("1000", "1001")
+			cl.repair("1000")
+			c.close()
+			if time.Sleep(time.Second); whileAway {
+				cl.repair("1001")
+			}
+			d := n.client(4)
+			if d.monitor("0001", "1000"); !whileAway {
+				cl.repair("1001")
+			}
+			time.Sleep(time.Duration(cl.View().Settings().UnclaimedMs) * time.Millisecond)
+			due, _ := cl.View().NextDeadline()
+			cl.Must(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: fsmpb.DeadlineKind_UNCLAIMED_MONITORS, Key: due.Key, DueMs: due.DueMs}}})
+			d.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
+		})
+	}
+}
+
+func TestGapIsReportedWhenAClientStopsItsUnrepairedMonitors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		n := start(t, cl, Options{})
+		c := n.client(4)
+		n.monitored(c, "1000")
+		xref := n.monitored(c, "1001")
+		cl.loseEvents("1000", "1001")
+		cl.repair("1000")
+		c.send("0009", "<MonitorStop><monitorCrossRefID>"+xref+"</monitorCrossRefID></MonitorStop>")
+		c.expect("0009 <MonitorStopResponse/>", "9000 "+status("messagesLost"), "9001 "+statusNormal)
 	})
 }
