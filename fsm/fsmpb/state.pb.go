@@ -2056,6 +2056,7 @@ type Device struct {
 	EventsLost      bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`                  // level 12: its events have a gap that is neither repaired nor reported yet
 	Doubts          []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                             // level 12: how its last snapshot differed although its events had no gap
 	WasOut          bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
+	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when a subscription began its monitor
 	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
 	unknownFields   protoimpl.UnknownFields
@@ -2419,6 +2420,13 @@ func (x *Device) GetWasOut() bool {
 		return x.WasOut
 	}
 	return false
+}
+
+func (x *Device) GetJournalStart() uint64 {
+	if x != nil {
+		return x.JournalStart
+	}
+	return 0
 }
 
 func (x *Device) GetSpellings() []string {
@@ -3316,6 +3324,7 @@ type Connection struct {
 	HeldMs        int64 `protobuf:"varint,10,opt,name=held_ms,json=heldMs,proto3" json:"held_ms,omitempty"`
 	ConnectedMs   int64 `protobuf:"varint,11,opt,name=connected_ms,json=connectedMs,proto3" json:"connected_ms,omitempty"`
 	EndHeard      bool  `protobuf:"varint,12,opt,name=end_heard,json=endHeard,proto3" json:"end_heard,omitempty"` // it left, and its own monitor told so: what that tells from then on is news
+	Stuck         bool  `protobuf:"varint,13,opt,name=stuck,proto3" json:"stuck,omitempty"`                       // level 12: a snapshot has shown that it left, so its own monitor may never tell so
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3434,6 +3443,13 @@ func (x *Connection) GetEndHeard() bool {
 	return false
 }
 
+func (x *Connection) GetStuck() bool {
+	if x != nil {
+		return x.Stuck
+	}
+	return false
+}
+
 // Transition is a change that was applied; later copies of the event for other monitored devices match it.
 type Transition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3532,6 +3548,7 @@ type Tombstone struct {
 	Linkage         string                 `protobuf:"bytes,10,opt,name=linkage,proto3" json:"linkage,omitempty"`
 	Lingered        bool                   `protobuf:"varint,11,opt,name=lingered,proto3" json:"lingered,omitempty"`                                        // it ended because no link came back in time: the switch may still have it
 	Calling         string                 `protobuf:"bytes,12,opt,name=calling,proto3" json:"calling,omitempty"`                                           // who called
+	Merged          bool                   `protobuf:"varint,13,opt,name=merged,proto3" json:"merged,omitempty"`                                            // level 12: calling may be the caller of a call that merged into it
 	Attached        *CallData              `protobuf:"bytes,20,opt,name=attached,proto3" json:"attached,omitempty"`                                         // level 12: the data of a call that continues without a monitored party
 	AttachedUntilMs int64                  `protobuf:"varint,21,opt,name=attached_until_ms,json=attachedUntilMs,proto3" json:"attached_until_ms,omitempty"` // level 12: the tombstone is kept until then, if that is after due_ms
 	unknownFields   protoimpl.UnknownFields
@@ -3636,6 +3653,13 @@ func (x *Tombstone) GetCalling() string {
 		return x.Calling
 	}
 	return ""
+}
+
+func (x *Tombstone) GetMerged() bool {
+	if x != nil {
+		return x.Merged
+	}
+	return false
 }
 
 func (x *Tombstone) GetAttached() *CallData {
@@ -8887,7 +8911,7 @@ const file_state_proto_rawDesc = "" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
 	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
-	"\fdestinations\x18\b \x03(\tR\fdestinations\"\xf5\r\n" +
+	"\fdestinations\x18\b \x03(\tR\fdestinations\"\x9a\x0e\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -8943,7 +8967,8 @@ const file_state_proto_rawDesc = "" +
 	"\vevents_lost\x18F \x01(\bR\n" +
 	"eventsLost\x12.\n" +
 	"\x06doubts\x18G \x03(\v2\x16.holdline.fsm.v1.DoubtR\x06doubts\x12\x17\n" +
-	"\awas_out\x18H \x01(\bR\x06wasOut\x12\x1c\n" +
+	"\awas_out\x18H \x01(\bR\x06wasOut\x12#\n" +
+	"\rjournal_start\x18I \x01(\x04R\fjournalStart\x12\x1c\n" +
 	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
 	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\":\n" +
 	"\x05Doubt\x12\x16\n" +
@@ -9031,7 +9056,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06second\x18\x04 \x01(\bR\x06second\"\xfd\x02\n" +
+	"\x06second\x18\x04 \x01(\bR\x06second\"\x93\x03\n" +
 	"\n" +
 	"Connection\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
@@ -9047,7 +9072,8 @@ const file_state_proto_rawDesc = "" +
 	"\aheld_ms\x18\n" +
 	" \x01(\x03R\x06heldMs\x12!\n" +
 	"\fconnected_ms\x18\v \x01(\x03R\vconnectedMs\x12\x1b\n" +
-	"\tend_heard\x18\f \x01(\bR\bendHeard\"\xb1\x01\n" +
+	"\tend_heard\x18\f \x01(\bR\bendHeard\x12\x14\n" +
+	"\x05stuck\x18\r \x01(\bR\x05stuck\"\xb1\x01\n" +
 	"\n" +
 	"Transition\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x16\n" +
@@ -9055,7 +9081,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04seen\x18\x03 \x03(\tR\x04seen\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05epoch\x18\x05 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\arelayed\x18\x06 \x01(\bR\arelayed\"\x8d\x03\n" +
+	"\arelayed\x18\x06 \x01(\bR\arelayed\"\xa5\x03\n" +
 	"\tTombstone\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -9067,7 +9093,8 @@ const file_state_proto_rawDesc = "" +
 	"\alinkage\x18\n" +
 	" \x01(\tR\alinkage\x12\x1a\n" +
 	"\blingered\x18\v \x01(\bR\blingered\x12\x18\n" +
-	"\acalling\x18\f \x01(\tR\acalling\x125\n" +
+	"\acalling\x18\f \x01(\tR\acalling\x12\x16\n" +
+	"\x06merged\x18\r \x01(\bR\x06merged\x125\n" +
 	"\battached\x18\x14 \x01(\v2\x19.holdline.fsm.v1.CallDataR\battached\x12*\n" +
 	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\"\x8c\a\n" +
 	"\aSession\x12\x0e\n" +

@@ -1378,6 +1378,13 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			dAtA[i] = 0x82
 		}
 	}
+	if m.JournalStart != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.JournalStart))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xc8
+	}
 	if m.WasOut {
 		i--
 		if m.WasOut {
@@ -2706,6 +2713,16 @@ func (m *Connection) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Stuck {
+		i--
+		if m.Stuck {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
+	}
 	if m.EndHeard {
 		i--
 		if m.EndHeard {
@@ -2905,6 +2922,16 @@ func (m *Tombstone) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		dAtA[i] = 0x1
 		i--
 		dAtA[i] = 0xa2
+	}
+	if m.Merged {
+		i--
+		if m.Merged {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x68
 	}
 	if len(m.Calling) > 0 {
 		i -= len(m.Calling)
@@ -8750,6 +8777,9 @@ func (m *Device) SizeVT() (n int) {
 	if m.WasOut {
 		n += 3
 	}
+	if m.JournalStart != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.JournalStart))
+	}
 	if len(m.Spellings) > 0 {
 		for _, s := range m.Spellings {
 			l = len(s)
@@ -9163,6 +9193,9 @@ func (m *Connection) SizeVT() (n int) {
 	if m.EndHeard {
 		n += 2
 	}
+	if m.Stuck {
+		n += 2
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -9243,6 +9276,9 @@ func (m *Tombstone) SizeVT() (n int) {
 	l = len(m.Calling)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Merged {
+		n += 2
 	}
 	if m.Attached != nil {
 		l = m.Attached.SizeVT()

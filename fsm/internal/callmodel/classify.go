@@ -163,15 +163,16 @@ func (src *Source) matchEnded(b *fsmpb.Tombstone, e *fsmpb.CallEvent) callMatch 
 	return m
 }
 
-// originatesAnother reports whether an origination has another linkage ID than an ended call or, lacking
-// one, another caller. With the relay, a monitor may lag so far that it starts the consultation of a
-// conference that has ended.
+// originatesAnother reports whether an origination cannot be a late copy for an ended call: it has
+// another linkage ID or, lacking one, another caller, or a snapshot has found its device gone. With the
+// relay, a monitor may lag so far that it starts the consultation of a conference that has ended.
 func (src *Source) originatesAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev string) bool {
-	if !src.TracksGaps() || src.Relayed(src.Switch) || b.Into != 0 || !Originates(e.Type) {
+	if !src.TracksGaps() || b.Into != 0 || !Originates(e.Type) {
 		return false
 	}
 	linked := CompareLinkage(b.Linkage, e.Linkage)
-	return linked < 0 || linked == 0 && cmp.Or(b.Calling, dev) != dev
+	otherCall := linked < 0 || linked == 0 && !b.Merged && cmp.Or(b.Calling, dev) != dev
+	return otherCall && !src.Relayed(src.Switch) || linked <= 0 && state.ConnIn(b.Gone, dev).GetStuck()
 }
 
 // matchUnknown classifies an event whose call ID is new on this link. After a failover it may
@@ -292,7 +293,7 @@ func (src *Source) reusesCallID(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) b
 // startsAnotherCall reports whether a start cannot be the return of a call that no monitor observes.
 func (src *Source) startsAnotherCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
 	if gone := state.ConnIn(c.Gone, dev); Originates(e.Type) && state.ConnOf(c, dev) == nil {
-		return gone.GetEndHeard() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
+		return gone.GetEndHeard() || gone.GetStuck() || gone == nil && !state.IsParty(c.Calling, dev) // otherwise its monitor lags
 	}
 	return src.namesNewCaller(c, e)
 }

@@ -37,9 +37,17 @@ func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
 	}
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(sw, id))
 	return t.Edit(d, func(d *fsmpb.Device) {
-		d.Monitors++
-		d.Refused, d.RefusedEpoch, d.ReleaseMs = false, 0, 0
+		d.Monitors, d.ReleaseMs = d.Monitors+1, 0
+		t.RetryMonitor(d)
 	})
+}
+
+// RetryMonitor lifts a refusal in d, which the caller owns. RefusedEpoch stays until the monitor
+// runs, because the time without it is a gap.
+func (t *Devices) RetryMonitor(d *fsmpb.Device) {
+	if d.Refused = false; t.Level < state.LevelContinuity {
+		d.RefusedEpoch = 0
+	}
 }
 
 // ImportFeatures silently gives a device the agents and features that it had in an island. An unknown

@@ -190,6 +190,7 @@ func (d *draft) clearStuck(device string) {
 		d.stuck = true
 		d.emitUnsynced(device, x.State, fsmpb.ConnectionState_NULL, true)
 		d.clear(device, CauseTerminated)
+		state.ConnIn(d.c.Gone, device).Stuck = d.TracksGaps() // a new object, made by set
 	}
 }
 

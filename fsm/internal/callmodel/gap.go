@@ -28,7 +28,7 @@ func (src *Source) TracksGaps() bool {
 // HasClients reports whether a client has been receiving a device's events.
 func (src *Source) HasClients(d *fsmpb.Device) bool {
 	confirmed := func(m *fsmpb.Monitor) bool { return !m.Pending }
-	monitored := d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.Refused
+	monitored := d.Compared || d.MonitoredEpoch != 0 || d.EventsLost || d.RefusedEpoch != 0
 	return state.Any(src.MonitorsOn(d.Switch, d.Id), confirmed) || monitored && (src.HasJournal(d.Switch) || state.Any(src.MonitorsOn(d.Switch, ""), confirmed))
 }
 

@@ -265,7 +265,7 @@ func (src *Source) continuesCall(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) 
 	}
 	x := state.ConnOf(c, dev)
 	if Originates(e.Type) {
-		if x.GetState() == fsmpb.ConnectionState_INITIATED {
+		if x.GetState() == fsmpb.ConnectionState_INITIATED && (!src.inGap(dev) || !differentDevices(c.Called, e.Called)) {
 			return 1
 		}
 		return -1

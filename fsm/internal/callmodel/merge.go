@@ -41,7 +41,10 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 	oldIDs := []string{e.Subject.Call, e.GetSecondaryOld().GetCall()}
 	defer func() {
 		for _, id := range oldIDs {
-			src.confirmExitOfEnded(src.Tombstones.At(src.CallFor(src.Link.Name, id)), e.Via)
+			leaves := id != ResultCallID(e) || e.Type == fsmpb.EventType_TRANSFERRED && e.Via == j.controller
+			if leaves || !src.TracksGaps() {
+				src.confirmExitOfEnded(src.Tombstones.At(src.CallFor(src.Link.Name, id)), e.Via)
+			}
 		}
 	}()
 	var v Verdict

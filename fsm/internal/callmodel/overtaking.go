@@ -46,6 +46,18 @@ func (src *Source) sharesCallIDs(f *fsmpb.Fact) bool {
 	return f.Link == src.Link.Name && f.Epoch >= src.NameEpoch()
 }
 
+// ReleaseOvertaking applies all events of a switch that wait, before the relay is turned on. Their
+// mergers are left to a repair.
+func (t *Calls) ReleaseOvertaking(sw string) {
+	src := t.internal(sw)
+	for _, d := range slices.Collect(t.DevicesOf(sw)) {
+		if len(src.overtaking(d.Id)) > 0 {
+			src.releaseOvertaking(d.Id)
+			src.BeginGap(d.Id)
+		}
+	}
+}
+
 // releaseOvertaking applies the events that wait at a device, except the copy of the first merger.
 func (src *Source) releaseOvertaking(device string) {
 	held, via := src.overtaking(device), src.via

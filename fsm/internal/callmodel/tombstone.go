@@ -20,6 +20,7 @@ func (d *draft) retire(into uint64) {
 	if d.Level >= state.LevelMembers {
 		b.Calling = d.c.Calling.GetId()
 	}
+	b.Merged = d.c.Merged && d.TracksGaps()
 	d.keepAttached(b)
 	if d.lingered {
 		b.DueMs = d.TimeMS + lingerMemory

@@ -49,7 +49,9 @@ func (t *Journals) replace(c *fsmpb.Subscriptions) {
 	was, now := deviceKeys(t.Subscriptions.At(c.Node)), deviceKeys(c)
 	for _, x := range c.Items {
 		if key := state.DeviceKey(x.Switch, x.Device); now[key] && !was[key] {
-			t.devices.Watch(x.Switch, x.Device, fsmpb.DeviceKind_STATION)
+			if d := t.devices.Watch(x.Switch, x.Device, fsmpb.DeviceKind_STATION); d.MonitoredEpoch == 0 && d.Monitors == 1 {
+				t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalStart = t.Journals.At(x.Switch).GetEvents().GetLast() + 1 })
+			}
 			was[key] = true
 		}
 	}

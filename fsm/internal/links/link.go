@@ -292,7 +292,7 @@ func (t *Links) Resync(c *fsmpb.RequestResync) state.Result {
 			d.Gap = t.Relayed(c.Switch)
 		}
 		if t.Level >= state.LevelResyncRetriesMonitor {
-			d.Refused, d.RefusedEpoch = false, 0 // retry its monitor
+			t.devices.RetryMonitor(d)
 		}
 	}
 	if c.Device == "" {

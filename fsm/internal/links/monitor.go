@@ -54,7 +54,7 @@ func (t *Links) MonitorChanged(src *callmodel.Source, m *fsmpb.UpstreamMonitor) 
 		t.monitors.AnswerPending(d, false)
 		return
 	}
-	wasRefused := d.Refused
+	wasRefused := d.RefusedEpoch != 0
 	src.MonitorEnded(d)
 	d.VerifiedEpoch, d.Compared, d.ReleaseMs = 0, false, 0
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id))

@@ -247,15 +247,19 @@ func TestCallShowsThatADeviceIsBackInServiceAfterAGap(t *testing.T) {
 }
 
 func TestClientOfAWholeSwitchLearnsOfAMonitorThatEndedAndWasRefused(t *testing.T) {
-	r := gapRig{fsmtest.NewRelayRig(t, "100")}
-	r.Raise(state.LevelContinuity)
-	fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Claimed: true})
-	for _, m := range []*fsmpb.UpstreamMonitor{{Ended: true}, {Category: "operation", Value: "generic"}, {Up: true}} {
-		m.Device = "100"
-		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}})
+	for _, resync := range []bool{false, true} {
+		r := gapRig{fsmtest.NewRelayRig(t, "100")}
+		r.Raise(state.LevelContinuity)
+		fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: 1, Session: 7, Switch: "pbx", Claimed: true})
+		for _, m := range []*fsmpb.UpstreamMonitor{{Ended: true}, {Category: "operation", Value: "generic"}, {Up: true}} {
+			if m.Device = "100"; m.Up && resync {
+				r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "pbx"}}})
+			}
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}})
+		}
+		r.Snapshot("100", r.Ordinal)
+		r.want("100: messagesLost", "100: messagesLost") // at the refusal, and after the repair
 	}
-	r.Snapshot("100", r.Ordinal)
-	r.want("100: messagesLost", "100: messagesLost") // at the refusal, and after the repair
 }
 
 func TestModelIdentifiesACallByContinuity(t *testing.T) {

@@ -76,3 +76,35 @@ func TestEventsThatWaitForAMergerAreReportedIfSnapshotsFail(t *testing.T) {
 	r.want("200: messagesLost")
 	r.WantCalls("1 200=hold 100=connected")
 }
+
+func TestTurningTheRelayOnRepairsADeviceWhoseEventsWait(t *testing.T) {
+	r := newGapRig(t, "")
+	r.SetRelay(false).Say("100: Delivered x/100 calling=200 called=100\n100: Established x/100").Seen()
+	r.Say("200: Transferred x/100 second=y/100 other=300 list=y/200<x/200,y/300<y/300\n200: ConnectionCleared y/200").Want("")
+	r.SetRelay(true)
+	r.Snapshot("200", r.Ordinal)
+	r.want("200: connectioncleared* 1/200", "200: messagesLost")
+	if d, _ := r.M.View().Device("pbx", "200"); len(d.HeldEvents) > 0 {
+		t.Errorf("%d events still wait", len(d.HeldEvents))
+	}
+}
+
+func TestLateStartOfATransferredConsultationIsNoNewCall(t *testing.T) {
+	r := gapRig{fsmtest.NewRig(t, "100", "200")}
+	r.Raise(state.LevelContinuity)
+	r.Say("100: Delivered x/100 calling=+1 called=100\n100: Established x/100")
+	r.Say(`200: Delivered y/200 calling=100 called=200
+		200: Transferred x/100 second=y/100 other=200 list=y/+1<x/+1,y/200<y/200
+		200: ConnectionCleared y/+1
+		200: ConnectionCleared y/200`).Seen()
+	r.Say("100: Held x/100\n100: ServiceInitiated y/100\n100: Originated y/100 calling=100 called=200").Want("")
+}
+
+func TestLateCopyOfASingleStepTransferIsNotTheExitOfItsMonitor(t *testing.T) {
+	const transfer, delivered = ": Transferred x/100 other=300 list=x/200<x/200", ": Delivered x/300 calling=200 called=300"
+	r := gapRig{fsmtest.NewRig(t, "100", "200", "300")}
+	r.Raise(state.LevelContinuity)
+	r.Say("200: Delivered x/200 calling=100 called=200\n200: Established x/200")
+	r.Say("100" + transfer + "\n300" + delivered + "\n300: ConnectionCleared x/200\n300: ConnectionCleared x/300").Seen()
+	r.Say("200" + transfer + "\n200" + delivered).Want("")
+}

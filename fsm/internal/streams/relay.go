@@ -50,10 +50,12 @@ func (t *Relay) Configure(s *fsmpb.Switch) {
 	if on == s.Relayed {
 		return
 	}
-	if !on {
+	if on {
+		t.calls.ReleaseOvertaking(s.Name)
+	} else {
 		t.returnToModel(s.Name)
 	}
-	t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Relayed = on })
+	t.switchTable.Edit(t.Switches.At(s.Name), func(s *fsmpb.Switch) { s.Relayed = on })
 	for _, c := range state.OfSwitch(t.Calls.Values(), s.Name) {
 		t.Adopt(c)
 	}

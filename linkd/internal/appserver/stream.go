@@ -166,6 +166,7 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 func (t *stream) run(ctx context.Context, reset string) {
 	if reset == "" {
 		t.awaitCursor(ctx)
+		reset = t.unmonitoredSinceCursor(t.s.d.Replica.View())
 	}
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
@@ -189,6 +190,22 @@ func (t *stream) awaitCursor(ctx context.Context) {
 		j, _ := v.Journal(t.q.sw)
 		return j.GetEvents().GetLast() >= t.at.Number
 	})
+}
+
+// unmonitoredSinceCursor returns the reason for a reset if the journal lacks events after a valid cursor,
+// because an unprovisioned DN has had no monitor.
+func (t *stream) unmonitoredSinceCursor(v *fsm.State) (reset string) {
+	j, _ := v.Journal(t.q.sw)
+	if t.at.Origin != t.q.cursor(0).Origin || t.at.Number > j.GetEvents().GetLast() || t.at.Number < j.GetEvents().GetFloor() {
+		return ""
+	}
+	for _, p := range t.topics {
+		d, _ := v.Device(t.q.sw, p.device)
+		if p.device != "" && !d.GetProvisioned() && (!v.Wanted(d) && !v.Reported(d) || t.at.Number < d.JournalStart) {
+			return appevent.ReasonOutage
+		}
+	}
+	return ""
 }
 
 var errStale = errors.New("the node is lagging or no longer serving clients, or the client's rights have changed")

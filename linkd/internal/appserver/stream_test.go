@@ -141,6 +141,38 @@ func TestStreamHoldsAMonitorOnAnUnprovisionedDN(t *testing.T) {
 	})
 }
 
+func TestStreamIsResetIfItsDNWasNotMonitoredMeanwhile(t *testing.T) {
+	for name, test := range map[string]struct {
+		away  time.Duration
+		other bool // another stream has brought the monitor back
+		want  string
+	}{
+		"held":         {time.Minute, false, ""},
+		"released":     {10 * time.Minute, false, "reset:outage"},
+		"brought back": {10 * time.Minute, true, "reset:outage"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(r *rig) {
+				res := r.send("GET /v1/events?dn=2000")
+				pass(time.Second)
+				r.Watch("2000")
+				r.call("x", "1001")
+				cursor := r.stream("").events[0].ID
+				res.Body.Close()
+				pass(test.away)
+				if d, _ := r.View().Device("pbx", "2000"); !r.View().Wanted(d) {
+					r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "2000"}}})
+				}
+				if r.call("y", "1001"); test.other {
+					r.stream("?dn=2000")
+					pass(time.Second)
+				}
+				r.wantEvents(r.stream("?dn=2000&after="+cursor), test.want)
+			})
+		})
+	}
+}
+
 func TestNodeBehindTheCursorClosesTheStream(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		at, _ := appevent.ParseCursor(r.stream("").events[0].ID)

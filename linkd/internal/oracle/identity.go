@@ -73,6 +73,9 @@ func (x *identities) identify(p pairing, got, sent *message) string {
 	if (got.name == "ConnectionCleared" || got.name == "Diverted") && sent == nil {
 		return "" // after a gap, nothing can show whether it ends the old call or a later one with that ID
 	}
+	if got.name == "ServiceInitiated" && x.gaps && x.promise.NoLinkage {
+		return "" // the call has one party so far, like the device's next one
+	}
 	var calls []string
 	if sent != nil {
 		calls = append(calls, sent.call)

@@ -1,0 +1,34 @@
+package streams_test
+
+import (
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// The device's monitor never reports the exit that a snapshot has shown, so nothing is left to be late.
+func TestDeviceDialsUnderTheIDOfACallThatItLeftInAGap(t *testing.T) {
+	for _, relay := range []bool{false, true} {
+		r := newGapRig(t, "")
+		r.SetRelay(relay)
+		r.Copies("100: Originated x/100 calling=100 called=200\n100: Delivered x/200 calling=100 called=200\n200: Delivered x/200 calling=100 called=200")
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "100"}}})
+		r.Snapshot("100", r.Ordinal).Copies("200: ConnectionCleared x/200")
+		r.Copies("100: ServiceInitiated x/100 local=initiated")
+		if d, _ := r.M.View().Device("pbx", "100"); len(d.Calls) != 1 || d.Calls[0] == 1 {
+			t.Errorf("relay %t: the device is in the calls %v, want a new one", relay, d.Calls)
+		}
+	}
+}
+
+func TestOriginationAfterAGapContinuesOnlyACallToTheSameNumber(t *testing.T) {
+	for called, want := range map[string]uint64{"+1": 1, "+2": 2} {
+		r := newGapRig(t, "")
+		r.SetRelay(false).Say("100: ServiceInitiated x/100 called=+1")
+		r.reclaim(nil).Say("100: Originated y/100 calling=100 called=" + called).Pass(state.Second)
+		if c, _ := r.M.View().CallByName(r.Link, "y"); c.GetId() != want {
+			t.Errorf("the call to %s has the ID %d, want %d", called, c.GetId(), want)
+		}
+	}
+}
