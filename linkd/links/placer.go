@@ -36,7 +36,7 @@ type placer struct {
 	term  uint64
 	asks  chan chan<- bool // for a decision now; each receives whether a claim may follow
 	calls sync.WaitGroup
-	// abandoned has, by switch, the epoch whose node commits no more events, even if it responds.
+	// abandoned has the abandonment of each switch's last consultation.
 	abandoned sync.Map
 
 	down     map[string]time.Time // since when each switch has not been served
@@ -49,6 +49,12 @@ type placer struct {
 	mu      sync.Mutex
 	sources map[route]*source
 	lost    bool // a member has stopped responding since the last survey
+}
+
+// abandonment names an epoch whose node commits no more events, even if it responds.
+type abandonment struct {
+	epoch   uint64
+	planned bool // that node has given up leadership, so it must not get it back
 }
 
 // route is a way to a member: direct, or through another.
@@ -100,11 +106,11 @@ func (p *placer) run(ctx context.Context) {
 }
 
 // consult returns after a new survey and its consequences, for a switch that is about to be claimed
-// without a planned switchover. ctx has ended if leadership moved. The survey is repeated until a
-// majority of the voters responds: the claim cannot commit without them, and one may have the events.
-// A failed transfer to that one is repeated within the same bound.
-func (p *placer) consult(ctx context.Context, sw *fsm.Switch) error {
-	p.abandoned.Store(sw.Name, sw.Epoch)
+// with a gap. ctx has ended if leadership moved. The survey is repeated until a majority of the voters
+// responds: the claim cannot commit without them, and one may have the events. An urgent move that
+// fails is repeated within the same bound.
+func (p *placer) consult(ctx context.Context, sw *fsm.Switch, planned bool) error {
+	p.abandoned.Store(sw.Name, abandonment{sw.Epoch, planned})
 	end := time.Now().Add(quorumWait)
 	for !p.placeNow(ctx) && p.m.o.HandOver != nil && ctx.Err() == nil && time.Now().Before(end) {
 		clock.Sleep(ctx, surveyEvery/5)
@@ -286,8 +292,14 @@ func (p *placer) switches(v *fsm.State, c *placement.Cluster) {
 		l, claimed := v.Link(sw.Link)
 		s.Inherited = claimed && l.Term != p.term
 		// A living old leader reads its link until the new one has claimed its own.
-		epoch, _ := p.abandoned.Load(sw.Name)
-		abandoned := epoch == sw.Epoch
+		last, _ := p.abandoned.Load(sw.Name)
+		planned := last == abandonment{sw.Epoch, true}
+		abandoned := planned || last == abandonment{sw.Epoch, false}
+		for _, m := range c.Others {
+			if planned && m.ID == l.GetNode() {
+				delete(m.Report, sw.Name)
+			}
+		}
 		reads := claimed && !abandoned && (l.Node == p.m.o.NodeID && p.m.mayRead(l) || slices.ContainsFunc(c.Others, func(m placement.Member) bool {
 			_, has := m.Report[sw.Name]
 			return m.ID == l.Node && has && len(m.Through) == 0 && !p.m.o.Ended(m.ID)

@@ -160,3 +160,25 @@ func TestOfferOfAnOldLeaderDoesNotReplaceAnAnchor(t *testing.T) {
 		}
 	})
 }
+
+// The old leader may be stopping. b has no anchor, because the switch refuses it a monitor.
+func TestPlannedSwitchoverWithAGapDoesNotReturnToTheOldLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a", "b")
+		defer r.close()
+		r.leadWithSurveys(func(*rigNode, *Options) {})
+		switchover := func(from, to string) func() {
+			return func() {
+				r.nodes[from].resign()
+				r.nodes[to].lead()
+			}
+		}
+		r.nextClaim(switchover("a", "b"))
+		time.Sleep(2 * anchor.MaxLag)
+		r.fault(switchsim.Fault{Kind: "deny", Services: []string{"MonitorStart"}, Device: "1905", Error: "operation/generic"})
+		r.nodes["a"].dropStandbyMonitor("1905")
+		if l := r.nextClaim(switchover("b", "a")); l.Node != "a" {
+			t.Errorf("%s has claimed the link, want a", l.Node)
+		}
+	})
+}

@@ -96,7 +96,7 @@ func (a *activeLink) consult(ctx context.Context) error {
 	if own.Proven || (a.continues(v) && !unanchored || own.Standby >= mirror.Quiet && !own.Gap) && !a.keptTooLittle() {
 		return nil
 	}
-	if err := p.consult(ctx, sw); err != nil {
+	if err := p.consult(ctx, sw, a.handedOver); err != nil {
 		return err
 	}
 	return a.conn.Err()
