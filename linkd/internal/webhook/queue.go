@@ -39,6 +39,7 @@ type laneKey struct {
 
 type item struct {
 	number uint64 // of the journal entry
+	reset  bool
 	message
 }
 
@@ -114,14 +115,15 @@ func (q *queue) push(v *fsm.State, key laneKey, number uint64, e *appevent.Event
 	if i < 0 {
 		i, q.lanes = len(q.lanes), append(q.lanes, &lane{key: key, due: time.Now()})
 	}
-	q.lanes[i].items = append(q.lanes[i].items, item{number, message{e.ID, body}})
+	q.lanes[i].items = append(q.lanes[i].items, item{number, e.Type == appevent.Reset, message{e.ID, body}})
 	q.size++
 }
 
-// waits reports whether a lane's next message is about the switch, and another lane has an older one.
-// The receiver replaces its state at a reset, so no older event may follow it.
+// waits reports whether a lane's next message is a reset, and another lane has an older one that the
+// receiver may accept. The receiver replaces its state at a reset, so no older event should follow it.
 func (q *queue) waits(l *lane) bool {
-	return l.key == laneKey{} && slices.ContainsFunc(q.lanes, func(o *lane) bool { return o.items[0].number < l.items[0].number })
+	older := func(o *lane) bool { return o.strikes == 0 && o.items[0].number < l.items[0].number }
+	return l.items[0].reset && slices.ContainsFunc(q.lanes, older)
 }
 
 // pop removes a lane's first item.

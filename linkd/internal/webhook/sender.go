@@ -194,16 +194,16 @@ func (s *sender) settle(a attempt) bool {
 	return false
 }
 
-// hopeless reports whether Zammad will never accept a message: it says so, or it keeps rejecting
-// that one while it accepts others.
+// hopeless counts a lane's strikes, and reports whether Zammad will never accept its message: it says
+// so, or it keeps rejecting that one while it accepts others.
 func (s *sender) hopeless(a attempt) bool {
-	if s.o.Format != zammad || !zammadRejects(a.response) {
+	if s.o.Format == zammad && !zammadRejects(a.response) {
 		return false
 	}
 	if a.lane.failures > 0 && s.accepted > a.lane.accepted {
 		a.lane.strikes++
 	}
-	return zammadExplains(a.response) || a.lane.strikes >= zammadStrikes
+	return s.o.Format == zammad && (zammadExplains(a.response) || a.lane.strikes >= zammadStrikes)
 }
 
 // report publishes the oldest failure, and logs when delivery starts or stops failing.

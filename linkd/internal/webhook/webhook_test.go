@@ -224,7 +224,7 @@ func TestSingleDNsAreHeld(t *testing.T) {
 
 func TestRetryIsNotStarvedByNewEvents(t *testing.T) {
 	now := time.Now()
-	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{key: laneKey{call: 1}, failures: 1, due: now.Add(-time.Second)}}}}
+	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{items: make([]item, 1), failures: 1, due: now.Add(-time.Second)}}}}
 	s.queue.push(fsm.New().View(), laneKey{call: 2}, 2, new(appevent.Event))
 	if l, wait := s.next(); l.failures != 1 || wait > 0 {
 		t.Errorf("next is %+v, in %s", l, wait)
@@ -240,6 +240,23 @@ func TestOverflowIsReported(t *testing.T) {
 		r.lead()
 		if got := r.after(time.Second); got["reset"] != "overflow" || got["1"] != "" || got["420"] != "4" {
 			t.Errorf("reset %q, first call %q, last call %q", got["reset"], got["1"], got["420"])
+		}
+	})
+}
+
+func TestRejectedEventDoesNotHoldUpAReset(t *testing.T) {
+	inBubble(t, func(o *Options) { o.Backlog = 50_000 }, func(r *rig) {
+		r.fail(http.StatusServiceUnavailable, "")
+		for i := range fsm.MaxPending / 4 {
+			r.call(fmt.Sprint("old", i))
+		}
+		r.after(time.Second)
+		for i := range 420 {
+			r.call(fmt.Sprint(i), make([]byte, 16_000)...)
+		}
+		r.fail(http.StatusBadRequest, `"id":"1",`)
+		if got := r.after(time.Hour); got["reset"] != "overflow" || got["1"] != "" {
+			t.Errorf("reset %q, rejected call %q", got["reset"], got["1"])
 		}
 	})
 }
