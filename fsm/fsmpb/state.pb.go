@@ -2056,7 +2056,7 @@ type Device struct {
 	EventsLost      bool           `protobuf:"varint,70,opt,name=events_lost,json=eventsLost,proto3" json:"events_lost,omitempty"`                  // level 12: its events have a gap that is neither repaired nor reported yet
 	Doubts          []*Doubt       `protobuf:"bytes,71,rep,name=doubts,proto3" json:"doubts,omitempty"`                                             // level 12: how its last snapshot differed although its events had no gap
 	WasOut          bool           `protobuf:"varint,72,opt,name=was_out,json=wasOut,proto3" json:"was_out,omitempty"`                              // level 12: it was out of service before a gap, which may hide its return
-	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when a subscription began its monitor
+	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when its monitor began; only if it is not provisioned
 	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
 	unknownFields   protoimpl.UnknownFields

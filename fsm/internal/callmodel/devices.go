@@ -37,6 +37,9 @@ func (t *Devices) Watch(sw, id string, kind fsmpb.DeviceKind) *fsmpb.Device {
 	}
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(sw, id))
 	return t.Edit(d, func(d *fsmpb.Device) {
+		if j, ok := t.Journals.Get(sw); ok && !d.Provisioned && d.Monitors == 0 && d.MonitoredEpoch == 0 {
+			d.JournalStart = j.Events.Last + 1
+		}
 		d.Monitors, d.ReleaseMs = d.Monitors+1, 0
 		t.RetryMonitor(d)
 	})

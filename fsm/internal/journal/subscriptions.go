@@ -49,9 +49,7 @@ func (t *Journals) replace(c *fsmpb.Subscriptions) {
 	was, now := deviceKeys(t.Subscriptions.At(c.Node)), deviceKeys(c)
 	for _, x := range c.Items {
 		if key := state.DeviceKey(x.Switch, x.Device); now[key] && !was[key] {
-			if d := t.devices.Watch(x.Switch, x.Device, fsmpb.DeviceKind_STATION); d.MonitoredEpoch == 0 && d.Monitors == 1 {
-				t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalStart = t.Journals.At(x.Switch).GetEvents().GetLast() + 1 })
-			}
+			t.devices.Watch(x.Switch, x.Device, fsmpb.DeviceKind_STATION)
 			was[key] = true
 		}
 	}
@@ -132,6 +130,7 @@ func (t *Journals) close(j *fsmpb.Journal) {
 		t.tables.CallRecords.Delete(c.Id)
 	}
 	t.tables.Journals.Delete(j.Switch)
+	t.devices.EditEach(j.Switch, func(d *fsmpb.Device) bool { return d.JournalStart != 0 }, func(d *fsmpb.Device) { d.JournalStart = 0 })
 	t.Sweep(j.Switch)
 	t.ClearDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, j.Switch)
 	if t.Switches.At(j.Switch) != nil {
