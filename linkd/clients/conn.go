@@ -352,7 +352,7 @@ func (c *Conn) settle(now time.Time) {
 	}
 	c.Session.attachIfDue()
 	c.Session.drainQueue()
-	c.Session.failStranded(now)
+	c.Session.failOverdue(now)
 	c.Session.wanted()
 	c.Session.disconnectUnserved(now, settled && works(status))
 	c.keepAlive(now)
@@ -413,7 +413,7 @@ func (c *Conn) nextDeadline() time.Time {
 	}
 	sooner(c.Switch.passes())
 	sooner(c.Session.unserved.due)
-	sooner(c.Session.strandedDue)
+	sooner(c.Session.requestsDue)
 	sooner(c.probeDue)
 	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))

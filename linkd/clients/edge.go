@@ -8,18 +8,18 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// An edge's client has no other node to turn to, so an edge that has lost the cluster responds to
-// its requests itself. It rejects new ones, and fails pending ones after their deadline, when no
-// leader would send them to the switch any more.
+// A node without a leader fails pending requests after their deadline, when no leader would send them
+// to the switch any more. An edge's client has no other node to turn to, so an edge that has lost the
+// cluster also rejects new ones.
 
 // stranded reports whether this node is an edge that has lost the cluster.
 func (s *Session) stranded() bool { return s.c.l.d.Edge && !s.c.l.d.Role.Live() }
 
-// failStranded fails a session's overdue requests while it is stranded or has no leader. A pending
+// failOverdue fails a session's overdue requests while it is stranded or has no leader. A pending
 // request may have been committed, so it gets the error for an unknown outcome. Monitor and routing
 // commands have no deadline, and keep waiting for the cluster.
-func (s *Session) failStranded(now time.Time) {
-	if s.strandedDue = (time.Time{}); len(s.pending) == 0 || !s.stranded() && !s.c.Leaderless() {
+func (s *Session) failOverdue(now time.Time) {
+	if s.requestsDue = (time.Time{}); len(s.pending) == 0 || !s.stranded() && !s.c.Leaderless() {
 		return
 	}
 	life := time.Duration(s.c.View().Settings().IntentMs) * time.Millisecond
@@ -29,7 +29,7 @@ func (s *Session) failStranded(now time.Time) {
 			continue
 		}
 		if due := r.asked.Add(life); now.Before(due) {
-			s.strandedDue = due
+			s.requestsDue = due
 			return
 		}
 		delete(s.pending, ordinal)

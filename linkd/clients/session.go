@@ -69,7 +69,7 @@ type Session struct {
 	queries     int                // snapshots and the like that wait for the switch
 	monitors    monitors
 	unserved    unserved
-	strandedDue time.Time    // when failStranded has work; zero: never
+	requestsDue time.Time    // when failOverdue has work; zero: never
 	told        fsm.Position // everything up to here was sent
 }
 
