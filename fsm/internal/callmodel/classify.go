@@ -171,7 +171,7 @@ func (src *Source) originatesAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev
 		return false
 	}
 	linked := CompareLinkage(b.Linkage, e.Linkage)
-	otherCall := linked < 0 || linked == 0 && !b.Merged && cmp.Or(b.Calling, dev) != dev
+	otherCall := linked < 0 || linked == 0 && !b.Merged && cmp.Or(b.Calling, dev) != dev && !neverSeen(state.ConnIn(b.Gone, dev))
 	return otherCall && !src.Relayed(src.Switch) || linked <= 0 && state.ConnIn(b.Gone, dev).GetStuck()
 }
 
@@ -210,7 +210,7 @@ func (src *Source) effectOn(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) Class
 	switch {
 	case e.Type == fsmpb.EventType_CALL_CLEARED:
 		return CallCleared
-	case x == nil && gone != nil && !CanStartCall(e.Type) && !src.rejoins(c, e, gone), x == nil && src.followsOwnExit(e, gone):
+	case x == nil && gone != nil && !CanStartCall(e.Type) && !src.rejoins(c, e, gone), x == nil && src.followsOwnExit(c, e, gone):
 		return Late
 	case !moves, e.Type == fsmpb.EventType_NETWORK_REACHED && !joins:
 		return Informational
@@ -341,10 +341,13 @@ func (src *Source) rejoins(c *fsmpb.Call, e *fsmpb.CallEvent, gone *fsmpb.Connec
 	return followsExit && src.findTransition(c, e.Type, gone.Device, e.Via) < 0
 }
 
-// followsOwnExit reports whether another monitor lets a call ring at a device that has just reported its
-// exit. If the call has really returned, the device's own monitor will report that.
-func (src *Source) followsOwnExit(e *fsmpb.CallEvent, gone *fsmpb.Connection) bool {
-	recent := gone.GetEndHeard() && src.calls.LeftRecently(gone)
+// followsOwnExit reports whether a monitor that has yet to report a device's exit lets the call ring
+// there. If the call has really returned, the device's own monitor will report that.
+func (src *Source) followsOwnExit(c *fsmpb.Call, e *fsmpb.CallEvent, gone *fsmpb.Connection) bool {
+	unreported := func(tr *fsmpb.Transition) bool {
+		return tr.Device == gone.Device && removesSubject(tr.Type) && !slices.Contains(tr.Seen, e.Via)
+	}
+	recent := gone.GetEndHeard() && src.calls.LeftRecently(gone) && slices.ContainsFunc(c.Recent, unreported)
 	return recent && e.Type == fsmpb.EventType_DELIVERED && e.Via != gone.Device && src.TracksGaps() && src.HasNoGap(gone.Device)
 }
 
@@ -371,7 +374,7 @@ func (src *Source) originatesLate(c *fsmpb.Call, e *fsmpb.CallEvent, x, gone *fs
 	if x == nil {
 		return Originates(e.Type) && src.calls.LeftRecently(gone)
 	}
-	proceeded := len(c.Connections) > 1 || src.inUserOrder() && len(c.Gone) > 0
+	proceeded := len(c.Connections) > 1 || (src.inUserOrder() || src.TracksGaps()) && len(c.Gone) > 0
 	return Originates(e.Type) && x.State != fsmpb.ConnectionState_INITIATED && proceeded
 }
 
@@ -384,9 +387,9 @@ func (src *Source) isOwnSequenced(e *fsmpb.CallEvent, dev string) bool {
 }
 
 // precedesOwnMerger reports whether a controller's event about itself is older than a conference that
-// another monitor has reported first. Without the relay, such a conference waits for the controller.
+// another monitor has reported first.
 func (src *Source) precedesOwnMerger(c *fsmpb.Call, e *fsmpb.CallEvent, dev string) bool {
-	if dev != e.Via || removesSubject(e.Type) || !c.Merged || !src.TracksGaps() || !src.Relayed(src.Switch) || !src.HasNoGap(dev) {
+	if dev != e.Via || removesSubject(e.Type) || !c.Merged || !src.TracksGaps() || !src.HasNoGap(dev) {
 		return false
 	}
 	return slices.ContainsFunc(c.Recent, func(tr *fsmpb.Transition) bool {

@@ -22,7 +22,7 @@ func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen b
 	recent := make([]*fsmpb.Transition, 0, len(d.c.Recent)+1)
 	for _, tr := range d.c.Recent {
 		if d.expectsCopies(tr) {
-			if seen {
+			if seen && !d.mayStillReport(via, tr, typ) {
 				tr = withSeen(tr, via)
 			}
 			recent = append(recent, tr)
@@ -39,6 +39,13 @@ func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen b
 		tr.Seen = tr.by[:]
 	}
 	d.c.Recent = append(recent, &tr.Transition)
+}
+
+// mayStillReport reports whether a monitor's new event of a type may be older than a transition, because
+// it lags. That is assumed of a conference's controller, and of a transfer that follows an exit.
+func (src *Source) mayStillReport(via string, tr *fsmpb.Transition, typ fsmpb.EventType) bool {
+	ownConference := tr.Type == fsmpb.EventType_CONFERENCED && tr.Device == via
+	return src.TracksGaps() && (ownConference || typ == fsmpb.EventType_TRANSFERRED && Clears(tr.Type))
 }
 
 // newTransition allocates a transition together with its first monitor.
