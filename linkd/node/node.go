@@ -68,7 +68,8 @@ type Options struct {
 	// stop, set them aside and begin anew, if letGo allows it. Both may be nil.
 	Unfit    func() string
 	Renounce func(why string, letGo func() error) error
-	// WaitHandedOver waits until the next leader has claimed the links that this node led. It may be nil.
+	// WaitHandedOver waits until the next leader has claimed the links that this node led, or this
+	// node has stopped reading them. It may be nil.
 	WaitHandedOver func(context.Context)
 	// SpoilState plants a fault: this node's state differs from the others'. It must
 	// not go on leading.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/linkd/clock"
@@ -88,9 +87,6 @@ func (n *place) belongs(ctx context.Context) bool {
 	return !n.isBarred()
 }
 
-// claimWait is how long a rejoining node waits for its successor's claim of the links.
-const claimWait = 5 * time.Second
-
 // renounce has this node's data set aside if the cluster lets it go. A leader hands over first.
 func (n *place) renounce(ctx context.Context, unfit string) error {
 	return n.o.Renounce(unfit, func() error {
@@ -102,9 +98,7 @@ func (n *place) renounce(ctx context.Context, unfit string) error {
 			}
 		}
 		if n.o.WaitHandedOver != nil { // once removed, it would never see the claim, and keep its clients waiting
-			wait, cancel := context.WithTimeout(ctx, claimWait)
-			defer cancel()
-			n.o.WaitHandedOver(wait)
+			n.o.WaitHandedOver(ctx)
 		}
 		asked, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()

@@ -104,7 +104,8 @@ func TestSwitchRestartsTwice(t *testing.T) {
 }
 
 func TestRejoiningLeaderStaysAMemberUntilItsLinkIsClaimed(t *testing.T) {
-	r := mustHold(t, Options{Seed: 1, Strict: true, Traits: []Trait{Warm}, Episodes: []Episode{{{Join, 0, 0, 100, 0}}}})
+	const slowSwitchover = `monitor_lag = "5s"` // for the silent queue and stations
+	r := mustHold(t, Options{Seed: 1, Strict: true, Traits: []Trait{Warm}, Settings: slowSwitchover, Script: []Cue{}, Episodes: []Episode{{{Join, 0, 0, 100, 0}}}})
 	history := strings.Join(r.History[r.LastEpisode:], "\n")
 	if claimed, removed := strings.Index(history, "link claimed"), strings.Index(history, "setting its data aside"); claimed < 0 || removed < claimed {
 		t.Errorf("the old leader was removed before the claim:\n%s", history)
