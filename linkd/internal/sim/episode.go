@@ -164,6 +164,9 @@ func (w *world) incomplete() string {
 		case m.rejoins.Load():
 			return m.id + " is still to rejoin"
 		case n.Drained(m.id) && (m != w.witness() || m == leader):
+			if m != w.witness() { // a drain whose outcome was unknown can be committed after its undo
+				m.setDrained(context.Background(), false)
+			}
 			return m.id + " is drained"
 		}
 	}
