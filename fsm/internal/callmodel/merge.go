@@ -423,7 +423,10 @@ func (j *merger) store() (deferred bool) {
 // mayName reports whether the event means a call that is not among its live old calls. That call may
 // merely have had the same ID, unless the controller has left it and no gap can hide a later one.
 func (j *merger) mayName(call uint64) bool {
-	return !j.TracksGaps() || j.HasNoGap(j.e.Via) && state.ConnIn(j.Tombstones.At(call).GetGone(), j.controller) != nil
+	b := j.Tombstones.At(call)
+	validID := findCallID(b.GetNames(), j.Link.Name, j.e.Subject.Call).GetEpoch() == j.NameEpoch()
+	noGap := j.HasNoGap(j.e.Via) && (j.HasNoGap(j.controller) || validID && !j.Watched(j.Switch, j.controller))
+	return !j.TracksGaps() || noGap && state.ConnIn(b.GetGone(), j.controller) != nil
 }
 
 // hidesCall reports whether a transfer names only the call of the party that it goes to, as when an

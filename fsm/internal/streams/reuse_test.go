@@ -32,3 +32,17 @@ func TestOriginationAfterAGapContinuesOnlyACallToTheSameNumber(t *testing.T) {
 		}
 	}
 }
+
+// The controller has no monitor any more, so it may have had another call under the ID of its last one.
+func TestTransferDoesNotNameAnEndedCallOfAControllerInAGap(t *testing.T) {
+	r := newGapRig(t, "")
+	r.SetRelay(false).Say(inbound + "\n100: ConnectionCleared x/+1\n100: ConnectionCleared x/100")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "100", Ended: true}}})
+	r.Say("200: Delivered y/200 calling=100 called=200").Seen()
+	for _, rec := range r.Say("200: Transferred x/100 second=y/100 other=200 list=y/+2<x/+2,y/200<y/200").Seen() {
+		if ch := rec.GetCall(); ch.GetType() == fsmpb.EventType_TRANSFERRED && ch.Call != 1 {
+			return
+		}
+	}
+	t.Error("the transfer is missing, or names the ended call")
+}
