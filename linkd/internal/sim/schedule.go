@@ -47,6 +47,9 @@ func (e Episode) harmed(nodes int) (all []int) {
 func (e Episode) allowedGap() (gap time.Duration, worst Kind) {
 	for _, f := range e {
 		gap += kinds[f.Kind].gap
+		if f.Kind == SlowDisk && e.stallsCommits() { // a reconnect takes several commits, and no transfer succeeds
+			gap += time.Duration(f.For) * time.Millisecond
+		}
 		if worst == "" || kinds[f.Kind].gap > kinds[worst].gap {
 			worst = f.Kind
 		}
