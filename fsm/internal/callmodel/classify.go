@@ -171,7 +171,7 @@ func (src *Source) originatesAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev
 		return false
 	}
 	linked := CompareLinkage(b.Linkage, e.Linkage)
-	otherCall := linked < 0 || linked == 0 && !b.Merged && cmp.Or(b.Calling, dev) != dev && !neverSeen(state.ConnIn(b.Gone, dev))
+	otherCall := linked < 0 || linked == 0 && !b.Merged && cmp.Or(b.Calling, dev) != dev
 	return otherCall && !src.Relayed(src.Switch) || linked <= 0 && state.ConnIn(b.Gone, dev).GetStuck()
 }
 

@@ -205,9 +205,14 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 		s.skip, r.conflict, r.outdated[s.Call] = true, true, true
 	} else if b.Into == 0 {
 		s.continues = b.Call
-	} else if c := r.Calls.At(r.calls.Successor(id)); state.ConnOf(c, r.device) != nil {
+	} else if c := r.Calls.At(r.calls.Successor(id)); state.ConnOf(c, r.device) != nil && !r.showsOtherParties(s, c) {
 		s.call = c
 	}
+}
+
+// showsOtherParties reports whether a snapshot after a gap contradicts a call that can have ended unseen.
+func (r *resync) showsOtherParties(s *snapshotCall, c *fsmpb.Call) bool {
+	return r.inGap(r.device) && !r.observed(c) && (r.matchFarParty(s, c) < 0 || matchLinkage(c, s.Linkage) < 0)
 }
 
 // linkedTo returns the live call with a linkage ID or one of the merged ones, or nil.

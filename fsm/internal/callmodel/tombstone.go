@@ -36,9 +36,6 @@ func (d *draft) retire(into uint64) {
 				SinceMs: d.TimeMS, SwitchDevice: x.SwitchDevice})
 		}
 	}
-	if last := d.c.LastRedirection.GetId(); d.TracksGaps() && d.HasNoGap(last) && !wasInCall(d.c, last) { // its monitor may lag
-		b.Gone = append(slices.Clip(b.Gone), &fsmpb.Connection{Device: last, SinceMs: d.TimeMS})
-	}
 	d.stored = nil
 	d.calls.AddTombstone(b)
 	d.calls.notify.Monitors.CallEnded(d.c, into)
@@ -126,6 +123,3 @@ func (t *Calls) EndLingering(c *fsmpb.Call) {
 	d.end(CauseTerminated)
 	t.Counters.Lingered++
 }
-
-// neverSeen reports whether a former party is known only as the last redirecting device.
-func neverSeen(gone *fsmpb.Connection) bool { return gone != nil && gone.Epoch == 0 }

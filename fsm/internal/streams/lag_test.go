@@ -39,18 +39,6 @@ func TestCallReturnsToALaggingDevice(t *testing.T) {
 		100: ConnectionCleared x/100`).WantCalls("")
 }
 
-func TestLaggingQueueStartsNoSecondCall(t *testing.T) {
-	r := lagRig(t)
-	r.Say("200: Delivered x/200 calling=+1 called=700 last=700\n200: ConnectionCleared x/+1\n200: ConnectionCleared x/200").Seen()
-	r.Say("700: Queued x/700 calling=+1 called=700\n700: Diverted x/700 to=200").Want("")
-}
-
-func TestLaggingTransferrerStartsNoSecondCall(t *testing.T) {
-	r := lagRig(t)
-	r.Say("200: Delivered x/200 calling=+1 called=200 last=100\n200: ConnectionCleared x/+1\n200: ConnectionCleared x/200").Seen()
-	r.Say("100: ServiceInitiated x/100\n100: Originated x/100 calling=100 called=+1").Want("")
-}
-
 func TestLaggingCallerDoesNotStartAgain(t *testing.T) {
 	r := lagRig(t)
 	r.Say("100: Delivered x/100 calling=200 called=100\n100: ConnectionCleared x/100").Seen()

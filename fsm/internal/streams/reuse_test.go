@@ -46,3 +46,25 @@ func TestTransferDoesNotNameAnEndedCallOfAControllerInAGap(t *testing.T) {
 	}
 	t.Error("the transfer is missing, or names the ended call")
 }
+
+// The transfer's target has no monitor, so its call can end and the retired ID be reused unseen.
+func TestSnapshotAfterAGapDoesNotFollowARetiredIDToOtherParties(t *testing.T) {
+	r := newGapRig(t, inbound)
+	monitor := func(m *fsmpb.UpstreamMonitor) { r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}}) }
+	monitor(&fsmpb.UpstreamMonitor{Device: "200", Ended: true})
+	r.Copies(`100: Held x/100 local=hold
+		100: Originated y/100 calling=100 called=200 local=connected
+		100: Delivered y/200 calling=100 called=200 local=connected
+		100: Established y/200 calling=100 called=200 local=connected
+		100: Transferred x/100 second=y/100 other=200 list=y/+1<x/+1,y/200<y/200 local=null`).Pass(3 * state.Second)
+	monitor(&fsmpb.UpstreamMonitor{Device: "200", Up: true})
+	r.Seen()
+	r.Snapshot("200", r.Ordinal, "x:connected calling=+2 parties=+2:connected,200:connected")
+	r.want("200: delivered* 3/200", "200: established* 3/200", "200: messagesLost")
+}
+
+func TestRedirectingDeviceDialsUnderTheIDOfItsForwardedCall(t *testing.T) {
+	r := lagRig(t)
+	r.Say("200: Delivered x/200 calling=+1 called=100 last=100\n200: ConnectionCleared x/+1\n200: ConnectionCleared x/200").Seen()
+	r.Say("100: ServiceInitiated x/100").Want("2 serviceinitiated 100 | 100=initiated")
+}
