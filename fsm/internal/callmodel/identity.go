@@ -156,7 +156,8 @@ func (src *Source) callIDConfirmed(c *fsmpb.Call, e *fsmpb.CallEvent, dev string
 	case linked != 0:
 		return linked > 0
 	case state.BothKnown(c.Calling, e.Calling) && c.Calling.Id == e.Calling.Id:
-		return !src.inGap(e.Via) || c.Merged || !differentDevices(c.Called, e.Called)
+		mayHaveEnded := src.inGap(e.Via) || src.TracksGaps() && src.calls.HasWatchedParty(c) && !src.observed(c)
+		return !mayHaveEnded || c.Merged || !differentDevices(c.Called, e.Called)
 	case !wasInCall(c, dev), state.BothKnown(c.Calling, e.Calling) && !c.Merged:
 		return false
 	case src.awaitsIdentity(c, e), src.inGap(e.Via) && !src.mayReport(c.Connections, c.Gone, e.Via):

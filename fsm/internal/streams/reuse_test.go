@@ -68,3 +68,10 @@ func TestRedirectingDeviceDialsUnderTheIDOfItsForwardedCall(t *testing.T) {
 	r.Say("200: Delivered x/200 calling=+1 called=100 last=100\n200: ConnectionCleared x/+1\n200: ConnectionCleared x/200").Seen()
 	r.Say("100: ServiceInitiated x/100").Want("2 serviceinitiated 100 | 100=initiated")
 }
+
+func TestCallerWithoutAMonitorCallsAnotherNumberUnderTheSameID(t *testing.T) {
+	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected\n100: NetworkReached x/+1 local=connected")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "100", Ended: true}}})
+	r.Copies("200: Failed x/200 calling=100 called=200 local=fail").Pass(3 * state.Second)
+	r.want("200: failed 2/200")
+}
