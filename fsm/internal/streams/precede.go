@@ -65,7 +65,7 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 	}
 	doubt := d.EventsLost || p.Reconstructed
 	if t.isOwn(p, e, subject, to) {
-		if doubt && isPast(e.Type, p.State, p.Reconstructed || p.Type == e.Type) {
+		if doubt && isPast(e, p.State, p.Reconstructed || p.Type == e.Type) {
 			return false
 		}
 		x.moveOwn(c, details, precondition(e.Type, p.State))
@@ -80,7 +80,7 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 		return true
 	}
 	was := otherState(p, subject)
-	if doubt && !t.External(c.Switch, subject) && isPast(e.Type, was, p.Reconstructed) {
+	if doubt && !t.External(c.Switch, subject) && isPast(e, was, p.Reconstructed) {
 		return false
 	}
 	// A party that was in the call first has had no event on this stream.
@@ -106,9 +106,11 @@ func precondition(typ fsmpb.EventType, now fsmpb.ConnectionState) fsmpb.Connecti
 
 // isPast reports whether a connection has gone beyond an event of a call's set-up. reported says
 // that the stream has had an event of that type for the present state.
-func isPast(typ fsmpb.EventType, now fsmpb.ConnectionState, reported bool) bool {
+func isPast(e *fsmpb.CallEvent, now fsmpb.ConnectionState, reported bool) bool {
 	answered := now == fsmpb.ConnectionState_CONNECTED || now == fsmpb.ConnectionState_HOLD
-	switch typ {
+	switch e.Type {
+	case fsmpb.EventType_QUEUED:
+		return reported && now == fsmpb.ConnectionState_QUEUED_STATE && e.Cause != "remainsInQueue"
 	case fsmpb.EventType_SERVICE_INITIATED:
 		return answered || reported && now == fsmpb.ConnectionState_INITIATED
 	case fsmpb.EventType_OFFERED, fsmpb.EventType_DELIVERED:

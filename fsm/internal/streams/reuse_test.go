@@ -75,3 +75,11 @@ func TestCallerWithoutAMonitorCallsAnotherNumberUnderTheSameID(t *testing.T) {
 	r.Copies("200: Failed x/200 calling=100 called=200 local=fail").Pass(3 * state.Second)
 	r.want("200: failed 2/200")
 }
+
+func TestCallThatReturnedToItsQueueInAGapIsNotQueuedTwice(t *testing.T) {
+	const queued = "100: Queued x/100 calling=+1 called=100 local=queued"
+	r := newGapRig(t, queued).reclaim(nil)
+	r.Copies(queued + "\n" + queued + " cause=remainsInQueue")
+	r.Snapshot("100", r.Ordinal, "x:queued calling=+1 parties=+1:connected,100:queued")
+	r.want("100: queued 1/100", "100: messagesLost")
+}
