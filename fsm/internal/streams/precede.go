@@ -65,7 +65,8 @@ func (t *Relay) precede(d *fsmpb.Device, c *fsmpb.RelayedCall, e *fsmpb.CallEven
 	}
 	doubt := d.EventsLost || p.Reconstructed
 	if t.isOwn(p, e, subject, to) {
-		if doubt && isPast(e, p.State, p.Reconstructed || p.Type == e.Type) {
+		leavesAgain := d.EventsLost && callmodel.Clears(e.Type) && e.Type == p.Type && !state.Present(p) // another call has had this ID
+		if leavesAgain || doubt && isPast(e, p.State, p.Reconstructed || p.Type == e.Type) {
 			return false
 		}
 		x.moveOwn(c, details, precondition(e.Type, p.State))

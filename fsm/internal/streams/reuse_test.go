@@ -83,3 +83,13 @@ func TestCallThatReturnedToItsQueueInAGapIsNotQueuedTwice(t *testing.T) {
 	r.Snapshot("100", r.Ordinal, "x:queued calling=+1 parties=+1:connected,100:queued")
 	r.want("100: queued 1/100", "100: messagesLost")
 }
+
+// A switch that numbers calls as they appear on a link can give the ID of an ended call to an older one.
+func TestDeviceDoesNotLeaveACallTwiceAfterAGap(t *testing.T) {
+	r := newGapRig(t, "").reclaim(nil)
+	r.Copies(`100: Failed x/100 calling=+1 called=100 local=fail
+		100: ConnectionCleared x/100 local=null
+		200: ConnectionCleared x/100 local=connected`).Seen()
+	r.Copies("100: ConnectionCleared x/100 local=null").Snapshot("100", r.Ordinal)
+	r.want("100: messagesLost")
+}
