@@ -138,6 +138,14 @@ func (r *resync) match(reported []*snapshotCall) []*fsmpb.Call {
 		}
 	}
 	compatible := r.criteria()[weakestCriterion]
+	for _, c := range slices.Clone(open) { // calls that have merged in a gap all fit, and the first continues
+		sharesParty := func(s *snapshotCall, o *fsmpb.Call) bool {
+			return o == c && compatible(s, c) && r.matchFarParty(s, c) > 0
+		}
+		if r.inGap(r.device) && !r.awaitsKeptIDs(reported, open) {
+			r.pair(reported, &open, sharesParty)
+		}
+	}
 	for _, s := range reported {
 		if s.call != nil || s.skip {
 			continue

@@ -56,7 +56,7 @@ func (j *merger) parties() {
 	}
 	// A list with fewer than two items implies nothing about the other parties.
 	for _, x := range j.before {
-		target := j.Level >= state.LevelDroppedParties && state.IsParty(j.e.Other, x.Device) // the event itself says that it stays
+		target := j.Level >= state.LevelDroppedParties && state.IsParty(j.e.Other, x.Device)      // the event itself says that it stays
 		later := j.TracksGaps() && state.ConnOf(j.third, x.Device) != nil && j.HasNoGap(x.Device) // it joined the result before this copy came
 		if (items < 2 || target || later) && x.Device != j.controller && renamed[x.Device] == "" {
 			stay(x.Device, "", x.State)

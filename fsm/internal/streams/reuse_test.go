@@ -93,3 +93,13 @@ func TestDeviceDoesNotLeaveACallTwiceAfterAGap(t *testing.T) {
 	r.Copies("100: ConnectionCleared x/100 local=null").Snapshot("100", r.Ordinal)
 	r.want("100: messagesLost")
 }
+
+// Neither call is on hold, so only the parties show that both have become the snapshot's one.
+func TestConferenceInAGapContinuesOneOfTwoConnectedCalls(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: Originated y/100 calling=100 called=+2 local=connected\n100: NetworkReached y/+2 local=connected").reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "z:connected parties=+1:connected,+2:connected,100:connected")
+	r.Snapshot("200", r.Ordinal).Snapshot("300", r.Ordinal).WantCalls("1 +1=connected 100=connected +2=connected")
+	if d, _ := r.M.View().Device("pbx", "100"); d.EventsLost {
+		t.Error("the gap is not repaired")
+	}
+}
