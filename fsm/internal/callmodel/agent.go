@@ -125,7 +125,7 @@ func (r *resync) agents(reported []*fsmpb.Agent) {
 	if SelfReporting(d) {
 		return
 	}
-	changes, same := agentChanges(d, want)
+	changes, same := agentChanges(d, want, !r.inGap(d.Id))
 	if same || !r.editFeatures(d, func(d *fsmpb.Device) { d.Agents = want }) {
 		return
 	}
@@ -136,8 +136,9 @@ func (r *resync) agents(reported []*fsmpb.Agent) {
 }
 
 // agentChanges lists the events that lead from a device's agents to want, and completes want with
-// the details that are already known. same means that nothing changes.
-func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent) (changes []*fsmpb.AgentChange, same bool) {
+// the details that are already known. A gap may have hidden the end of a pending state, so only
+// keepPending keeps that. same means that nothing changes.
+func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent, keepPending bool) (changes []*fsmpb.AgentChange, same bool) {
 	note := func(typ fsmpb.EventType, a *fsmpb.Agent) {
 		changes = append(changes, &fsmpb.AgentChange{Type: typ, Device: d.Id, AgentId: a.AgentId, Group: a.Group,
 			Cause: a.Cause, Pending: a.Pending})
@@ -158,7 +159,10 @@ func agentChanges(d *fsmpb.Device, want []*fsmpb.Agent) (changes []*fsmpb.AgentC
 		if had != nil && had.State == w.State {
 			// A snapshot may omit the pending state and the reason.
 			w = &fsmpb.Agent{AgentId: w.AgentId, Group: w.Group, State: w.State, LoggedOn: true,
-				Pending: cmp.Or(w.Pending, had.Pending), Reason: cmp.Or(w.Reason, had.Reason), Cause: cmp.Or(w.Cause, had.Cause), Reported: w.Reported}
+				Pending: w.Pending, Reason: cmp.Or(w.Reason, had.Reason), Cause: cmp.Or(w.Cause, had.Cause), Reported: w.Reported}
+			if keepPending {
+				w.Pending = cmp.Or(w.Pending, had.Pending)
+			}
 			want[i] = w
 		}
 		if typ, ok := agentEvents[w.State]; ok && (had == nil || had.State != w.State || had.Pending != w.Pending) {
@@ -220,7 +224,7 @@ func (t *Devices) SetPendingAgentState(sw string, r *fsmpb.Request) {
 
 // SetAgents replaces a device's agents and emits the changes.
 func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
-	changes, same := agentChanges(d, want)
+	changes, same := agentChanges(d, want, true)
 	if !same {
 		t.Edit(d, func(d *fsmpb.Device) { d.Agents = want })
 	}

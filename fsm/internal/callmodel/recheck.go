@@ -176,7 +176,7 @@ func (r *resync) believesFeatures(s *fsmpb.DeviceSnapshot) bool {
 	if !s.CallsKnown || !r.isRoutine() && !r.HasCompleteStream(r.current()) || r.featuresTouched(d) {
 		return true
 	}
-	agents, _ := agentChanges(d, loggedOn(s.Agents))
+	agents, _ := agentChanges(d, loggedOn(s.Agents), true)
 	_, forwards := forwardingChanges(d, s.Forwarding)
 	agree := (!s.AgentsKnown || len(agents) == 0 || SelfReporting(d)) && (!s.DndKnown || s.Dnd == d.Dnd) && (!s.ForwardingKnown || len(forwards) == 0)
 	awaited := func(i *fsmpb.Intent) bool {

@@ -103,3 +103,21 @@ func TestConferenceInAGapContinuesOneOfTwoConnectedCalls(t *testing.T) {
 		t.Error("the gap is not repaired")
 	}
 }
+
+func TestPendingAgentStateFromBeforeAGapDoesNotHideAnEvent(t *testing.T) {
+	r := newGapRig(t, "")
+	busy := func() *fsmpb.Fact {
+		return &fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{
+			Type: fsmpb.EventType_AGENT_BUSY_EVENT, Via: "100", Device: "100", AgentId: "a", Pending: fsmpb.AgentState_AGENT_NOT_READY,
+		}}}
+	}
+	r.SetRelay(false).Fact(busy())
+	r.reclaim(nil).Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "100", Began: r.Ordinal, CallsKnown: true, AgentsKnown: true,
+		Agents: []*fsmpb.Agent{{AgentId: "a", LoggedOn: true, State: fsmpb.AgentState_AGENT_BUSY}},
+	}}})
+	r.Seen()
+	if r.Fact(busy()); len(r.Seen()) != 1 {
+		t.Error("the event was taken for a copy")
+	}
+}
