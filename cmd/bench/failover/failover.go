@@ -77,6 +77,7 @@ const (
 	Share    = "(b) strict T-Server, excluding its own retry pauses"
 	Whole    = "(b) strict T-Server, total"
 	Own      = "(b) strict T-Server, its own retry pauses after a node was ready"
+	Restored = "(b) strict T-Server, until all its monitors run again"
 	Newcomer = "    until a node reports normal to a new client"
 	GapEnded = "    from the request until the gap at (a) ended"
 	step     = "    until: "

@@ -135,11 +135,16 @@ func (h *holdlineStage) strike(ctx context.Context, s Scenario, r *rows) error {
 	if err != nil {
 		return err
 	}
+	if err := h.strict.WaitReady(ctx); err != nil {
+		return err
+	}
+	restored := time.Since(struck)
 	served := <-newcomer
 	if served.err != nil {
 		return served.err
 	}
 	h.share(r, struck, first, later(served.at, heard))
+	r.add(Restored, restored)
 	r.add(Newcomer, served.at.Sub(struck))
 	if err := h.steps(ctx, r, struck); err != nil {
 		return err
