@@ -56,6 +56,9 @@ func (i FeedItem) Of(sw string) bool { return state.FeedItem(i).Of(sw) }
 // ReplyTo is the session that the record replies to, or 0.
 func (i FeedItem) ReplyTo() uint64 { return state.FeedItem(i).ReplyTo() }
 
+// Unsynced reports whether the record is of a party that was not synchronised.
+func (i FeedItem) Unsynced() bool { return state.FeedItem(i).Unsynced() }
+
 // Record decodes the record, which must not be changed.
 func (i FeedItem) Record() *fsmpb.Record { return state.FeedItem(i).Record() }
 

@@ -24,10 +24,10 @@ func logUnsyncedParties(ctx context.Context, r *replica.Replica, term uint64, lo
 	for {
 		changed := r.Changed()
 		feed := r.View().Feed()
-		err := feed.After(at, func(rec *fsm.Record) bool {
-			at = fsm.PositionOf(rec.Position)
-			if u := rec.GetUnsynced(); u != nil {
-				log := log
+		err := feed.Scan(at, func(i fsm.FeedItem) bool {
+			if at = i.At(); i.Unsynced() { // decoding all inherited records would slow a failover
+				rec, log := i.Record(), log
+				u := rec.GetUnsynced()
 				if !inherited.Before(at) {
 					log = log.With("inherited", true)
 				}

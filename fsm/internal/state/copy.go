@@ -2,8 +2,8 @@ package state
 
 import "github.com/holdline/holdline/fsm/fsmpb"
 
-// These copies are much faster than proto.Clone. They share lists with the original, so a list
-// must be replaced, never changed.
+// These copies are much faster than proto.Clone. They share lists and messages with the original,
+// so those must be replaced, never changed.
 
 // CopyCall returns a shallow copy of a call.
 func CopyCall(c *fsmpb.Call) *fsmpb.Call {
@@ -50,5 +50,24 @@ func CopyLink(l *fsmpb.Link) *fsmpb.Link {
 func CopyRelayed(c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
 	return &fsmpb.RelayedCall{
 		Id: c.Id, Switch: c.Switch, Name: c.Name, Model: c.Model, Linkage: c.Linkage, Parts: c.Parts, KeepMs: c.KeepMs, Merger: c.Merger, Sites: c.Sites, Calling: c.Calling,
+	}
+}
+
+func copySession(s *fsmpb.Session) *fsmpb.Session {
+	return &fsmpb.Session{
+		Id: s.Id, Switch: s.Switch, Identity: s.Identity, Name: s.Name, Edition: s.Edition, Explicit: s.Explicit,
+		LifeMs: s.LifeMs, DueMs: s.DueMs, SnapshotResume: s.SnapshotResume,
+		Attachment: s.Attachment, Node: s.Node, Nonce: s.Nonce, LastOrdinal: s.LastOrdinal, Delivered: s.Delivered,
+		Peer: s.Peer, Resumed: s.Resumed, AttachedMs: s.AttachedMs, OpenedMs: s.OpenedMs, AttachedAt: s.AttachedAt,
+		Resuming: s.Resuming, Asked: s.Asked, Answered: s.Answered, Site: s.Site, Behind: s.Behind,
+		Confirmed: s.Confirmed, Unprobed: s.Unprobed, NodeLost: s.NodeLost, Ambiguous: s.Ambiguous, FormerIdentity: s.FormerIdentity,
+	}
+}
+
+func copyMonitor(m *fsmpb.Monitor) *fsmpb.Monitor {
+	return &fsmpb.Monitor{
+		Xref: m.Xref, Session: m.Session, Switch: m.Switch, Device: m.Device, Call: m.Call, Type: m.Type,
+		Filter: m.Filter, RawFilter: m.RawFilter, Claimed: m.Claimed, Pending: m.Pending, Ordinal: m.Ordinal, Invoke: m.Invoke,
+		ResumeFrom: m.ResumeFrom, Started: m.Started, Gap: m.Gap,
 	}
 }

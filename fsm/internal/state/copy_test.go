@@ -67,4 +67,6 @@ func TestCopiesKeepEveryField(t *testing.T) {
 	checkCopy(t, new(fsmpb.Device), CopyDevice)
 	checkCopy(t, new(fsmpb.Link), CopyLink)
 	checkCopy(t, new(fsmpb.RelayedCall), CopyRelayed)
+	checkCopy(t, new(fsmpb.Session), copySession)
+	checkCopy(t, new(fsmpb.Monitor), copyMonitor)
 }

@@ -41,6 +41,8 @@ type storedRecord struct {
 	replyTo uint64 // session
 	encoded []byte
 	hash    uint64
+
+	unsynced bool
 }
 
 // feedWarm is the number of chunks whose records stay decoded.
@@ -106,6 +108,9 @@ func (i FeedItem) Of(sw string) bool { return i.k.sw == "" || i.k.sw == sw }
 
 // ReplyTo is the session that the record is a reply to; 0 if it is of another kind.
 func (i FeedItem) ReplyTo() uint64 { return i.k.replyTo }
+
+// Unsynced reports whether the record is of a party that was not synchronised.
+func (i FeedItem) Unsynced() bool { return i.k.unsynced }
 
 // Record decodes the record, which must not be changed.
 func (i FeedItem) Record() *fsmpb.Record { return i.k.read() }
@@ -173,7 +178,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 		f.cool(n - feedWarm)
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k := storedRecord{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession()}
+	k := storedRecord{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession(), unsynced: r.GetUnsynced() != nil}
 	k.encoded = f.encode(r)
 	k.hash = hashOf(kindRecord, k.encoded)
 	f.chunks[n-1][f.filled] = k

@@ -13,7 +13,7 @@ func (s *Data) sessionChanged(old, o *fsmpb.Session) {
 		s.identities.delete(identityKey(old.Switch, old.Identity) + IDKey(old.Id))
 		return
 	}
-	if o.Identity != "" {
+	if o.Identity != "" && o.Identity != old.GetIdentity() {
 		s.identities.put(identityKey(o.Switch, o.Identity)+IDKey(o.Id), o.Id)
 	}
 	s.LastProbe = max(s.LastProbe, o.Asked)

@@ -149,8 +149,8 @@ func (st *Store) Writers() Writers {
 		Devices:       writerOf(&s.Devices),
 		Calls:         writerOf(&s.Calls),
 		Tombstones:    writerOf(&s.Tombstones),
-		Sessions:      writerOf(&s.Sessions),
-		Monitors:      writerOf(&s.Monitors),
+		Sessions:      Writer[uint64, *fsmpb.Session]{&s.Sessions, copySession},
+		Monitors:      Writer[uint64, *fsmpb.Monitor]{&s.Monitors, copyMonitor},
 		Intents:       writerOf(&s.Intents),
 		Registrations: writerOf(&s.Registrations),
 		Routes:        writerOf(&s.Routes),
@@ -179,4 +179,6 @@ func (st *Store) Writers() Writers {
 	}
 }
 
-func writerOf[K cmp.Ordered, V Message](t *Table[K, V]) Writer[K, V] { return Writer[K, V]{t} }
+func writerOf[K cmp.Ordered, V Message](t *Table[K, V]) Writer[K, V] {
+	return Writer[K, V]{t, proto.CloneOf[V]}
+}

@@ -116,14 +116,17 @@ func (t *Table[K, V]) load(m proto.Message) bool {
 }
 
 // Writer is the right to change one table. Everything else can only read it.
-type Writer[K cmp.Ordered, V Message] struct{ table *Table[K, V] }
+type Writer[K cmp.Ordered, V Message] struct {
+	table *Table[K, V]
+	clone func(V) V
+}
 
 // Put stores an object, which must not be changed afterwards.
 func (w Writer[K, V]) Put(v V) { w.table.put(v) }
 
 // Edit stores a changed copy of an object and returns the copy.
 func (w Writer[K, V]) Edit(v V, change func(V)) V {
-	v = proto.CloneOf(v)
+	v = w.clone(v)
 	change(v)
 	w.table.put(v)
 	return v
