@@ -41,8 +41,10 @@ func (d *draft) recordTransition(typ fsmpb.EventType, device, via string, seen b
 	d.c.Recent = append(recent, &tr.Transition)
 }
 
-// mayStillReport reports whether a monitor's new event of a type may be older than a transition, because
-// it lags. That is assumed of a conference's controller, and of a transfer that follows an exit.
+// mayStillReport reports whether monitor via can still send its copy of tr after a new event of type
+// typ. A new event normally shows that its monitor is past all known transitions, but on a lagging
+// monitor it can be the older one. Two such cases are recognised: a controller's event that precedes
+// its own Conferenced, and a Transferred that precedes a party's exit.
 func (src *Source) mayStillReport(via string, tr *fsmpb.Transition, typ fsmpb.EventType) bool {
 	ownConference := tr.Type == fsmpb.EventType_CONFERENCED && tr.Device == via
 	return src.TracksGaps() && (ownConference || typ == fsmpb.EventType_TRANSFERRED && Clears(tr.Type))

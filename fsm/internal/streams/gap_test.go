@@ -199,3 +199,50 @@ func TestCallIDReusedDuringASnapshotAddsNoConnection(t *testing.T) {
 		t.Errorf("the idle device is in the calls %v", d.Calls)
 	}
 }
+
+func TestOriginationAfterAGapContinuesOnlyACallToTheSameNumber(t *testing.T) {
+	for called, want := range map[string]uint64{"+1": 1, "+2": 2} {
+		r := newGapRig(t, "")
+		r.SetRelay(false).Say("100: ServiceInitiated x/100 called=+1")
+		r.reclaim(nil).Say("100: Originated y/100 calling=100 called=" + called).Pass(state.Second)
+		if c, _ := r.M.View().CallByName(r.Link, "y"); c.GetId() != want {
+			t.Errorf("the call to %s has the ID %d, want %d", called, c.GetId(), want)
+		}
+	}
+}
+
+func TestCallThatReturnedToItsQueueInAGapIsNotQueuedTwice(t *testing.T) {
+	const queued = "100: Queued x/100 calling=+1 called=100 local=queued"
+	r := newGapRig(t, queued).reclaim(nil)
+	r.Copies(queued + "\n" + queued + " cause=remainsInQueue")
+	r.Snapshot("100", r.Ordinal, "x:queued calling=+1 parties=+1:connected,100:queued")
+	r.want("100: queued 1/100", "100: messagesLost")
+}
+
+// Neither call is on hold, so only the parties show that both have become the snapshot's one.
+func TestConferenceInAGapContinuesOneOfTwoConnectedCalls(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: Originated y/100 calling=100 called=+2 local=connected\n100: NetworkReached y/+2 local=connected").reclaim(nil)
+	r.Snapshot("100", r.Ordinal, "z:connected parties=+1:connected,+2:connected,100:connected")
+	r.Snapshot("200", r.Ordinal).Snapshot("300", r.Ordinal).WantCalls("1 +1=connected 100=connected +2=connected")
+	if d, _ := r.M.View().Device("pbx", "100"); d.EventsLost {
+		t.Error("the gap is not repaired")
+	}
+}
+
+func TestPendingAgentStateFromBeforeAGapDoesNotHideAnEvent(t *testing.T) {
+	r := newGapRig(t, "")
+	busy := func() *fsmpb.Fact {
+		return &fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{
+			Type: fsmpb.EventType_AGENT_BUSY_EVENT, Via: "100", Device: "100", AgentId: "a", Pending: fsmpb.AgentState_AGENT_NOT_READY,
+		}}}
+	}
+	r.SetRelay(false).Fact(busy())
+	r.reclaim(nil).Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{
+		Device: "100", Began: r.Ordinal, CallsKnown: true, AgentsKnown: true,
+		Agents: []*fsmpb.Agent{{AgentId: "a", LoggedOn: true, State: fsmpb.AgentState_AGENT_BUSY}},
+	}}})
+	r.Seen()
+	if r.Fact(busy()); len(r.Seen()) != 1 {
+		t.Error("the event was taken for a copy")
+	}
+}
