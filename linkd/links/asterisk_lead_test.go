@@ -224,3 +224,35 @@ func toldByDevice(t *testing.T, seed uint64, changes bool) map[string][]string {
 	}
 	return told
 }
+
+// All switches share the table of event IDs, so a busy one evicts those of an idle one.
+func TestAsteriskStandbyDoesNotReplayEventsWhoseIDsWereEvicted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const rememberedEvents = 16384
+		r := newRig(t, asterisk, "n1", "n2")
+		defer r.close()
+		r.begin("n1")
+		time.Sleep(5 * time.Second)
+		r.oneCall()
+		time.Sleep(5 * time.Second)
+		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsmpb.Switch{Name: "busy", Protocol: "asterisk"}}}})
+		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutLink{PutLink: &fsmpb.PutLink{Link: &fsmpb.Link{Name: "b1", Switch: "busy", Address: "busy:1"}}}})
+		epoch := r.state().Counters().Epoch + 1
+		busy := []*fsmpb.Command{{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "busy", Link: "b1", Node: "n1", Term: 1}}}}
+		for i := range uint64(rememberedEvents) {
+			busy = append(busy, &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{
+				Link: "b1", Epoch: epoch, Ordinal: i + 1, Event: fmt.Sprint("e", i), Part: 1, Last: true,
+			}}})
+		}
+		if err := r.log.Put(busy...)[rememberedEvents].Err; err != nil {
+			t.Fatal(err)
+		}
+		at := r.end()
+		r.nodes["n1"].kill()
+		r.leads("n2")
+		time.Sleep(5 * time.Second)
+		if got := r.callsTold(at); got != "" || len(r.reportedGaps(at)) > 0 {
+			t.Errorf("an idle switch produced %q, and gaps at %v", got, r.reportedGaps(at))
+		}
+	})
+}

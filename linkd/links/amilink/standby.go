@@ -41,11 +41,13 @@ type keptFact struct {
 	at    time.Time // of its event
 	claim uint64    // of the switch, when it came
 	came  time.Time // on this node's clock
+
+	committed bool // the state has had its event ID, which other switches' events can evict
 }
 
 func (x keptFact) isCommitted(state driver.State) bool {
 	_, all := state.Heard(x.fact.Event)
-	return all
+	return all || x.committed
 }
 
 // eventID is the same on every connection, and no other event's: no two have the same text.
@@ -78,7 +80,7 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 		return
 	}
 	for _, f := range facts {
-		k.facts = append(k.facts, keptFact{f, now, claim, time.Now()})
+		k.facts = append(k.facts, keptFact{fact: f, at: now, claim: claim, came: time.Now()})
 	}
 	old := max(0, len(k.facts)-keepMost)
 	for now.Sub(k.facts[old].at) > keepFor {
@@ -127,6 +129,7 @@ func (k *kept) left(state driver.State) (facts []*fsmpb.Fact) {
 func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
 	for i, x := range slices.Backward(k.facts) {
 		if x.isCommitted(state) {
+			k.facts[i].committed = true
 			return k.facts[i+1:]
 		}
 	}

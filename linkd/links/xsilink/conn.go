@@ -172,6 +172,9 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 	c.afterBackOff(driver.Watching, forSubscribing, func(ctx context.Context) {
 		before := c.Watches(device)
 		fact, answered := c.subs.subscribe(ctx, device)
+		if fact.GetMonitor().GetIncomplete() {
+			c.InTurn(func() { c.views.forgetServices(device) })
+		}
 		if !before && c.Watches(device) {
 			c.views.lookAtServices(device)
 		}

@@ -41,8 +41,8 @@ func feature(device string, e *fsmpb.FeatureEvent) *fsmpb.Fact {
 
 // How do not disturb and the forwardings were set while nobody listened: the interface's
 // public facts don't say whether a subscription or its refresh tells. So each is asked
-// for once, behind everything else, when a connection begins to watch a user. An event
-// counts for more than the answer, which may be older.
+// for once, behind everything else, when a connection begins to watch a user, and after
+// each gap. An event counts for more than the answer, which may be older.
 
 // services are the services by the packages that tell of them.
 var services = map[xsi.Package]xsi.ServiceName{
@@ -56,6 +56,13 @@ var services = map[xsi.Package]xsi.ServiceName{
 type serviceOf struct {
 	device string
 	event  xsi.EventType
+}
+
+// forgetServices notes that a device's service events may be outdated.
+func (vs *views) forgetServices(device string) {
+	for _, name := range services {
+		delete(vs.services, serviceOf{device, xsi.EventType(name + "Event")})
+	}
 }
 
 // lookAtServices asks how the services of a device are.

@@ -31,7 +31,10 @@ func (vs *views) conferenceFacts(device string, e *xsi.ConferenceEvent) []*fsmpb
 			v.conference = &conference{members: members(&e.Conference), supervised: e.Conference.Type != ""}
 		}
 		v.conference.held = typ == fsmpb.EventType_HELD
-		if m.h = v.known(v.conference); m.h != nil {
+		if m.h = v.known(v.conference); m.h == nil && !v.whole {
+			m.recallConference()
+		}
+		if m.h != nil {
 			m.add(typ, device).Local = local
 		}
 	case xsi.ConferenceReleased:
@@ -191,11 +194,6 @@ func item(now, before, device string) *fsmpb.ListItem {
 // transferred: the other end of this user's call transferred it, which is told by that
 // one's own event if it is watched.
 func (m *mapping) transferred() {
-	if parts := m.o.State.Parts(m.device); m.was == nil && !m.v.whole && len(parts) == 1 && !slices.Contains(parts[0].Tracking, m.h.tracking) {
-		// A leader before knew the call: it can only be this one.
-		m.add(fsmpb.EventType_CALL_INFORMATION, m.device).RenamedFrom = parts[0].Tracking[0]
-		return
-	}
 	by := m.sentBy()
 	if by == "" {
 		return

@@ -55,6 +55,13 @@ func (w *waiting) offered() {
 // withdrawn ends an offer that was not answered.
 func (w *waiting) withdrawn() {
 	o := w.of(w.device).offer(w.call.CallID)
+	if o.state == offerUnknown { // an earlier leader may have announced it
+		for _, p := range w.o.liveCall(w.call.ExtTrackingID).Parties {
+			if p.State == fsmpb.ConnectionState_ALERTING && !w.subs.tells(p.Device) {
+				o.agent, o.announced = p.Device, true
+			}
+		}
+	}
 	if o.announced {
 		w.note()
 		e := w.add(fsmpb.EventType_CONNECTION_CLEARED, o.agent)

@@ -287,6 +287,9 @@ func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 		key: key, subscription: strings.Clone(subscription), last: before(n),
 		waiting: make(map[uint32]arrival), lower: make(map[uint32]arrival), skipped: make(map[uint32]bool),
 	}
+	if _, subscribed := i.subs.askedAt[device]; key == device && old == nil && !subscribed && i.subs.isReplacement(device, subscription) {
+		i.Tell(driver.MissedFact(device, "the subscription of device "+device+" was replaced"))
+	}
 	switch p := i.o.State.Last(device); {
 	case p.Subscription == subscription && p.Sequence > 0:
 		o.last = p.Sequence
@@ -335,8 +338,8 @@ func (i *inbox) skip(device string, o *ordering) {
 	i.log.Warn("events are missing: requesting a snapshot", "device", device, "missing", missing)
 	o.last = before(first)
 	i.views.noteGap(device)
+	i.Tell(driver.MissedFact(device, "events of device "+device+" are missing")) // first: the next event hides the gap from a new leader
 	i.drain(device, o)
-	i.Tell(driver.MissedFact(device, "events of device "+device+" are missing"))
 }
 
 // awaitGap gives what is missing its time.
@@ -403,6 +406,9 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 	}
 	if restarted {
 		i.views.noteGap(device)
+	}
+	if resyncs(a.event.Data.EventType()) {
+		i.views.missed(device, "the server lost updates of device "+device)
 	}
 	facts := i.views.facts(device, a.event)
 	if len(facts) > 0 && facts[0].GetDeviceSnapshot() != nil { // it may have waited for older events

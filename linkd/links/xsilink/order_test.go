@@ -304,7 +304,7 @@ func TestFailoverIsTold(t *testing.T) {
 	r := newRig(t)
 	for i, d := range []string{"1000", "1001", "1002"} {
 		got := r.say(d, &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync})
-		want := "snapshot " + d
+		want := "lost " + d + "; snapshot " + d
 		if i == 2 {
 			want += "; lost"
 		}
@@ -419,8 +419,9 @@ func TestSnapshotDecidesWhichWaitingEventsCount(t *testing.T) {
 					t.Errorf("%d refreshes, want 1", r.refreshes())
 				}
 				r.c.inbox.take(r.numberedSnapshot(c.snapshot, "snapshot"))
-				if last := r.facts[len(r.facts)-1]; !last.GetLost().GetMissed() {
-					t.Errorf("the last fact is %v, want a reported loss", last)
+				loss := slices.IndexFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() })
+				if loss < 0 || slices.ContainsFunc(r.facts[:loss], func(f *fsmpb.Fact) bool { return f.Sequence > 7 }) {
+					t.Errorf("the facts are %v, want a reported loss before any skipped number", r.facts)
 				}
 				r.wantNumbers(c.want...)
 				r.c.inbox.take(r.numbered(c.snapshot+1, "next"))

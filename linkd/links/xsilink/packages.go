@@ -81,6 +81,17 @@ func (s *subscriptions) dropExtra(x extra) (id string) {
 	return id
 }
 
+// setLapsed notes whether an extra subscription awaits its replacement, and reports whether it did.
+func (s *subscriptions) setLapsed(x extra, lapsed bool) (was bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	was = s.lapsed[x]
+	if delete(s.lapsed, x); lapsed {
+		s.lapsed[x] = true
+	}
+	return was
+}
+
 // adoptExtras takes the extra subscriptions that an earlier leader made.
 func (s *subscriptions) adoptExtras(listed map[extra]xsi.Subscription) {
 	for x, made := range listed {
@@ -112,6 +123,9 @@ func (s *subscriptions) subscribeExtra(ctx context.Context, x extra) {
 	switch {
 	case err == nil && s.Watches(x.device) && s.userID(x.device) == user:
 		s.putExtra(x, made)
+		if s.setLapsed(x, false) {
+			s.InTurn(func() { s.extraReplaced(x.device, "a subscription of device "+x.device+" was replaced") })
+		}
 	case err == nil:
 		s.unsubscribe(ctx, x.device, made.SubscriptionID)
 	case refused(err): // the user lacks the service
@@ -150,6 +164,7 @@ func (s *subscriptions) refreshPackage(device string, p xsi.Package) {
 func (s *subscriptions) extraEnded(device, id string) {
 	for _, p := range s.o.Packages {
 		if now, _ := s.extraID(extra{device, p}); now == id {
+			s.setLapsed(extra{device, p}, true)
 			s.dropExtra(extra{device, p})
 			s.subscribeExtras(device)
 		}

@@ -208,11 +208,3 @@ func entries[T any](vs *views, queue string, typ xsi.EventType, all []T, read fu
 	}
 	return vs.subs.complete(s)
 }
-
-// noteGap is for a device whose events were lost: the end of an announcement may be among them.
-func (vs *views) noteGap(device string) {
-	vs.of(device).whole = false
-	for _, h := range vs.of(device).halves {
-		h.treated = false
-	}
-}

@@ -25,6 +25,8 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 		if was := before.half(h.id); was != nil {
 			h.follows(was)
 			h.old, h.noControl = was.old, lostControl(was, h)
+		} else {
+			h.failed = vs.failedInState(device, h.tracking)
 		}
 		h.old = h.old || resyncs(e.Type)
 		switch {

@@ -19,11 +19,14 @@ type subscriptions struct {
 	*driver.Monitors
 	learnt chan struct{} // closed once this node leads and knows the server's
 
+	extraReplaced func(device, reason string) // called in turn
+
 	mu       sync.Mutex
 	listed   map[string]xsi.Subscription // those that the server has and nobody wanted yet, by device
 	single   bool                        // the server's list is too long: ask for each device
 	combined map[string]bool             // devices whose subscription has a list of packages
 	extras   map[extra]string            // IDs; empty: the server refuses that package
+	lapsed   map[extra]bool              // the server had ended it, and its replacement is still to come
 	renewals xsi.Renewals                // by device, or by extra.key
 	changed  chan struct{}               // one slot: the renewals did
 
@@ -35,7 +38,7 @@ type subscriptions struct {
 func newSubscriptions(l *link) *subscriptions {
 	return &subscriptions{
 		link: l, Monitors: driver.NewMonitors(), learnt: make(chan struct{}), listed: make(map[string]xsi.Subscription),
-		combined: make(map[string]bool), extras: make(map[extra]string),
+		combined: make(map[string]bool), extras: make(map[extra]string), lapsed: make(map[extra]bool),
 		changed: make(chan struct{}, 1), asked: make(map[string][]*ask), askedAt: make(map[string]time.Time),
 		overdue: make(map[string]*ask),
 	}
@@ -88,6 +91,13 @@ func (s *subscriptions) adopt(device string) (x xsi.Subscription, ok bool) {
 	return x, ok
 }
 
+// isReplacement reports whether a device's last committed event came by another subscription. The
+// leader that made this one may have died before it reported the gap between the two.
+func (s *subscriptions) isReplacement(device, id string) bool {
+	last := s.o.State.Last(device).Subscription
+	return last != "" && last != id
+}
+
 // subscribe sees that there is a subscription to a device.
 func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsmpb.Fact, answered bool) {
 	select {
@@ -120,6 +130,7 @@ func (s *subscriptions) subscribe(ctx context.Context, device string) (fact *fsm
 	}
 	if ok && s.device(x.TargetID) == device && s.brings(device, x) { // its user_id may have changed since
 		s.put(device, &x)
+		up.GetMonitor().Incomplete = s.isReplacement(device, x.SubscriptionID)
 		return up, true
 	}
 	s.InTurn(func() { s.askedAt[device] = time.Now() }) // a snapshot follows
@@ -203,6 +214,7 @@ func (s *subscriptions) end(ctx context.Context, device string) {
 	s.unsubscribe(ctx, device, id)
 	s.drop(device)
 	for _, p := range s.o.Packages {
+		s.setLapsed(extra{device, p}, false)
 		if id := s.dropExtra(extra{device, p}); id != "" {
 			s.unsubscribe(ctx, device, id)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -23,7 +24,9 @@ type views struct {
 }
 
 func newViews(l *link, s *subscriptions) *views {
-	return &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
+	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
+	s.extraReplaced = vs.missed
+	return vs
 }
 
 // of finds what is known of a device; there is a view of it from here on.
@@ -39,9 +42,25 @@ func (vs *views) of(device string) *view {
 // forget is for a device that isn't told of any more.
 func (vs *views) forget(device string) {
 	delete(vs.byDevice, device)
-	for _, p := range vs.o.Packages {
-		delete(vs.services, serviceOf{device, xsi.EventType(services[p] + "Event")})
+	vs.forgetServices(device)
+}
+
+// noteGap is for a device whose events were lost. The end of an announcement may be among them, or a
+// change of a service, which no snapshot shows.
+func (vs *views) noteGap(device string) {
+	vs.of(device).whole = false
+	for _, h := range vs.of(device).halves {
+		h.treated = false
 	}
+	vs.forgetServices(device)
+	vs.lookAtServices(device)
+}
+
+// missed reports a gap that no sequence number shows.
+func (vs *views) missed(device, reason string) {
+	vs.forgetServices(device)
+	vs.lookAtServices(device)
+	vs.Tell(driver.MissedFact(device, reason))
 }
 
 // markOld notes that the calls that are known now are from before a failover.
