@@ -22,13 +22,12 @@ func (r *rig) step(m switchsim.Move) (call string) {
 	return r.do(m)
 }
 
-// connections lists the state's connections, call by call.
+// connections lists the connections of all calls in the state.
 func (r *rig) connections() (list []string) {
 	for c := range r.state().Calls() {
 		for _, x := range c.Connections {
 			list = append(list, x.Device+":"+stateNames[x.State])
 		}
-		list = append(list, "|")
 	}
 	return list
 }
@@ -46,24 +45,24 @@ func TestBroadWorksEventsBeforeANewLeadersFirstSnapshot(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(*rig) []move
 		want    string
+		parties string
 	}{
 		"transfer": {func(r *rig) []move {
 			first, second := consult(r, "1900", "1901", "1901")
 			return []move{{Action: "transfer", Device: "1901", Call: first, Other: second}}
-		}, "TRANSFERRED"},
+		}, "TRANSFERRED", "1900:connected 1902:connected"},
 		"deflection": {func(r *rig) []move {
 			call := r.step(move{Action: "dial", Device: "1900", To: "1901"})
 			return []move{{Action: "deflect", Device: "1901", Call: call, To: "1902"}, {Action: "answer", Device: "1902"}}
-		}, "DIVERTED ESTABLISHED"},
+		}, "DIVERTED ESTABLISHED", "1900:connected 1902:connected"},
 		"conference on hold": {func(r *rig) []move {
 			first, second := consult(r, "1901", "1900", "1900")
 			call := r.step(move{Action: "conference", Device: "1900", Call: first, Other: second})
 			return []move{{Action: "hold", Device: "1900", Call: call}, {Action: "retrieve", Device: "1900", Call: call}}
-		}, "HELD RETRIEVED"},
+		}, "HELD RETRIEVED", "1901:connected 1900:connected 1902:connected"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var connections [2][]string
-			for i, failover := range []bool{false, true} {
+			for _, failover := range []bool{false, true} {
 				synctest.Test(t, func(t *testing.T) {
 					r := newRig(t, broadworks, "n1", "n2")
 					defer r.close()
@@ -85,11 +84,10 @@ func TestBroadWorksEventsBeforeANewLeadersFirstSnapshot(t *testing.T) {
 					if got := r.callsTold(at); got != c.want || len(r.reportedGaps(at)) > 0 {
 						t.Errorf("failover %t: got %q and gaps at %v, want %q", failover, got, r.reportedGaps(at), c.want)
 					}
-					connections[i] = r.connections()
+					if got := strings.Join(r.connections(), " "); got != c.parties {
+						t.Errorf("failover %t: the connections are %q, want %q", failover, got, c.parties)
+					}
 				})
-			}
-			if !slices.Equal(connections[0], connections[1]) {
-				t.Errorf("the connections are %v after a failover, and %v without", connections[1], connections[0])
 			}
 		})
 	}

@@ -211,9 +211,11 @@ func (m *mapping) transferred() {
 	case m.h.state == xsi.CallAlerting:
 		e.Cause = "singleStepTransfer" // whom it goes to is yet to answer
 	default:
-		e.Connections = append(e.Connections, &fsmpb.ListItem{
-			NewConnection: &fsmpb.SwitchConn{Call: m.h.tracking, Device: m.h.far}, Endpoint: named(m.h.far),
-		})
+		far := &fsmpb.ListItem{NewConnection: &fsmpb.SwitchConn{Call: m.h.tracking, Device: m.h.far}, Endpoint: named(m.h.far)}
+		if !m.subs.tells(m.h.far) { // no event of its own will add it
+			far.HasState, far.State = true, fsmpb.ConnectionState_CONNECTED
+		}
+		e.Connections = append(e.Connections, far)
 	}
 }
 
