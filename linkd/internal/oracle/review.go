@@ -113,11 +113,16 @@ func (j *Judge) compare(r *review, got []receipt, p Promise) (at time.Time, prob
 	return at, ""
 }
 
-// overtaken reports whether a repair's snapshot may have been ahead of an event.
+// overtaken reports whether a repair's snapshot may have been ahead of an event. An event that starts a
+// connection's replay may be as old as the last one of the connection before.
 func (j *Judge) overtaken(at time.Time, p Promise) bool {
 	const transit = 500 * time.Millisecond
+	earliest := at
+	if i := slices.IndexFunc(j.spans, func(s span) bool { return s.first.Equal(at) }); i > 0 {
+		earliest = j.spans[i-1].last
+	}
 	return p.Lag > 0 && slices.ContainsFunc(j.notices[j.checkedNotices:], func(notice time.Time) bool {
-		return at.Sub(notice).Abs() < p.Lag+transit
+		return min(at.Sub(notice).Abs(), earliest.Sub(notice).Abs()) < p.Lag+transit
 	})
 }
 
