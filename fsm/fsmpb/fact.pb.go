@@ -444,7 +444,7 @@ type Fact struct {
 	Target        string    `protobuf:"bytes,32,opt,name=target,proto3" json:"target,omitempty"`
 	Subscription  string    `protobuf:"bytes,33,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	Sequence      uint32    `protobuf:"varint,34,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here
+	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here, or events before this one were lost
 	Last          bool      `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`           // Level 4: the event has no further part
 	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`    // Level 11: the message that the fact was made of, if the switch is relayed
 	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`          // Level 12: applied in order, even if the event is a duplicate. The body may be absent

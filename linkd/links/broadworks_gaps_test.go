@@ -32,6 +32,14 @@ func (r *rig) connections() (list []string) {
 	return list
 }
 
+// leadWithOneMonitor has n1 lead, and a client monitor 1900.
+func (r *rig) leadWithOneMonitor() {
+	r.nodes["n1"].lead()
+	r.await(5*time.Second, "the link", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.LinkUp })
+	r.client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: &fsmpb.StartMonitor{Device: "1900", Filter: ^uint64(0)}}})
+	time.Sleep(time.Second)
+}
+
 // Only 1900 is monitored, so no other user's event reports what its far end does.
 func TestBroadWorksEventsBeforeANewLeadersFirstSnapshot(t *testing.T) {
 	type move = switchsim.Move
@@ -66,10 +74,7 @@ func TestBroadWorksEventsBeforeANewLeadersFirstSnapshot(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					r := newRig(t, broadworks, "n1", "n2")
 					defer r.close()
-					r.nodes["n1"].lead()
-					r.await(5*time.Second, "the link", func(v *fsm.State) bool { sw, _ := v.Switch("sw"); return sw.LinkUp })
-					r.client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: &fsmpb.StartMonitor{Device: "1900", Filter: ^uint64(0)}}})
-					time.Sleep(time.Second)
+					r.leadWithOneMonitor()
 					moves, at := c.prepare(r), r.end()
 					if failover {
 						r.fault(switchsim.Fault{Kind: "answer", Services: []string{"refresh"}, HTTPStatus: 503, Seconds: 5})
@@ -218,6 +223,41 @@ func TestBroadWorksResyncEventOfOneUserIsAGap(t *testing.T) {
 		time.Sleep(time.Minute)
 		if gaps := r.reportedGaps(at); len(gaps) != 1 || !gaps["1900"] {
 			t.Errorf("the gaps are at %v, want one at 1900", gaps)
+		}
+	})
+}
+
+// The server is busiest just then, so the repair must not need a refresh.
+func TestBroadWorksResyncEventIsItsOwnRepair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, broadworks, "n1")
+		defer r.close()
+		r.begin("n1")
+		time.Sleep(time.Minute)
+		call := r.step(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})
+		r.step(switchsim.Move{Action: "answer", Device: "1900", Call: call})
+		r.fault(switchsim.Fault{Kind: "answer", Services: []string{"refresh"}, HTTPStatus: 503, Seconds: 20})
+		r.fault(switchsim.Fault{Kind: "failover", Server: 1})
+		r.fault(switchsim.Fault{Kind: "failover", Server: 2})
+		r.await(10*time.Second, "the end of the lost call", func(v *fsm.State) bool { return v.CallCount() == 0 })
+	})
+}
+
+func TestBroadWorksDiversionAfterAGapLeavesAnotherCallAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		type move = switchsim.Move
+		r := newRig(t, broadworks, "n1")
+		defer r.close()
+		r.leadWithOneMonitor()
+		held := r.step(move{Action: "inbound", Device: "+19005551900", To: "1900"})
+		r.step(move{Action: "answer", Device: "1900", Call: held})
+		r.step(move{Action: "hold", Device: "1900", Call: held})
+		r.fault(switchsim.Fault{Kind: "losenumbers", Next: 1})
+		second := r.step(move{Action: "dial", Device: "1900", To: "1901"})
+		r.step(move{Action: "deflect", Device: "1901", Call: second, To: "1902"})
+		time.Sleep(10 * time.Second)
+		if got := r.connections(); !slices.Contains(got, "+19005551900:connected") {
+			t.Errorf("the connections are %v, without the held caller", got)
 		}
 	})
 }

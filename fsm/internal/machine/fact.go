@@ -21,7 +21,7 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	case t.Links.Obsolete(l.Switch, f):
 	case t.Txn.Level >= state.LevelRelay:
 		t.src.LearnSpelling(f)
-		if f.Restarted && f.Part <= 1 { // the switch numbers its events anew, which hides any that are missing
+		if f.Restarted && f.Part <= 1 { // events are missing, or a new count hides whether they are
 			t.src.MissEvents(t.src.DeviceID(l.Switch, f.Target))
 		}
 		subject := t.Relay.Receive(f)

@@ -49,10 +49,10 @@ func (vs *views) callFacts(device string, e *xsi.CallEvent) []*fsmpb.Fact {
 	case xsi.CallWasDetached:
 		m.redirected([]*half{h}, []xsi.Call{e.Call})
 	case xsi.CallTransferred:
-		m.recall()
+		m.recall(true)
 		m.transferred()
 	case xsi.CallForwarded:
-		m.recall()
+		m.recall(false)
 		m.forwarded()
 	case xsi.CallPickedUp:
 		m.became()

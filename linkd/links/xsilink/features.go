@@ -65,6 +65,19 @@ func (vs *views) forgetServices(device string) {
 	}
 }
 
+// recheckServices queries a device's services after a gap, unless that is already queued. It must be
+// called in turn.
+func (vs *views) recheckServices(device string) {
+	vs.forgetServices(device)
+	for _, p := range vs.subs.packages(device) {
+		name, ok := services[p]
+		if of := (serviceOf{device, xsi.EventType(name + "Event")}); ok && !vs.looking[of] {
+			vs.looking[of] = true
+			vs.lookLater(device, name)
+		}
+	}
+}
+
 // lookAtServices asks how the services of a device are.
 func (vs *views) lookAtServices(device string) {
 	for _, p := range vs.subs.packages(device) {
@@ -81,7 +94,7 @@ func (vs *views) lookLater(device string, name xsi.ServiceName) {
 func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName) {
 	of := serviceOf{device, xsi.EventType(name + "Event")}
 	told := false
-	if vs.InTurn(func() { told = vs.services[of] }); told {
+	if vs.InTurn(func() { told = vs.services[of]; delete(vs.looking, of) }); told {
 		return
 	}
 	began := time.Now()

@@ -19,6 +19,8 @@ type arrival struct {
 	ordinal uint64 // of the last fact when it came; 0 on a standby
 	extra   bool   // it is from a device's extra subscription
 	probed  bool   // a refresh was requested while it waited for older events
+
+	afterGap bool // events before it were lost
 }
 
 // Limits of what is kept of events.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/xsi"
 )
 
@@ -55,8 +56,10 @@ func (w *waiting) offered() {
 // withdrawn ends an offer that was not answered.
 func (w *waiting) withdrawn() {
 	o := w.of(w.device).offer(w.call.CallID)
-	if o.state == offerUnknown { // an earlier leader may have announced it
-		for _, p := range w.o.liveCall(w.call.ExtTrackingID).Parties {
+	parties := w.o.liveCall(w.call.ExtTrackingID).Parties
+	otherQueue := func(p driver.Party) bool { return p.Device != w.device && w.o.kind(p.Device) != person }
+	if o.state == offerUnknown && !slices.ContainsFunc(parties, otherQueue) { // an earlier leader may have announced it
+		for _, p := range parties {
 			if p.State == fsmpb.ConnectionState_ALERTING && !w.subs.tells(p.Device) {
 				o.agent, o.announced = p.Device, true
 			}

@@ -338,8 +338,11 @@ func (i *inbox) skip(device string, o *ordering) {
 	i.log.Warn("events are missing: requesting a snapshot", "device", device, "missing", missing)
 	o.last = before(first)
 	i.views.noteGap(device)
-	i.Tell(driver.MissedFact(device, "events of device "+device+" are missing")) // first: the next event hides the gap from a new leader
+	next := o.waiting[first]
+	next.afterGap = true // its own fact begins the gap, or a new leader could find the count complete
+	o.waiting[first] = next
 	i.drain(device, o)
+	i.Tell(driver.LostFact(device, "events of device "+device+" are missing"))
 }
 
 // awaitGap gives what is missing its time.
@@ -408,7 +411,8 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 		i.views.noteGap(device)
 	}
 	if resyncs(a.event.Data.EventType()) {
-		i.views.missed(device, "the server lost updates of device "+device)
+		a.afterGap = true
+		i.views.recheckServices(device)
 	}
 	facts := i.views.facts(device, a.event)
 	if len(facts) > 0 && facts[0].GetDeviceSnapshot() != nil { // it may have waited for older events
@@ -451,7 +455,7 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	id := strings.Clone(a.event.EventID)
 	subscription := strings.Clone(a.event.SubscriptionID)
 	for n, f := range facts {
-		f.Event, f.Part, f.Last, f.Target, f.Restarted = id, uint32(n+1), n == len(facts)-1, device, restarted
+		f.Event, f.Part, f.Last, f.Target, f.Restarted = id, uint32(n+1), n == len(facts)-1, device, restarted || a.afterGap
 		if !a.extra {
 			f.Subscription, f.Sequence = subscription, uint32(max(a.event.SequenceNumber, 0))
 		}

@@ -304,7 +304,7 @@ func TestFailoverIsTold(t *testing.T) {
 	r := newRig(t)
 	for i, d := range []string{"1000", "1001", "1002"} {
 		got := r.say(d, &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync})
-		want := "lost " + d + "; snapshot " + d
+		want := "snapshot " + d
 		if i == 2 {
 			want += "; lost"
 		}
@@ -419,7 +419,7 @@ func TestSnapshotDecidesWhichWaitingEventsCount(t *testing.T) {
 					t.Errorf("%d refreshes, want 1", r.refreshes())
 				}
 				r.c.inbox.take(r.numberedSnapshot(c.snapshot, "snapshot"))
-				loss := slices.IndexFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() })
+				loss := slices.IndexFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() || f.Restarted })
 				if loss < 0 || slices.ContainsFunc(r.facts[:loss], func(f *fsmpb.Fact) bool { return f.Sequence > 7 }) {
 					t.Errorf("the facts are %v, want a reported loss before any skipped number", r.facts)
 				}

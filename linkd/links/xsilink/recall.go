@@ -11,8 +11,9 @@ import (
 // on the call's past, the replicated state supplies it. If the state is ambiguous, the event counts as
 // lost.
 
-// recall sets how a half was before its far end redirected the call, unless the view had it.
-func (m *mapping) recall() {
+// recall sets how a half was before its far end redirected the call, unless the view had it. Only a
+// transfer changes the tracking ID; its call is then one that no known half accounts for.
+func (m *mapping) recall(transfer bool) {
 	if m.was != nil || m.v.whole {
 		return
 	}
@@ -20,6 +21,10 @@ func (m *mapping) recall() {
 	i := slices.IndexFunc(parts, same)
 	if i >= 0 {
 		parts = parts[i : i+1]
+	} else {
+		parts = slices.DeleteFunc(slices.Clone(parts), func(p driver.Part) bool {
+			return !transfer || slices.ContainsFunc(m.v.live(), func(h *half) bool { return h.goesBy(p.Tracking...) })
+		})
 	}
 	var others []string
 	for _, p := range parts {

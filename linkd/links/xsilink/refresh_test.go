@@ -81,8 +81,8 @@ func TestMissingSequenceNumberIsReportedAsALoss(t *testing.T) {
 		time.Sleep(2 * gapWait)
 		synctest.Wait()
 		r.c.InTurn(func() {
-			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.GetLost().GetMissed() }) {
-				t.Errorf("the facts are %v, want a loss that clients receive", r.facts)
+			if !slices.ContainsFunc(r.facts, func(f *fsmpb.Fact) bool { return f.Sequence == 5 && f.Restarted }) {
+				t.Errorf("the facts are %v, want a gap before number 5", r.facts)
 			}
 		})
 	})

@@ -16,6 +16,7 @@ type views struct {
 	subs     *subscriptions
 	byDevice map[string]*view
 	services map[serviceOf]bool // an event told of it
+	looking  map[serviceOf]bool // a query is queued, for a gap
 	moves    moves
 	merging  map[string]bool  // devices to check after a transfer: true once they differed
 	barged   map[string]barge // by the new tracking ID, until the supervisor's own event arrives
@@ -24,7 +25,7 @@ type views struct {
 }
 
 func newViews(l *link, s *subscriptions) *views {
-	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
+	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), looking: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
 	s.extraReplaced = vs.missed
 	return vs
 }
@@ -52,14 +53,12 @@ func (vs *views) noteGap(device string) {
 	for _, h := range vs.of(device).halves {
 		h.treated = false
 	}
-	vs.forgetServices(device)
-	vs.lookAtServices(device)
+	vs.recheckServices(device)
 }
 
-// missed reports a gap that no sequence number shows.
+// missed reports the gap of an extra subscription that was replaced.
 func (vs *views) missed(device, reason string) {
-	vs.forgetServices(device)
-	vs.lookAtServices(device)
+	vs.recheckServices(device)
 	vs.Tell(driver.MissedFact(device, reason))
 }
 
