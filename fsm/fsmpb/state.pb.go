@@ -1794,11 +1794,12 @@ type IslandPart struct {
 	N             uint32                 `protobuf:"varint,3,opt,name=n,proto3" json:"n,omitempty"`           // from 1
 	Calls         []*Call                `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`
 	SignOns       []*SignOn              `protobuf:"bytes,5,rep,name=sign_ons,json=signOns,proto3" json:"sign_ons,omitempty"`
-	SignedOff     []*SignOn              `protobuf:"bytes,6,rep,name=signed_off,json=signedOff,proto3" json:"signed_off,omitempty"` // that the cluster has, and that ended on the island
-	SignOn        uint64                 `protobuf:"varint,7,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`         // Island.sign_on
-	Monitors      []*ExpiredMonitor      `protobuf:"bytes,8,rep,name=monitors,proto3" json:"monitors,omitempty"`                    // level 12: of the island's clients
-	Devices       []*Device              `protobuf:"bytes,9,rep,name=devices,proto3" json:"devices,omitempty"`                      // level 12: agents and features that differ from the cluster's
-	Outcomes      []*KeyedOutcome        `protobuf:"bytes,10,rep,name=outcomes,proto3" json:"outcomes,omitempty"`                   // level 12: of keyed requests that the island may have executed
+	SignedOff     []*SignOn              `protobuf:"bytes,6,rep,name=signed_off,json=signedOff,proto3" json:"signed_off,omitempty"`                // that the cluster has, and that ended on the island
+	SignOn        uint64                 `protobuf:"varint,7,opt,name=sign_on,json=signOn,proto3" json:"sign_on,omitempty"`                        // Island.sign_on
+	Monitors      []*ExpiredMonitor      `protobuf:"bytes,8,rep,name=monitors,proto3" json:"monitors,omitempty"`                                   // level 12: of the island's clients
+	Devices       []*Device              `protobuf:"bytes,9,rep,name=devices,proto3" json:"devices,omitempty"`                                     // level 12: agents and features that differ from the cluster's
+	Outcomes      []*KeyedOutcome        `protobuf:"bytes,10,rep,name=outcomes,proto3" json:"outcomes,omitempty"`                                  // level 12: of keyed requests that the island may have executed
+	ClientCallIds []*ClientCallID        `protobuf:"bytes,11,rep,name=client_call_ids,json=clientCallIds,proto3" json:"client_call_ids,omitempty"` // level 12: that the island assigned
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1899,6 +1900,13 @@ func (x *IslandPart) GetDevices() []*Device {
 func (x *IslandPart) GetOutcomes() []*KeyedOutcome {
 	if x != nil {
 		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *IslandPart) GetClientCallIds() []*ClientCallID {
+	if x != nil {
+		return x.ClientCallIds
 	}
 	return nil
 }
@@ -8888,7 +8896,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +
-	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xa3\x03\n" +
+	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xea\x03\n" +
 	"\n" +
 	"IslandPart\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -8902,7 +8910,8 @@ const file_state_proto_rawDesc = "" +
 	"\bmonitors\x18\b \x03(\v2\x1f.holdline.fsm.v1.ExpiredMonitorR\bmonitors\x121\n" +
 	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\x129\n" +
 	"\boutcomes\x18\n" +
-	" \x03(\v2\x1d.holdline.fsm.v1.KeyedOutcomeR\boutcomes\"\xe2\x01\n" +
+	" \x03(\v2\x1d.holdline.fsm.v1.KeyedOutcomeR\boutcomes\x12E\n" +
+	"\x0fclient_call_ids\x18\v \x03(\v2\x1d.holdline.fsm.v1.ClientCallIDR\rclientCallIds\"\xe2\x01\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -9814,165 +9823,166 @@ var file_state_proto_depIdxs = []int32{
 	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
 	70,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	0,   // 9: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 10: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 11: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	71,  // 12: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	72,  // 13: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	24,  // 14: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	24,  // 15: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	24,  // 16: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	24,  // 17: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	73,  // 18: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	55,  // 19: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	22,  // 20: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	29,  // 21: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	30,  // 22: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	74,  // 23: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 24: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	74,  // 25: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	75,  // 26: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	31,  // 27: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	30,  // 28: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	52,  // 29: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	76,  // 30: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	29,  // 31: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	27,  // 32: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	52,  // 33: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	77,  // 34: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	53,  // 35: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	78,  // 36: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 37: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	78,  // 38: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	29,  // 39: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	30,  // 40: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	75,  // 41: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 42: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 43: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 44: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 45: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 46: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 47: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 48: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 49: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	36,  // 50: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	36,  // 51: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	75,  // 52: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	38,  // 53: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	37,  // 54: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	74,  // 55: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 56: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	75,  // 57: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	79,  // 58: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	37,  // 59: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 60: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 61: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	45,  // 62: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 63: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 64: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 65: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 66: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 67: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 68: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 69: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	32,  // 70: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	33,  // 71: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	34,  // 72: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 73: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	40,  // 74: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	41,  // 75: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	43,  // 76: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	49,  // 77: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	48,  // 78: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	42,  // 79: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 80: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 81: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 82: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 83: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 84: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	44,  // 85: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 86: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 87: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 88: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	35,  // 89: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	80,  // 90: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	28,  // 91: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	81,  // 92: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	82,  // 93: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	83,  // 94: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	84,  // 95: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	85,  // 96: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	86,  // 97: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	70,  // 98: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 99: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	52,  // 100: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	55,  // 101: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	56,  // 102: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	87,  // 103: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	57,  // 104: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	59,  // 105: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	64,  // 106: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	65,  // 107: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	66,  // 108: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	67,  // 109: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	68,  // 110: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	69,  // 111: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	58,  // 112: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	50,  // 113: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	51,  // 114: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	88,  // 115: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	78,  // 116: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 117: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	52,  // 118: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	55,  // 119: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	89,  // 120: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	79,  // 121: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	78,  // 122: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 123: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	53,  // 124: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	74,  // 125: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	74,  // 126: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 127: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	74,  // 128: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	74,  // 129: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	74,  // 130: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	54,  // 131: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	75,  // 132: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	74,  // 133: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	74,  // 134: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	74,  // 135: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	90,  // 136: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	29,  // 137: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	91,  // 138: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	77,  // 139: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 140: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	77,  // 141: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	78,  // 142: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	92,  // 143: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	78,  // 144: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	72,  // 145: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	60,  // 146: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	62,  // 147: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	63,  // 148: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	61,  // 149: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 150: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 151: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 152: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	93,  // 153: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 154: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	54,  // 155: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	79,  // 156: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 157: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 158: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	74,  // 159: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	79,  // 160: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	77,  // 161: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	77,  // 162: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	163, // [163:163] is the sub-list for method output_type
-	163, // [163:163] is the sub-list for method input_type
-	163, // [163:163] is the sub-list for extension type_name
-	163, // [163:163] is the sub-list for extension extendee
-	0,   // [0:163] is the sub-list for field type_name
+	28,  // 9: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	0,   // 10: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 11: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 12: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	71,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	72,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	24,  // 15: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	24,  // 16: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	24,  // 17: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	24,  // 18: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	73,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	55,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	22,  // 21: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	29,  // 22: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	30,  // 23: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	74,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	74,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	74,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	75,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	31,  // 28: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	30,  // 29: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	52,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	76,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	29,  // 32: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	27,  // 33: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	52,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	77,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	53,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	78,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	77,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	78,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	29,  // 40: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	30,  // 41: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	75,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 43: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 44: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 45: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 46: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 47: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 48: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 49: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 50: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	36,  // 51: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	36,  // 52: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	75,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	38,  // 54: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	37,  // 55: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	74,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	74,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	75,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	79,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	37,  // 60: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 61: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 62: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	45,  // 63: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 64: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	18,  // 65: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	14,  // 66: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 67: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 68: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 69: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 70: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	32,  // 71: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	33,  // 72: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	34,  // 73: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 74: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	40,  // 75: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	41,  // 76: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	43,  // 77: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	49,  // 78: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	48,  // 79: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	42,  // 80: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 81: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 82: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 83: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 84: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 85: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	44,  // 86: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 87: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 88: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 89: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	35,  // 90: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	80,  // 91: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	28,  // 92: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	81,  // 93: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	82,  // 94: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	83,  // 95: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	84,  // 96: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	85,  // 97: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	86,  // 98: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	70,  // 99: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 100: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	52,  // 101: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	55,  // 102: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	56,  // 103: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	87,  // 104: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	57,  // 105: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	59,  // 106: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	64,  // 107: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	65,  // 108: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	66,  // 109: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	67,  // 110: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	68,  // 111: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	69,  // 112: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	58,  // 113: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	50,  // 114: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	51,  // 115: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	88,  // 116: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	78,  // 117: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 118: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	52,  // 119: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	55,  // 120: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	89,  // 121: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	79,  // 122: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	78,  // 123: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	77,  // 124: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	53,  // 125: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	74,  // 126: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	74,  // 127: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	74,  // 128: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	74,  // 129: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	74,  // 130: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	74,  // 131: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	54,  // 132: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	75,  // 133: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	74,  // 134: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	74,  // 135: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	74,  // 136: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	90,  // 137: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	29,  // 138: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	91,  // 139: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	77,  // 140: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	74,  // 141: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	77,  // 142: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	78,  // 143: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	92,  // 144: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	78,  // 145: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	72,  // 146: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	60,  // 147: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	62,  // 148: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	63,  // 149: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	61,  // 150: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 151: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 152: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 153: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	93,  // 154: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 155: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	54,  // 156: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	79,  // 157: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 158: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 159: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	74,  // 160: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	79,  // 161: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	77,  // 162: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	77,  // 163: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	164, // [164:164] is the sub-list for method output_type
+	164, // [164:164] is the sub-list for method input_type
+	164, // [164:164] is the sub-list for extension type_name
+	164, // [164:164] is the sub-list for extension extendee
+	0,   // [0:164] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

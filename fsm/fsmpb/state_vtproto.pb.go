@@ -1125,6 +1125,18 @@ func (m *IslandPart) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.ClientCallIds) > 0 {
+		for iNdEx := len(m.ClientCallIds) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.ClientCallIds[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5a
+		}
+	}
 	if len(m.Outcomes) > 0 {
 		for iNdEx := len(m.Outcomes) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Outcomes[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -8523,6 +8535,12 @@ func (m *IslandPart) SizeVT() (n int) {
 	}
 	if len(m.Outcomes) > 0 {
 		for _, e := range m.Outcomes {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.ClientCallIds) > 0 {
+		for _, e := range m.ClientCallIds {
 			l = e.SizeVT()
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}

@@ -103,6 +103,11 @@ func (t *Provisioning) RaiseLevel(c *fsmpb.RaiseLevel) (state.Result, error) {
 	if err := state.CheckLevel(c.Level); err != nil {
 		return state.Result{}, err
 	}
+	if t.Level < state.LevelContinuity && c.Level >= state.LevelContinuity {
+		// From now on, an earlier epoch's verification implies that the device has had no gap since.
+		awaitsResync := func(d *fsmpb.Device) bool { return d.VerifiedEpoch != 0 && !t.Verified(d) }
+		t.devices.EditEach("", awaitsResync, func(d *fsmpb.Device) { d.VerifiedEpoch = 0 })
+	}
 	t.Level = c.Level
 	for _, sw := range slices.Collect(t.Switches.Values()) {
 		t.devices.ApplyMonitorAll(nil, sw)

@@ -54,6 +54,14 @@ func (t *Calls) AssignClientID(sw string, call, same uint64, name string) {
 	t.pruneClientIDs()
 }
 
+// ImportClientID stores the ID that an island's clients had for a call. Ended calls need theirs too,
+// for the corrections after healing.
+func (t *Calls) ImportClientID(c *fsmpb.ClientCallID) {
+	if t.Level >= state.LevelClientCallIDs && state.ValidName(c.Id) {
+		t.clientIDTable.Put(&fsmpb.ClientCallID{Call: c.Call, Switch: c.Switch, Id: c.Id, Assigned: t.Index, Checked: t.Index})
+	}
+}
+
 // exists reports whether the model or the relay has stored a call, live or ended.
 func (t *Calls) exists(call uint64) bool {
 	return t.Calls.At(call) != nil || t.Tombstones.At(call) != nil || t.RelayedCalls.At(call) != nil

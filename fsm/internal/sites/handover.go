@@ -44,11 +44,17 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	parts, size := []*fsmpb.IslandPart{part(1)}, 0
 	room := func(m state.Message) *fsmpb.IslandPart {
 		p := parts[len(parts)-1]
-		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices)+len(p.Outcomes) == partCalls {
+		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices)+len(p.Outcomes)+len(p.ClientCallIds) == partCalls {
 			p = part(len(parts) + 1)
 			parts, size = append(parts, p), m.SizeVT()
 		}
 		return p
+	}
+	for c := range s.ClientCallIDs.Values() { // before the calls, which would otherwise get new ones
+		if state.OfIsland(c.Assigned) && s.Switches.At(c.Switch).GetIsland() == node {
+			p := room(c)
+			p.ClientCallIds = append(p.ClientCallIds, c)
+		}
 	}
 	for c := range s.Calls.Values() {
 		if s.Switches.At(c.Switch).GetIsland() == node {

@@ -116,6 +116,11 @@ func (t *Islands) discardBatch(node string) bool {
 }
 
 func (t *Islands) importPart(p *fsmpb.IslandPart) {
+	for _, c := range p.ClientCallIds {
+		if t.Switches.At(c.Switch).GetIsland() == p.Node {
+			t.calls.ImportClientID(c)
+		}
+	}
 	for _, c := range p.Calls {
 		if t.Switches.At(c.Switch).GetIsland() == p.Node { // the configuration may have changed meanwhile
 			t.importCall(c)

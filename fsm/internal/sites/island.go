@@ -61,7 +61,7 @@ func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
 		t.nodeTable.Edit(o, func(o *fsmpb.Node) { o.CutOff = o.Id != c.Node })
 	}
 	t.sites.Changed(before)
-	t.discardClients()
+	t.discardClients(c)
 	for _, s := range slices.Collect(t.Switches.Values()) {
 		if s.Island == c.Node {
 			t.awaitLink(s, c.Behind)
@@ -74,7 +74,7 @@ func (t *Islands) Begin(c *fsmpb.BeginIsland) state.Result {
 }
 
 // discardClients silently drops the cluster's sessions, monitors and requests. The calls stay.
-func (t *Islands) discardClients() {
+func (t *Islands) discardClients(c *fsmpb.BeginIsland) {
 	for s := range t.Sessions.Values() {
 		t.signOns.ClientLeft(s) // an owner client may reconnect here
 	}
@@ -91,6 +91,11 @@ func (t *Islands) discardClients() {
 	}
 	for _, s := range slices.Collect(t.Switches.Values()) {
 		t.relay.Discard(s.Name)
+		if t.Level >= state.LevelIslandFeatures && s.Island == c.Node && !c.Behind {
+			for _, call := range state.OfSwitch(t.Calls.Values(), s.Name) {
+				t.relay.Adopt(call) // the clients' corrections report the model's calls, so the streams start from them
+			}
+		}
 		if s.Watched && !t.MonitorsAll(s) {
 			t.switchTable.Edit(s, func(s *fsmpb.Switch) { s.Watched = false })
 		}
@@ -101,7 +106,13 @@ func (t *Islands) discardClients() {
 				d.Monitors, d.MonitoredEpoch, d.VerifiedEpoch, d.ReleaseMs, d.Compared = 0, 0, 0, 0, false
 			})
 		}
-		t.devices.Reap(d)
+		hasFeatures := len(d.Agents)+len(d.Forwarding) > 0 || d.Dnd
+		if t.Level >= state.LevelIslandFeatures && hasFeatures && !d.Provisioned && t.Switches.At(d.Switch).GetIsland() == c.Node {
+			// Its client may return, and no snapshot may show them.
+			t.SetDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, state.DeviceKey(d.Switch, d.Id), t.TimeMS+t.Settings.TombstoneMs)
+		} else {
+			t.devices.Reap(d)
+		}
 	}
 }
 
