@@ -182,7 +182,7 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 			s.skip, r.conflict = true, true
 		case current && r.isLaterCall(c, s):
 			s.skip, r.conflict, r.outdated[s.Call] = true, true, true
-		case current && !has && same == 0 && r.TracksGaps() && !r.observed(c) && r.lacksCaller(s, c): // c has ended unseen
+		case current && !has && same == 0 && r.TracksGaps() && !r.observed(c) && (r.lacksCaller(s, c) || r.showsOtherParties(s, c)): // c has ended unseen
 		case current && (has || same >= 0):
 			s.call = c
 		case current: // the ID now belongs to another call

@@ -246,3 +246,10 @@ func TestPendingAgentStateFromBeforeAGapDoesNotHideAnEvent(t *testing.T) {
 		t.Error("the event was taken for a copy")
 	}
 }
+
+func TestSecondFailoverDoesNotStartAHeldEventsCallAgain(t *testing.T) {
+	r := newGapRig(t, inbound+"\n100: Held x/100 local=hold").reclaim(nil)
+	r.Copies("100: Retrieved y/100 local=connected")
+	r.reclaim(nil).Snapshot("100", r.Ordinal, "z:connected calling=+1 parties=+1:connected,100:connected")
+	r.want("100: retrieved* 1/100", "100: messagesLost")
+}

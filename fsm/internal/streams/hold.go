@@ -51,7 +51,7 @@ func (t *Relay) release(d *fsmpb.Device, all bool) bool {
 				}
 			}
 		}
-		if omitted := d.EventsLost && t.isForeign(f); !omitted && t.carry(d, f, t.src.SubjectOf(f.GetCall())) {
+		if omitted := d.EventsLost && (t.isForeign(f) || t.staysAmbiguous(d, f)); !omitted && t.carry(d, f, t.src.SubjectOf(f.GetCall())) {
 			t.deliver(f)
 		}
 	}
@@ -198,4 +198,12 @@ func (t *Relay) isForeign(f *fsmpb.Fact) bool {
 	}
 	c := t.byCallID(id)
 	return state.Ongoing(c) && !t.knows(id) && !state.Present(state.PartIn(c, t.via))
+}
+
+// staysAmbiguous reports whether a held event may continue one of the stream's calls under an ID that
+// no snapshot will show any more, because another claim has followed. Delivering it would start that
+// call again, so the repair supplies its effect instead.
+func (t *Relay) staysAmbiguous(d *fsmpb.Device, f *fsmpb.Fact) bool {
+	superseded := f.Epoch != t.Switches.At(d.Switch).GetEpoch()
+	return superseded && t.src.TracksGaps() && !t.identified(f) && !callmodel.CanStartCall(f.GetCall().GetType()) && t.hasUnidentifiedCall(d)
 }

@@ -74,3 +74,16 @@ func TestDeviceDoesNotLeaveACallTwiceAfterAGap(t *testing.T) {
 	r.Copies("100: ConnectionCleared x/100 local=null").Snapshot("100", r.Ordinal)
 	r.want("100: messagesLost")
 }
+
+// The call was last seen on its way to a device without a monitor.
+func TestSnapshotAfterAGapDoesNotContinueATransferredCallWithOtherParties(t *testing.T) {
+	r := newGapRig(t, inbound)
+	monitor := func(m *fsmpb.UpstreamMonitor) { r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: m}}) }
+	monitor(&fsmpb.UpstreamMonitor{Device: "200", Ended: true})
+	monitor(&fsmpb.UpstreamMonitor{Device: "300", Ended: true})
+	r.Copies("100: Transferred x/100 other=300 list=x/+1<x/+1 local=null").Pass(3 * state.Second)
+	monitor(&fsmpb.UpstreamMonitor{Device: "200", Up: true})
+	r.Seen()
+	r.Snapshot("200", r.Ordinal, "x:connected calling=+2 parties=+2:connected,200:connected")
+	r.want("200: delivered* 2/200", "200: established* 2/200", "200: messagesLost")
+}
