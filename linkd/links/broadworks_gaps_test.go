@@ -199,6 +199,12 @@ func TestBroadWorksGapRepairsDoNotDisturb(t *testing.T) {
 				r.begin("n1")
 				time.Sleep(5 * time.Second)
 				r.step(switchsim.Move{Action: "dnd", Device: "1900", On: true})
+				r.nodes["n1"].resign() // so that the queries of an earlier gap are dropped
+				time.Sleep(50 * time.Millisecond)
+				r.fault(switchsim.Fault{Kind: "resync", Device: "1900"})
+				time.Sleep(200 * time.Millisecond)
+				r.nodes["n1"].lead()
+				time.Sleep(time.Minute)
 				at := r.end()
 				r.fault(f)
 				r.step(switchsim.Move{Action: "dnd", Device: "1900"})
@@ -258,6 +264,24 @@ func TestBroadWorksDiversionAfterAGapLeavesAnotherCallAlone(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		if got := r.connections(); !slices.Contains(got, "+19005551900:connected") {
 			t.Errorf("the connections are %v, without the held caller", got)
+		}
+	})
+}
+
+func TestBroadWorksResyncEventRepairsTheAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *switchsim.Options) { broadworks(o); o.Xsi.Release = 22 }, "n1")
+		defer r.close()
+		r.begin("n1")
+		time.Sleep(time.Minute)
+		r.step(switchsim.Move{Action: "agent", Device: "1901", State: "loggedOn", Group: "7000"})
+		before := r.loggedOn("1901")
+		r.fault(switchsim.Fault{Kind: "losenumbers", Next: 2})
+		r.step(switchsim.Move{Action: "agent", Device: "1901", State: "loggedOff"})
+		r.fault(switchsim.Fault{Kind: "resync", Device: "1901"})
+		time.Sleep(time.Minute)
+		if after := r.loggedOn("1901"); !before || after {
+			t.Errorf("logged on before the gap: %t, and after it: %t", before, after)
 		}
 	})
 }

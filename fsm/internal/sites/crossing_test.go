@@ -48,12 +48,16 @@ func (r branch) monitorUp() {
 }
 
 // island forms the island, where the client restarts its monitor.
-func (r branch) island() branch {
+func (r branch) island() branch { return r.islandAfter(0) }
+
+// islandAfter is island for a client that comes late.
+func (r branch) islandAfter(ms int64) branch {
 	i := branch{&fsmtest.Rig{T: r.T, M: fsmtest.CheckRestored(r.T, r.M), Now: r.Now}}
 	i.Index = fsm.IslandIndex(r.M.View(), "west", r.Now) - 1
 	i.Apply(&fsmpb.Command{Kind: &fsmpb.Command_BeginIsland{BeginIsland: &fsmpb.BeginIsland{Node: "west"}}})
 	i.Told = i.M.View().Feed().Last()
 	i.claim("one")
+	i.Pass(ms)
 	i.monitor()
 	return i
 }
@@ -149,5 +153,16 @@ func TestResyncThatTheLevelRisesInRepairsAtOnce(t *testing.T) {
 	r.Snapshot("100", r.Ordinal, snapshotOf("y", "alerting"))
 	if d, _ := r.M.View().Device("pbx", "100"); len(d.Calls) != 1 {
 		t.Errorf("the device has the calls %v, want the one that rings", d.Calls)
+	}
+}
+
+func TestLateClientOfAnIslandKeepsTheSwitchsCallID(t *testing.T) {
+	r := newBranch(t, fsm.MaxLevel, withRelay, &fsmpb.Option{Name: "call_ids", Value: "decimal"})
+	r.answer("17")
+	i := r.islandAfter(r.M.View().Settings().TombstoneMs + 10*state.Second)
+	i.Snapshot("100", i.Ordinal, snapshotOf("17", "connected"))
+	v := i.M.View()
+	if d, _ := v.Device("pbx", "100"); len(d.Calls) != 1 || v.ClientCallID(d.Calls[0]) != "17" {
+		t.Errorf("the device has the calls %v, want one with the ID 17", d.Calls)
 	}
 }

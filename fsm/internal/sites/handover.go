@@ -51,10 +51,14 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 		return p
 	}
 	for c := range s.ClientCallIDs.Values() { // before the calls, which would otherwise get new ones
-		if state.OfIsland(c.Assigned) && s.Switches.At(c.Switch).GetIsland() == node {
+		recent := s.Calls.At(c.Call) != nil || s.Tombstones.At(c.Call) != nil || s.RelayedCalls.At(c.Call) != nil
+		if recent && state.OfIsland(c.Assigned) && s.Switches.At(c.Switch).GetIsland() == node {
 			p := room(c)
 			p.ClientCallIds = append(p.ClientCallIds, c)
 		}
+	}
+	if size > 0 { // in a later entry, a live call wins an ID that an ended one has had too
+		parts, size = append(parts, part(len(parts)+1)), 0
 	}
 	for c := range s.Calls.Values() {
 		if s.Switches.At(c.Switch).GetIsland() == node {

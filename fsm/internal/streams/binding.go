@@ -48,6 +48,11 @@ func (t *Relay) edit(c *fsmpb.RelayedCall, change func(*fsmpb.RelayedCall)) *fsm
 // connection in it is resynced.
 func (t *Relay) Expire(id uint64) {
 	c, ok := t.RelayedCalls.Get(id)
+	for _, p := range c.GetParts() { // an island adopts streams whose clients may never come
+		if t.Level >= state.LevelIslandFeatures && state.Present(p) && t.Calls.At(c.Model) == nil && !t.Watched(c.Switch, p.Device) {
+			c = t.edit(c, func(c *fsmpb.RelayedCall) { editPart(c, p.Device).State = fsmpb.ConnectionState_NULL })
+		}
+	}
 	switch {
 	case !ok || t.Calls.At(id) != nil || t.HasDeadline(fsmpb.DeadlineKind_TOMBSTONE, state.Decimal(id)):
 	case state.Ongoing(c):

@@ -88,7 +88,8 @@ func (vs *views) lookAtServices(device string) {
 }
 
 func (vs *views) lookLater(device string, name xsi.ServiceName) {
-	vs.afterBackOff(driver.Idle, forQuerying, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, nil)
+	dropped := func(error) { delete(vs.looking, serviceOf{device, xsi.EventType(name + "Event")}) }
+	vs.afterBackOff(driver.Idle, forQuerying, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, dropped)
 }
 
 func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName) {

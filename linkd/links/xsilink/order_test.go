@@ -304,9 +304,9 @@ func TestFailoverIsTold(t *testing.T) {
 	r := newRig(t)
 	for i, d := range []string{"1000", "1001", "1002"} {
 		got := r.say(d, &xsi.CallSnapshot{Type: xsi.CallSubscriptionResync})
-		want := "snapshot " + d
+		want := "snapshot " + d + "; lost " + d
 		if i == 2 {
-			want += "; lost"
+			want = "snapshot " + d + "; lost"
 		}
 		r.want(got, want)
 	}

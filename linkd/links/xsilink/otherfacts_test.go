@@ -58,7 +58,7 @@ func TestRoutePoint(t *testing.T) {
 	r.want(r.say("6000", &xsi.RoutePointEvent{Type: xsi.RoutePointCallAbandoned, Entry: entry}), "connectioncleared t1/6000")
 	r.want(r.say("6000", &xsi.RoutePointFailedEvent{}), "outofservice 6000 false")
 	r.want(r.say("6000", &xsi.RoutePointRecoveredEvent{}), "backinservice 6000 false")
-	r.want(r.say("6000", &xsi.RoutePointSnapshot{Type: xsi.RoutePointSubscriptionResync}), "snapshot 6000")
+	r.want(r.say("6000", &xsi.RoutePointSnapshot{Type: xsi.RoutePointSubscriptionResync}), "snapshot 6000; lost 6000")
 }
 
 func TestAgentsAndServices(t *testing.T) {

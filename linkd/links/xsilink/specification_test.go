@@ -57,7 +57,7 @@ func TestPolicyWithAnnouncement(t *testing.T) {
 
 			r.receives(c.queue, family+"CallAddedEvent", queueEntry)
 			r.receives(c.queue, c.applied, c.call+"<treatmentStarted/>")
-			r.want(r.receives(c.queue, family+"SubscriptionResyncEvent", ""), "snapshot "+c.queue)
+			r.want(r.receives(c.queue, family+"SubscriptionResyncEvent", ""), "snapshot "+c.queue+"; lost "+c.queue)
 		})
 	}
 }
