@@ -59,6 +59,12 @@ func (r *resync) farHasRecovered(s *snapshotCall, c *fsmpb.Call) bool {
 	return state.ConnOf(c, s.far).GetState() == fsmpb.ConnectionState_FAIL && s.Detailed && !slices.ContainsFunc(s.Parties, failed)
 }
 
+// hasCalledFar reports whether a snapshot shows the device's own call to one party, and c is another
+// caller's, which the device has never been in.
+func (r *resync) hasCalledFar(s *snapshotCall, c *fsmpb.Call) bool {
+	return len(s.others) == 1 && state.IsParty(s.Calling, r.device) && differentDevices(s.Calling, c.Calling) && !wasInCall(c, r.device)
+}
+
 // countKeptIDs notes the calls that the device had under the same ID before its gap.
 func (r *resync) countKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) {
 	for _, s := range reported {

@@ -189,7 +189,7 @@ func (r *resync) matchByCallID(s *snapshotCall) {
 		case has:
 			s.hint = c
 		case same == 0 && r.inGap(r.device) && len(s.others) == 1 && differentDevices(s.Called, c.Called): // the far party has called again
-		case same == 0 && r.inGap(r.device) && r.farHasRecovered(s, c):
+		case same == 0 && r.inGap(r.device) && (r.farHasRecovered(s, c) || r.hasCalledFar(s, c)):
 		case same > 0, same == 0 && s.far != "" && state.ConnOf(c, s.far) != nil && c.Epoch != r.Epoch:
 			s.call = c
 		}

@@ -87,3 +87,13 @@ func TestSnapshotAfterAGapDoesNotContinueATransferredCallWithOtherParties(t *tes
 	r.Snapshot("200", r.Ordinal, "x:connected calling=+2 parties=+2:connected,200:connected")
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: messagesLost")
 }
+
+func TestNewCallerOfTheSamePartyUnderTheSameIDHasAnotherCall(t *testing.T) {
+	for _, far := range []string{"alerting", "connected"} {
+		r := newGapRig(t, inbound).reclaim(nil)
+		r.Snapshot("200", r.Ordinal, "x:connected calling=200 called=100 parties=200:connected,100:"+far)
+		if d, _ := r.M.View().Device("pbx", "200"); len(d.Calls) != 1 || d.Calls[0] == 1 {
+			t.Errorf("%s: the caller is in the calls %v, want a new one", far, d.Calls)
+		}
+	}
+}
