@@ -26,8 +26,10 @@ var selections = map[string]struct {
 	"one link, normal later":   {ports: []string{"a/0: initializing 3s normal"}, want: []string{"a n1 3.0"}},
 	"one link, not there yet":  {ports: []string{"a/0: down 3s normal"}, end: "20s", want: []string{"a n1"}},
 	"one link, lost and found": {ports: []string{"a/0: normal 10s close | normal"}, end: "12s", want: []string{"a n1 0.0", "a n1"}},
-	"overload is work":         {ports: []string{"a/0: overloadReached"}, want: []string{"a n1 0.0"}},
-	"enabled isn't yet":        {ports: []string{"a/0: enabled 1s normal"}, want: []string{"a n1 1.0"}},
+	"one link, lost soon after an outage": {ports: []string{"a/0: down 60s normal"}, acts: []string{"70.1s drop a"}, end: "71s",
+		want: []string{"a n1", "a n1"}},
+	"overload is work":  {ports: []string{"a/0: overloadReached"}, want: []string{"a n1 0.0"}},
+	"enabled isn't yet": {ports: []string{"a/0: enabled 1s normal"}, want: []string{"a n1 1.0"}},
 
 	"the highest": {ports: []string{"a/2: normal", "b/1: normal"}, want: []string{"a n1 0.0"}},
 	"the highest, and a spare": {ports: []string{"a/2: normal", "b/1: normal"}, end: "20s",

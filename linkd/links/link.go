@@ -194,6 +194,7 @@ func (l *link) set(s State, epoch uint64) {
 // run keeps the connection until the link is gone.
 func (l *link) run(ctx context.Context) {
 	var again, opened time.Time // no attempt before again; when the last one began
+	drops := 0                  // connections in a row that were lost early
 	for {
 		c := l.config.Load()
 		l.mu.Lock()
@@ -227,7 +228,13 @@ func (l *link) run(ctx context.Context) {
 			l.restarted.Store(false)
 			conn, err := l.attempt(ctx, c)
 			if err == nil {
-				err = l.hold(ctx, conn, c)
+				l.mu.Lock()
+				l.failures = min(l.failures, drops) // the attempts during an outage say nothing about this connection
+				drops = l.failures + 1
+				l.mu.Unlock()
+				if err = l.hold(ctx, conn, c); time.Since(opened) > c.settings.ReconnectMax {
+					drops = 1
+				}
 			}
 			if err != nil && !errors.Is(err, errAnew) && ctx.Err() == nil {
 				again = time.Now().Add(l.failed(ctx, err, c.settings, time.Since(opened)))
