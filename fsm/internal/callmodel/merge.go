@@ -175,11 +175,17 @@ func (j *merger) identifyOldCall(name string) {
 	found := slices.DeleteFunc(j.unidentifiedCalls(j.controller), func(c *fsmpb.Call) bool {
 		return slices.ContainsFunc(devices, func(id string) bool { return state.ConnOf(c, id) == nil })
 	})
-	if len(found) == 1 {
+	if len(found) == 1 && !j.refutedByLinkage(found[0], name) {
 		d := j.edit(found[0])
 		d.setCallID(name)
 		d.put()
 	}
+}
+
+// refutedByLinkage reports whether, after a gap, the linkage ID of the call that survives under an ID
+// is neither c's nor that of any other known call. Its parties may then have met again.
+func (j *merger) refutedByLinkage(c *fsmpb.Call, name string) bool {
+	return j.inGap(j.controller) && name == ResultCallID(j.e) && matchLinkage(c, j.e.Linkage) < 0 && j.calls.ByLinkage(j.Switch, j.e.Linkage) == nil
 }
 
 // PartiesFrom returns the devices that a merger lists as coming from the old call with an ID.

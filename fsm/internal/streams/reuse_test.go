@@ -97,3 +97,14 @@ func TestNewCallerOfTheSamePartyUnderTheSameIDHasAnotherCall(t *testing.T) {
 		}
 	}
 }
+
+// The same two devices have had another call in the gap.
+func TestMergerAfterAGapDoesNotContinueACallWithAnotherLinkageID(t *testing.T) {
+	for linkage, continues := range map[string]bool{"first": true, "second": false} {
+		r := newGapRig(t, "100: Originated x/100 calling=100 called=200 linkage=first\n200: Delivered x/200 calling=100 called=200 linkage=first").reclaim(nil)
+		r.Copies("100: Transferred y/200 second=z/200 other=100 linkage=" + linkage + " list=z/+1<y/+1,z/100<z/100 local=connected")
+		if c, _ := r.M.View().CallByName(r.Link, "z"); (c.GetId() == 1) != continues {
+			t.Errorf("linkage ID %s: the result is call %d", linkage, c.GetId())
+		}
+	}
+}
