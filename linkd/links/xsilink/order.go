@@ -426,7 +426,8 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 		i.Tell(failover)
 	case restarted && !a.event.Data.EventType().IsSnapshot():
 		i.Tell(driver.LostFact(device, "event sequence numbers restarted"))
-	case resyncs(a.event.Data.EventType()): // its snapshot lacks the agent's state
+	case resyncs(a.event.Data.EventType()) && time.Now().After(i.signs.rest):
+		// Its snapshot lacks the agent's state. A server that has just failed over is spared the request.
 		i.Tell(driver.LostFact(device, "the server lost updates of device "+device))
 	}
 	if len(facts) > 0 && facts[0].GetDeviceSnapshot() != nil {
