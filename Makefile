@@ -85,7 +85,7 @@ test: test-programs ## every test that fits into minutes; lint runs vet
 
 test-quick: ## the unit and component tests, without clusters and long variants
 # Some packages mostly wait, so more of them run at once than there may be cores.
-	go test -short -vet=off -p 4 -skip '^($(subst $() ,|,$(strip $(LONG))))$$' $(call except,$(CLUSTERS) ./linkd/internal/sim)
+	go test -short -vet=off -p 4 -skip '^($(subst $() ,|,$(strip $(LONG))))$$' $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
 
 test-programs:
 	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl
@@ -135,13 +135,13 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 	done
 
 simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
-	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/sim -run TestRandomFaults -count 1 -timeout 0 -v
+	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestRandomFaults -count 1 -timeout 0 -v
 
 simulate-cuts: ## every combination of cuts, 20 times, with and without witness and island
-	SIM_CUTS=1280 go test ./linkd/internal/sim -run TestEveryCut -count 1 -timeout 0 -v
+	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v
 
 simulate-race: ## a short simulation under the race detector
-	SIM_FAULTS=80 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/sim -run TestRandomFaults -timeout 30m
+	SIM_FAULTS=80 go test $(RACE_FLAGS) -vet=off -gcflags='all=-l -dwarf=false' ./linkd/internal/testkit/sim -run TestRandomFaults -timeout 30m
 
 # The source of the last release.
 OLD := bin/release-$(RELEASE)

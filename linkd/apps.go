@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/appserver"
-	"github.com/holdline/holdline/linkd/internal/subscriber"
-	"github.com/holdline/holdline/linkd/internal/webhook"
+	"github.com/holdline/holdline/linkd/internal/apps/appserver"
+	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
+	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/crowd"

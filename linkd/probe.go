@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/probe"
+	"github.com/holdline/holdline/linkd/internal/setup/probe"
 )
 
 // ProbeOptions say what Probe does.

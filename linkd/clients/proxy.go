@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/proxied"
+	"github.com/holdline/holdline/linkd/clients/internal/proxied"
 )
 
 // Proxies are the hosts whose connections start with a PROXY protocol header.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/webhook"
+	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/setting"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/clients/cstaserver"
-	"github.com/holdline/holdline/linkd/internal/webhook"
+	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/raftnet"

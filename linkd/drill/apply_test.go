@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/platform"
+	"github.com/holdline/holdline/linkd/internal/testkit/platform"
 )
 
 // relay is a further address of something that listens, until the test ends.

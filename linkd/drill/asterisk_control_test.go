@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/asterisk"
-	"github.com/holdline/holdline/linkd/internal/fixture"
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 

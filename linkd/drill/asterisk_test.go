@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/linkd/drill/asterisk"
 	"github.com/holdline/holdline/linkd/drill/tserver"
-	"github.com/holdline/holdline/linkd/internal/fixture"
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 )
 
 // The drill of linkd dev, with the command's defaults.

@@ -17,7 +17,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/google/go-cmp/cmp"
-	"github.com/holdline/holdline/linkd/internal/platform"
+	"github.com/holdline/holdline/linkd/internal/testkit/platform"
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/fixture"
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 )
 
 // The programs under test.

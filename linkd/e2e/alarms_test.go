@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill"
-	"github.com/holdline/holdline/linkd/internal/platform"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/platform"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/csta"
 	"github.com/holdline/holdline/transport/csta/cstaber"
 )

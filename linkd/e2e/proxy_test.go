@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdline/holdline/linkd/internal/platform"
+	"github.com/holdline/holdline/linkd/internal/testkit/platform"
 )
 
 // proxy stands between the nodes and one link of the switch. It can keep back

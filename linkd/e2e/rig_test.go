@@ -12,7 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/linkd/drill"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )

@@ -17,7 +17,7 @@ import (
 	"connectrpc.com/connect"
 	linkctl "github.com/holdline/holdline/ctl"
 	"github.com/holdline/holdline/linkd/drill"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/switchsim"
 )

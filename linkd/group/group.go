@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/consensus"
+	"github.com/holdline/holdline/linkd/internal/cluster/consensus"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/holdline/holdline/linkd/store"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/linkd/internal/consensus"
+	"github.com/holdline/holdline/linkd/internal/cluster/consensus"
 )
 
 // LateRaft is Raft for those who ask before it runs: a follower that knows no

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/linkd/internal/consensus"
+	"github.com/holdline/holdline/linkd/internal/cluster/consensus"
 )
 
 // Transfer hands leadership to one of the named voters that is reachable and up to date.

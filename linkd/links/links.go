@@ -15,7 +15,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/proposer"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/anchor"
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
 )
 
 // A keepalive needs 30 s to find a dead path, because the switch may only be slow. Another link

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
 // monitors are those of the driven link at the switch.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clock"
-	"github.com/holdline/holdline/linkd/internal/anchor"
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
 )
 
 // Rounds of probes anchor a standby's devices (see package anchor). They follow each other quickly

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
 // ErrNoSurvey is the error of Options.Survey for a node whose release has no surveys.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/holdline/holdline/linkd/internal/placement"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 )
 
 // Some switches limit their associations. If a standby has the last one, leadership normally moves

@@ -19,7 +19,7 @@ import (
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
 	"github.com/holdline/holdline/linkd/group"
-	"github.com/holdline/holdline/linkd/internal/consensus"
+	"github.com/holdline/holdline/linkd/internal/cluster/consensus"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet"
 	"google.golang.org/protobuf/proto"

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/linkd/internal/checksum"
+	"github.com/holdline/holdline/linkd/internal/cluster/checksum"
 )
 
 var bothStores = []LogStore{WAL, Bolt}

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/linkd/internal/checksum"
+	"github.com/holdline/holdline/linkd/internal/cluster/checksum"
 )
 
 // verifiedLogs adds a checksum to each entry that it stores, and verifies each entry that

@@ -12,7 +12,7 @@ import (
 
 	"github.com/holdline/holdline/ctl"
 	"github.com/holdline/holdline/linkd/internal/setup"
-	"github.com/holdline/holdline/linkd/internal/testbed"
+	"github.com/holdline/holdline/linkd/internal/testkit/testbed"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 

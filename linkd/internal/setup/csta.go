@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/probe"
+	"github.com/holdline/holdline/linkd/internal/setup/probe"
 	"github.com/holdline/holdline/transport/textfile"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/linkd/internal/probe"
 	"github.com/holdline/holdline/linkd/internal/profile"
+	"github.com/holdline/holdline/linkd/internal/setup/probe"
 )
 
 const (

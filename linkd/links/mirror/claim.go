@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
 )
 
 // stamps are the epochs under which the state has the other connection's monitors and call IDs.

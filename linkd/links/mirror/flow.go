@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
 	"google.golang.org/protobuf/proto"
 )
 

@@ -1,0 +1,177 @@
+package appserver
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+)
+
+const (
+	maxFilters = 100 // DNs and agents in one request
+	// One request lists at most maxEnded ended calls, and looks at maxScanned.
+	defaultEnded, maxEnded, maxScanned = 100, 1000, 5000
+)
+
+var isName = regexp.MustCompile(`^[!-~]{1,64}$`).MatchString
+
+// query returns a request's parameters. An unknown one is an error, because a misspelt filter would
+// select everything.
+func (q *request) query(known ...string) (url.Values, *problem) {
+	values, err := url.ParseQuery(q.URL.RawQuery)
+	if err != nil {
+		return nil, invalid("the query is malformed")
+	}
+	for name := range values {
+		if !slices.Contains(known, name) {
+			return nil, invalid("unknown parameter %.40q: this request takes %q", name, known)
+		}
+	}
+	return values, nil
+}
+
+// viewer returns the client's view, narrowed by the parameters dn and agent. others are the
+// request's further parameters.
+func (q *request) viewer(others ...string) (appevent.Viewer, *problem) {
+	w := appevent.Viewer{Switch: q.sw, Rights: q.client.Setup.GetDns()}
+	values, p := q.query(append(others, "dn", "agent")...)
+	if p != nil {
+		return w, p
+	}
+	for _, list := range values["dn"] {
+		for dn := range strings.SplitSeq(list, ",") {
+			if !isName(dn) {
+				return w, invalid("dn %.70q must be 1 to 64 printable characters without spaces; write + as %%2B", dn)
+			}
+			if refusal := q.client.May(q.v, q.sw, clients.MayMonitor, clients.Object{Device: dn}); refusal != nil {
+				return w, forbidden("%s", refusal.Text)
+			}
+			w.Devices = append(w.Devices, q.v.DeviceID(q.sw, dn))
+		}
+	}
+	slices.Sort(w.Devices)
+	w.Devices, w.Agents = slices.Compact(w.Devices), values["agent"]
+	if len(w.Devices)+len(w.Agents) > maxFilters || slices.Contains(w.Agents, "") {
+		return w, invalid("specify at most %d DNs and agents, none of them empty", maxFilters)
+	}
+	return w, nil
+}
+
+// cursor is a place in the journal of the request's view.
+func (q *request) cursor(number uint64) appevent.Cursor {
+	return appevent.Cursor{Origin: appevent.Origin(q.v, q.sw, q.journal.Epoch), Number: number}
+}
+
+func (s *Server) calls(q *request) (any, *problem) {
+	w, p := q.viewer()
+	if p != nil {
+		return nil, p
+	}
+	return map[string]any{"calls": w.Calls(q.v, q.journal.Events.Last), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+}
+
+func (s *Server) agents(q *request) (any, *problem) {
+	w, p := q.viewer()
+	if p != nil {
+		return nil, p
+	}
+	return map[string]any{"agents": w.LoggedOn(q.v), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+}
+
+func (s *Server) call(q *request) (any, *problem) {
+	w, p := q.viewer()
+	if p != nil {
+		return nil, p
+	}
+	id, _ := strconv.ParseUint(q.PathValue("id"), 10, 64)
+	s.awaitCall(q, id, func() bool {
+		c, _ := q.v.CallRecord(q.sw, id)
+		return c.GetSequence() > 0
+	})
+	if c, ok := q.v.CallRecord(q.sw, id); ok {
+		if call := w.Call(q.v, c); call != nil {
+			return call, nil
+		}
+	}
+	return nil, noCall(q.PathValue("id"))
+}
+
+func noCall(id string) *problem {
+	return fail(http.StatusNotFound, "call_not_found", "there is no call %.40q, or none of the client's DNs is in it", id)
+}
+
+// endedPage is a page of ended calls, oldest first.
+type endedPage struct {
+	Calls        []*appevent.Call `json:"calls"`
+	Cursor       string           `json:"cursor"`
+	Older        string           `json:"older,omitempty"`
+	More         bool             `json:"more"`
+	CursorTooOld bool             `json:"cursor_too_old"`
+}
+
+// endedCalls lists the calls that ended after a cursor, or else the newest ones before one.
+func (s *Server) endedCalls(q *request) (any, *problem) {
+	w, p := q.viewer("after", "before", "limit")
+	if p != nil {
+		return nil, p
+	}
+	values, limit := q.URL.Query(), defaultEnded
+	if values.Has("limit") {
+		if limit, _ = strconv.Atoi(values.Get("limit")); limit < 1 || limit > maxEnded {
+			return nil, invalid("limit must be 1 to %d", maxEnded)
+		}
+	}
+	// These cursors count calls, not events, so they have an origin of their own.
+	origin, kept := q.cursor(0).Origin+1, q.journal.Ended
+	at, forward := appevent.Cursor{Origin: origin, Number: kept.Last}, values.Has("after")
+	if text := values["after"]; len(text)+len(values["before"]) > 0 {
+		var ok bool
+		text = append(text, values["before"]...)
+		if at, ok = appevent.ParseCursor(text[0]); !ok || len(text) > 1 {
+			return nil, invalid("specify either after or before, with a cursor that this list returned")
+		}
+	}
+	page := &endedPage{Calls: []*appevent.Call{}, CursorTooOld: at.Origin != origin || at.Number < kept.Floor}
+	if page.CursorTooOld {
+		at.Number = kept.Floor
+	}
+	from, to := page.fill(q, w, kept, at.Number, forward, limit)
+	page.Cursor, page.More = appevent.Cursor{Origin: origin, Number: to}.String(), to < kept.Last
+	if from > kept.Floor {
+		page.Older = appevent.Cursor{Origin: origin, Number: from}.String()
+	}
+	return page, nil
+}
+
+// fill adds the calls next to a number, and returns the numbers that it has covered: above from, up to to.
+func (page *endedPage) fill(q *request, w appevent.Viewer, kept *fsmpb.Span, at uint64, forward bool, limit int) (from, to uint64) {
+	add := func(n uint64) {
+		if c, ok := q.v.EndedCall(q.sw, n); ok {
+			if call := w.Call(q.v, c); call != nil {
+				page.Calls = append(page.Calls, call)
+			}
+		}
+	}
+	for from, to = at, at; len(page.Calls) < limit && to-from < maxScanned; {
+		switch {
+		case forward && to < kept.Last:
+			to++
+			add(to)
+		case !forward && from > kept.Floor:
+			add(from)
+			from--
+		default:
+			limit = 0
+		}
+	}
+	if !forward {
+		slices.Reverse(page.Calls)
+	}
+	return from, to
+}

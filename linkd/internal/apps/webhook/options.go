@@ -1,0 +1,106 @@
+package webhook
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/transport/textfile"
+	"github.com/holdline/holdline/transport/tlsfiles"
+)
+
+// Options are one webhook's settings.
+type Options struct {
+	Name        string        `hcl:"name,label" form:"name"`
+	Switch      string        `hcl:"switch,required" form:"name"`
+	URL         string        `hcl:"url,required" secret:"true"`
+	Format      string        `hcl:"format" oneof:"standard|zammad" default:"standard"`
+	SecretFile  string        `hcl:"secret_file" form:"text"`
+	CA          string        `hcl:"tls_ca" form:"text"`
+	DNs         []string      `hcl:"dns" form:"numbers"`
+	Events      []string      `hcl:"events" form:"text"`
+	Backlog     int           `hcl:"backlog" range:"50000..4000000" default:"1000000"` // events
+	Concurrency int           `hcl:"concurrency" range:"1..256" default:"8"`
+	Timeout     time.Duration `hcl:"timeout" range:"1s..1m" default:"15s"`
+}
+
+// Subscription is what the cluster stores of the webhook.
+func (o *Options) Subscription() *fsmpb.Subscription {
+	return &fsmpb.Subscription{Switch: o.Switch, Webhook: o.Name, Backlog: uint32(o.Backlog)}
+}
+
+// Hold has the single DNs of dns monitored for good, provisioned or not: see subscriber.Subscriber.Hold.
+func (o *Options) Hold(hold func(client, sw, device string) (release func(), ok bool)) error {
+	for _, dn := range slices.DeleteFunc(slices.Clone(o.DNs), clients.IsPattern) {
+		if _, ok := hold("webhook "+o.Name, o.Switch, dn); !ok {
+			return fmt.Errorf("webhook %q lists too many DNs: provision those from %s on", o.Name, dn)
+		}
+	}
+	return nil
+}
+
+// Check returns the first invalid setting, and why it is.
+func (o *Options) Check() (field any, err error) {
+	u, err := url.Parse(o.URL)
+	unknown := slices.IndexFunc(o.Events, func(e string) bool { return !slices.Contains(appevent.Types(), e) })
+	switch {
+	case err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
+		field, err = &o.URL, errors.New("url must be an http:// or https:// URL")
+	case o.SecretFile == "" && o.Format != zammad:
+		field, err = &o.URL, errors.New(`secret_file is missing: write "whsec_" and 32 random bytes in base64 to a file`)
+	case unknown >= 0:
+		field, err = &o.Events, fmt.Errorf("unknown event %q: use %s", o.Events[unknown], strings.Join(appevent.Types(), ", "))
+	case o.Events != nil && (len(o.Events) == 0 || o.Format == zammad):
+		field, err = &o.Events, errors.New("events must not be empty, and does not apply to Zammad: omit it for all events")
+	case o.DNs != nil && len(o.DNs) == 0:
+		field, err = &o.DNs, errors.New("dns is empty: omit it for all DNs")
+	default:
+		return nil, nil
+	}
+	return field, fmt.Errorf("webhook %q: %w", o.Name, err)
+}
+
+// CheckFiles is Check for the files that the settings name.
+func (o *Options) CheckFiles() (field any, err error) {
+	if _, err := o.keys(); err != nil {
+		return &o.SecretFile, fmt.Errorf("webhook %q: %w", o.Name, err)
+	}
+	if o.CA != "" {
+		if _, err := tlsfiles.Authorities(o.CA); err != nil {
+			return &o.CA, fmt.Errorf("webhook %q: %w", o.Name, err)
+		}
+	}
+	return nil, nil
+}
+
+const minKey = 16 // bytes
+
+// keys reads the signing secrets, one per line.
+func (o *Options) keys() (keys [][]byte, err error) {
+	if o.SecretFile == "" {
+		return nil, nil
+	}
+	text, err := textfile.Read(o.SecretFile)
+	if err != nil {
+		return nil, fmt.Errorf("read secret_file: %w", err)
+	}
+	for secret := range strings.FieldsSeq(string(text)) {
+		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
+		if err != nil || len(key) < minKey {
+			keys = nil
+			break
+		}
+		keys = append(keys, key)
+	}
+	if len(keys) == 0 {
+		return nil, fmt.Errorf(`%s: each line must be "whsec_" and at least %d bytes in base64`, o.SecretFile, minKey)
+	}
+	return keys, nil
+}

@@ -1,0 +1,264 @@
+package sim
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+)
+
+const (
+	appIP, appPort = "10.0.3.1", ":8480"
+	receiver       = appIP + ":80"
+	appSilence     = 15 * time.Second // longer than a stream's heartbeat
+)
+
+// appClient reads the event stream from any node, and receives a webhook that it fails at times.
+type appClient struct {
+	w       *world
+	sockets *stack
+
+	mu       sync.Mutex
+	open     bool
+	cursor   appevent.Cursor
+	calls    map[string]*appevent.Call // live, by the stream
+	ended    map[string]bool
+	streamed map[string]string // body by ID, until the webhook has brought the same
+	hooked   map[string]string
+	sequence map[string]uint32 // by call, of the webhook's events
+	requests int
+	outages  int // resets of this episode
+	// What the journal had at a recent time, and the stream and the webhook must reach.
+	goal  appevent.Cursor
+	since time.Time
+}
+
+func newAppClient(w *world) attachment {
+	return &appClient{
+		w: w, sockets: &stack{network: w.net, ip: appIP}, calls: map[string]*appevent.Call{}, ended: map[string]bool{},
+		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
+	}
+}
+
+func (a *appClient) settings(m *machine) string {
+	secret := filepath.Join(a.w.o.Dir, "webhook.secret")
+	if err := os.WriteFile(secret, []byte("whsec_"+strings.Repeat("A", 32)), 0o600); err != nil {
+		a.w.fail("write the webhook's secret: %v", err)
+	}
+	return fmt.Sprintf(`app_listener "apps" {
+address = %q
+switch = %[2]q
+}
+webhook "crm" {
+switch = %[2]q
+url = "http://%s/"
+secret_file = %q
+}
+client "crm" { addresses = [%q] }
+`, m.ip+appPort, firstSwitch, receiver, secret, appIP)
+}
+
+func (a *appClient) run(ctx context.Context) {
+	l, err := a.sockets.listen(receiver)
+	if err != nil {
+		a.w.fail("open the webhook's receiver: %v", err)
+		return
+	}
+	server := &http.Server{Handler: a}
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer server.Close()
+	running.Go(func() { _ = server.Serve(l) })
+	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		return a.sockets.dial(ctx, address)
+	}}}
+	defer client.CloseIdleConnections()
+	for next := int(a.w.o.Seed % 3); ctx.Err() == nil; next++ {
+		a.read(ctx, client, a.w.machines[next%len(a.w.machines)])
+		time.Sleep(2 * step)
+	}
+}
+
+// read follows one node's stream until it ends or is silent.
+func (a *appClient) read(ctx context.Context, client *http.Client, m *machine) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silent := time.AfterFunc(appSilence, cancel)
+	defer silent.Stop()
+	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.ip+appPort+"/v1/events", nil)
+	if a.cursor != (appevent.Cursor{}) {
+		req.Header.Set("Last-Event-ID", a.cursor.String())
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return
+	}
+	defer res.Body.Close()
+	for lines := bufio.NewReader(res.Body); err == nil; silent.Reset(appSilence) {
+		var line string
+		line, err = lines.ReadString('\n')
+		a.mu.Lock()
+		a.open = err == nil && res.StatusCode == http.StatusOK
+		if body, ok := strings.CutPrefix(line, "data: "); ok && err == nil {
+			a.streamEvent(strings.TrimSpace(body))
+		}
+		a.mu.Unlock()
+	}
+}
+
+func (a *appClient) streamEvent(body string) {
+	var e appevent.Event
+	err := json.Unmarshal([]byte(body), &e)
+	at, _ := appevent.ParseCursor(e.ID)
+	follows := at == appevent.Cursor{Origin: a.cursor.Origin, Number: a.cursor.Number + 1}
+	a.cursor = at
+	switch c := e.Call; {
+	case err != nil:
+		a.w.fail("the stream sent %s: %v", body, err)
+	case !follows && e.Reason == appevent.ReasonUnknown && a.w.o.Island, e.Reason == appevent.ReasonStart:
+		a.calls = map[string]*appevent.Call{}
+		for _, c := range e.State.Calls {
+			a.calls[c.ID] = c
+		}
+	case !follows:
+		a.w.fail("the stream skipped or repeated events before %s", body)
+	case e.Reason == appevent.ReasonOutage:
+		a.outages++
+	case c != nil:
+		known := a.calls[c.ID]
+		starts := known == nil && (!a.ended[c.ID] || a.w.o.Island)
+		if starts != (e.Type == appevent.Started) || known != nil && e.Sequence != known.Sequence+1 || (e.Type == appevent.Ended) != (c.Outcome != "") {
+			a.w.fail("the stream's event does not follow %+v: %s", known, body)
+		}
+		if a.calls[c.ID], a.streamed[e.ID] = c, body; e.Type == appevent.Ended {
+			a.ended[c.ID] = true
+			delete(a.calls, c.ID)
+		}
+	}
+}
+
+// ServeHTTP receives the webhook. Duplicates are allowed, but no event may overtake one of its call.
+func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	var e appevent.Event
+	checking := a.w.paused() // a retry could outlast the check
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.requests++; a.requests%200 == 0 && !checking || err != nil || json.Unmarshal(body, &e) != nil {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	if e.Call == nil {
+		return
+	}
+	if e.Sequence > a.sequence[e.Call.ID]+1 {
+		a.w.fail("the webhook skipped an event before %s", body)
+	}
+	a.sequence[e.Call.ID], a.hooked[e.ID] = max(a.sequence[e.Call.ID], e.Sequence), string(body)
+}
+
+func (a *appClient) lacks() string {
+	leader := a.w.leader()
+	if leader == nil {
+		return "there is no leader"
+	}
+	n := leader.running()
+	if n == nil {
+		return "there is no leader"
+	}
+	v := n.Replica().View()
+	j, _ := v.Journal(firstSwitch)
+	queue, ok := v.Webhook("crm")
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := appevent.Cursor{Origin: appevent.Origin(v, firstSwitch, j.GetEpoch()), Number: j.GetEvents().GetLast()}
+	switch {
+	case !ok || !a.open || a.cursor.Origin != now.Origin:
+		return "the application has no stream"
+	case a.cursor.Number >= a.goal.Number && queue.Position >= a.goal.Number && (len(queue.Pending) == 0 || queue.Pending[0] > a.goal.Number):
+		a.goal, a.since = now, time.Now()
+	case time.Since(a.since) > time.Second:
+		return "the stream or the webhook is behind"
+	}
+	return ""
+}
+
+func (a *appClient) disagreement() string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var ringing []string
+	for _, c := range a.calls {
+		for _, p := range c.Parties {
+			if p.State == "ringing" && slices.Contains(a.w.devices, p.Device) {
+				ringing = append(ringing, p.Device+" alerting")
+			}
+		}
+	}
+	slices.Sort(ringing)
+	truth := slices.DeleteFunc(a.w.connections(), func(part string) bool { return !strings.HasSuffix(part, " alerting") })
+	if !slices.Equal(ringing, truth) {
+		return fmt.Sprintf("the switch has %q, and the stream %q", truth, ringing)
+	}
+	if differs := a.liveCallsDiffer(); differs != "" {
+		return differs
+	}
+	for id, body := range a.streamed {
+		if hooked, ok := a.hooked[id]; hooked == body || !ok && a.w.o.Island { // an island sends no webhooks
+			delete(a.streamed, id)
+			a.w.count(func(r *Result) { r.AppEvents++ })
+		} else {
+			return fmt.Sprintf("the stream has %s, and the webhook %q", body, hooked)
+		}
+	}
+	return ""
+}
+
+// liveCallsDiffer compares the stream's calls with the call model's, which other checks compare with the switch.
+func (a *appClient) liveCallsDiffer() string {
+	calls := maps.Clone(a.calls)
+	for _, m := range a.w.machines {
+		if n := m.running(); n != nil && n.Role().Leading() {
+			for c := range n.Replica().View().Calls() {
+				id := appevent.CallID(c.Id)
+				if c.Switch == firstSwitch && c.Answered && a.calls[id] == nil {
+					return fmt.Sprintf("the stream lacks call %v", c)
+				}
+				delete(calls, id)
+			}
+		}
+	}
+	for id := range calls {
+		return fmt.Sprintf("the stream has not ended call %s", id)
+	}
+	return ""
+}
+
+func (a *appClient) disturb() {}
+
+// check requires a reset after an outage, and none after a failover. BroadWorks keeps its events meanwhile.
+func (a *appClient) check(want *expectation) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case want == nil, a.w.o.Island, a.w.o.Protocol == BroadWorks:
+	case want.episode.only(Outage) && a.outages == 0:
+		a.w.fail("the stream has no reset after an outage")
+	case want.episode.only(Crash) && a.w.promise(want).NoNotice && a.outages > 0:
+		a.w.fail("the stream has a reset although a standby covered the failover")
+	}
+	a.outages = 0
+}

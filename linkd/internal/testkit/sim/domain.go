@@ -1,0 +1,279 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/linkd/drill/tserver"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+const (
+	// switchIP is the host of all switches, so that they share their paths.
+	switchIP    = "10.0.0.100"
+	firstSwitch = "pbx"
+	agents      = 6
+	queue       = "7000"
+)
+
+// judge checks the events of a domain's T-Server. Its methods are those of oracle.Judge.
+type judge interface {
+	Begin(agents []string)
+	Received(device string, connection int, body []byte)
+	MessagesLost(connection int)
+	Restarted()
+	Counts() (sent, received int)
+	Check(streams.Promise) streams.Verdict
+}
+
+// domain is a switching domain: one switch, and the T-Server whose events and requests are checked.
+type domain struct {
+	w         *world
+	o         *Options
+	name      string
+	number    int // from 0
+	protocol  *protocol
+	pbx       *switchsim.Switch
+	client    *tserver.TServer
+	judge     judge
+	devices   []string      // the agents' stations, then those of dialogues
+	monitored []string      // by the client: those, and perhaps the queue and the route point
+	lag       time.Duration // of late monitors
+	requests  requests
+	cue       *pendingCue // the switch's mutex guards it
+	faults    int         // of the client, at the last check
+	// standbys had all monitors at the start of the episode, on nodes that it neither harms nor drains.
+	standbys []standby
+
+	longest        atomic.Int64 // gap in the event flow in this episode
+	notified       atomic.Int64 // when the client last received messagesLost, in Unix milliseconds
+	sent, received int          // at the last measurement
+	waiting        time.Time    // since when the switch has sent an event, and the client got none
+}
+
+func (d *domain) messagesLost(connection int) {
+	d.notified.Store(time.Now().UnixMilli())
+	d.judge.MessagesLost(connection)
+}
+
+// awaitsNotice reports whether a node may still send a rate-limited messagesLost for the present
+// episode.
+func (d *domain) awaitsNotice() bool {
+	return time.Since(time.UnixMilli(d.notified.Load())) < noticeGap+step
+}
+
+func (w *world) makeDomains() error {
+	w.domain = &domain{w: w, o: &w.o, name: firstSwitch}
+	if w.domains = []*domain{w.domain}; w.o.Second != "" {
+		o := &Options{Seed: w.o.Seed + 1<<32, Dir: w.o.Dir, Protocol: w.o.Second, Witness: w.o.Witness, Hurried: w.o.Hurried, Strict: w.o.Strict}
+		w.domains = append(w.domains, &domain{w: w, o: o, name: "second", number: 1})
+	}
+	for _, d := range w.domains {
+		if err := d.makeSwitch(); err != nil {
+			return fmt.Errorf("switch %s: %w", d.name, err)
+		}
+	}
+	return nil
+}
+
+// linkAddress is that of a link, from 0.
+func (d *domain) linkAddress(link int) string {
+	return fmt.Sprint(switchIP, ":", 7001+100*d.number+link)
+}
+
+func (d *domain) listenerAddress(m *machine) string { return fmt.Sprint(m.ip, ":", 1040-d.number) }
+
+// makeSwitch makes the switch, its judge, and the settings that go with its protocol and traits.
+func (d *domain) makeSwitch() (err error) {
+	if d.protocol = protocols[cmp.Or(d.o.Protocol, XML)]; d.protocol == nil {
+		return fmt.Errorf("%q is not one of the protocols %v", d.o.Protocol, Protocols())
+	}
+	for i := range agents {
+		d.devices = append(d.devices, fmt.Sprint(1000+i))
+	}
+	d.monitored = slices.Clone(d.devices)
+	if slices.Contains(d.o.With, Desk) {
+		d.provision("station", deskAgent, deskColleague)
+	}
+	if d.o.has(BusyQueue) {
+		d.provision("acd", queue)
+	}
+	o := switchsim.Options{Options: model.Options{Seed: d.o.Seed, Agents: agents, Queues: 1, Rate: 1}}
+	if d.o.Script != nil {
+		d.provision("station", stationA, stationB, stationC)
+		o.Rate = 0
+	}
+	if slices.Contains(d.o.With, Router) {
+		d.provision("station", routeTarget)
+		d.provision("route_point", routePoint)
+		o.RoutePoints, o.CSTA.ReplyTimeout = 1, routeWait
+		if !d.protocol.csta {
+			o.RouteWait = routeWait
+		}
+	}
+	var ports []net.Listener
+	for link := range d.o.links() {
+		port, err := (&stack{network: d.w.net, ip: switchIP}).listen(d.linkAddress(link))
+		if err != nil {
+			return err
+		}
+		ports = append(ports, port)
+		d.o.Settings += fmt.Sprintf("\nlink \"%c\" { address = %q }", 'a'+2*d.number+link, d.linkAddress(link))
+	}
+	if d.o.Switch != nil {
+		d.o.Switch(&o)
+	}
+	if err = d.protocol.setUp(d, o, ports); err == nil {
+		d.pbx.Locked(d.pbx.Model.Pause) // until the client has its monitors
+	}
+	return err
+}
+
+// provision adds DNs that the client monitors.
+func (d *domain) provision(kind string, devices ...string) {
+	for _, device := range devices {
+		d.o.Settings += fmt.Sprintf("\ndn %q { kind = %q }", device, kind)
+	}
+	if d.monitored = append(d.monitored, devices...); kind == "station" {
+		d.devices = append(d.devices, devices...)
+	}
+}
+
+// settings are the blocks of a node's configuration for the switch and its listener.
+func (d *domain) settings(m *machine) string {
+	return fmt.Sprintf(`csta_listener "clients%[1]d" {
+  address = %[2]q
+  switch  = %[3]q
+  serve   = "any"
+}
+switch %[3]q {
+  %[4]s
+  %[5]s
+}
+`, d.number+1, d.listenerAddress(m), d.name, d.o.Settings, d.dns())
+}
+
+func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
+	d.requests.now, d.requests.outcomes = make(chan struct{}), map[string]outcome{}
+	var links []string
+	for _, m := range d.w.machines {
+		links = append(links, d.listenerAddress(m))
+	}
+	d.client = tserver.New(tserver.Options{
+		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.messagesLost,
+		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
+		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
+		NoSnapshots: d.o.Island, Patience: patience, Dial: d.dial,
+	})
+	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
+	running.Go(func() { d.client.Run(ctx) })
+	running.Go(func() { d.sendRequests(ctx) })
+}
+
+// do makes a move at the switch. A refusal changes nothing.
+func (d *domain) do(move model.Move) { _, _ = d.pbx.Do(move) }
+
+func (d *domain) paused() (yes bool) {
+	d.pbx.Look(func() { yes = d.pbx.Model.Paused() })
+	return yes
+}
+
+// switchSeq grows with every change at any switch.
+func (w *world) switchSeq() (seq uint64) {
+	for _, d := range w.domains {
+		d.pbx.Locked(func() { seq += d.pbx.Model.Seq })
+	}
+	return seq
+}
+
+// connections lists the stations' connections at the switch.
+func (d *domain) connections() (all []string) {
+	for _, p := range d.protocol.truth(d.pbx) {
+		if slices.Contains(d.devices, p.Device) {
+			all = append(all, fmt.Sprint(p.Device, " ", p.State))
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// differs says how the stations' connections that a client knows differ from the switch's.
+func (d *domain) differs(client string, known []tserver.Part) string {
+	var believed []string
+	for _, p := range known {
+		if slices.Contains(d.devices, p.Device) {
+			believed = append(believed, p.Device+" "+p.State)
+		}
+	}
+	slices.Sort(believed)
+	if truth := d.connections(); !slices.Equal(truth, believed) {
+		return fmt.Sprintf("stuck or missing calls: the switch has %q, %s has %q", truth, client, believed)
+	}
+	return ""
+}
+
+// disagreement says how the client, with its snapshots, differs from the switch.
+func (d *domain) disagreement() string { return d.differs(d.client.Name(), d.client.Told()) }
+
+// measureGap samples the event flow.
+func (d *domain) measureGap() {
+	sent, received := d.judge.Counts()
+	switch {
+	case received != d.received || d.paused():
+		d.waiting = time.Time{}
+	case !d.waiting.IsZero():
+		d.longest.Store(max(d.longest.Load(), int64(time.Since(d.waiting))))
+	case sent != d.sent:
+		d.waiting = time.Now()
+	}
+	d.sent, d.received = sent, received
+}
+
+// check verifies a settled episode, and starts the next. want is nil after the start.
+func (d *domain) check(want *expectation, v streams.Verdict) {
+	w, gap := d.w, time.Duration(d.longest.Swap(0))
+	faults := d.client.Report().Faults[d.faults:]
+	if d.faults += len(faults); want == nil {
+		return
+	}
+	d.checkRequests()
+	for _, fault := range faults {
+		// Without commits or a link MonitorStart fails. The client must still have its monitors in the end.
+		refused := (!want.quorum || want.episode.switchFails() || want.episode.stallsCommits()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")
+		// A BroadWorks snapshot that was delayed clears a connection that other users' events have shown.
+		returns := want.episode.has(ChannelFault) && strings.Contains(fault, ": resurrected: ")
+		if !w.crossed(fault) && !refused && !returns {
+			w.fail("protocol violation: %s", fault)
+		}
+	}
+	allowed, worst := want.episode.allowedGap()
+	if w.o.limited() {
+		allowed += contested
+	}
+	if d.o.Protocol == Asterisk && want.episode.has(LinkMute) { // AMI links are not compared, so a Ping must time out
+		allowed += timedOut
+	}
+	if w.boundsGap(want) && gap > allowed+w.lag {
+		w.fail("no event of %s for %s with a healthy quorum; the bound is %s", d.name, gap, allowed)
+	}
+	w.count(func(r *Result) {
+		switch r.Events += v.Compared; {
+		case v.Lost:
+			r.Resynced++
+		case v.Notices > 0:
+			r.Needless++
+		}
+		if w.boundsGap(want) {
+			r.LongestGap[worst] = max(r.LongestGap[worst], gap)
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/transport/switchsim/host"
+	"github.com/holdline/holdline/transport/switchsim/model"
+	"github.com/holdline/holdline/transport/switchsim/xmltree"
+)
+
+// moveJudge is the judge for Asterisk and BroadWorks, whose events do not map one to one to CSTA's.
+// The client must receive the moves that every protocol reports: a station rings, answers, holds
+// and retrieves. The T-Server checks the order of all events. It is also a face of the switch.
+type moveJudge struct {
+	d *domain
+
+	mu              sync.Mutex
+	moves, received map[string][]string // by station, since the last check
+	sent, got       int
+	notices, known  int // messagesLost, and those at the last check
+}
+
+func newMoveJudge(d *domain) *moveJudge {
+	return &moveJudge{d: d, moves: map[string][]string{}, received: map[string][]string{}}
+}
+
+// moveSubjects has the element that names the subject of each compared event.
+var moveSubjects = map[string]string{"delivered": "alertingDevice", "established": "answeringDevice", "held": "holdingDevice", "retrieved": "retrievingDevice"}
+
+func (j *moveJudge) Open()                          {}
+func (j *moveJudge) Close()                         {}
+func (j *moveJudge) Restarted()                     {}
+func (j *moveJudge) Cause(host.Fault) (bool, error) { return false, nil }
+
+func (j *moveJudge) Hear(events []*model.Event) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, e := range events {
+		if moveSubjects[string(e.Kind)] != "" && slices.Contains(j.d.devices[:agents], e.Device) {
+			j.moves[e.Device] = append(j.moves[e.Device], string(e.Kind))
+			j.sent++
+		}
+	}
+}
+
+func (j *moveJudge) Received(device string, _ int, body []byte) {
+	n, err := xmltree.Parse(body)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.got++; err != nil {
+		return // the T-Server has parsed it
+	}
+	if move := strings.ToLower(strings.TrimSuffix(n.Name, "Event")); moveSubjects[move] != "" && n.Value(moveSubjects[move], "deviceIdentifier") == device {
+		j.received[device] = append(j.received[device], move)
+	}
+}
+
+func (j *moveJudge) MessagesLost(int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.got, j.notices = j.got+1, j.notices+1
+}
+
+func (j *moveJudge) Counts() (sent, received int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.sent, j.got
+}
+
+func (j *moveJudge) Begin([]string) { j.Check(streams.Promise{}) }
+
+func (j *moveJudge) Check(p streams.Promise) streams.Verdict {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	v := streams.Verdict{Notices: j.notices - j.known}
+	if p.NoNotice && v.Notices > 0 {
+		v.Problems = append(v.Problems, "needless messagesLost")
+	}
+	for _, device := range j.d.devices[:agents] {
+		moves, received := j.moves[device], j.received[device]
+		if isSubsequence(moves, received) {
+			v.Compared += len(moves)
+		} else if v.Lost = true; p.NoLoss || v.Notices == 0 {
+			v.Problems = append(v.Problems, fmt.Sprintf("%s of %s: lost events, %d messagesLost\n  switch: %v\n  client: %v", device, j.d.name, v.Notices, moves, received))
+		}
+	}
+	if len(v.Problems) == 0 {
+		clear(j.moves)
+		clear(j.received)
+		j.known = j.notices
+	}
+	return v
+}
+
+func isSubsequence(part, whole []string) bool {
+	for _, item := range whole {
+		if len(part) > 0 && part[0] == item {
+			part = part[1:]
+		}
+	}
+	return len(part) == 0
+}

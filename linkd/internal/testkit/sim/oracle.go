@@ -1,0 +1,123 @@
+package sim
+
+import (
+	"bytes"
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clock"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+)
+
+const (
+	// maxTimeError is how far log time may be from real time in a settled cluster.
+	maxTimeError = 30 * time.Second
+)
+
+// oracle remembers what has been checked.
+type oracle struct {
+	term uint64 // at the end of the last episode
+
+	// islands: in this episode, the island's node was cut off.
+	islands atomic.Bool
+
+	leaders sync.Map // *machine by term
+
+	committed map[uint64]entry // as first seen on any node
+}
+
+// watch compares committed logs and measures gaps in the event flow, until ctx ends.
+func (w *world) watch(ctx context.Context) {
+	w.oracle.committed = map[uint64]entry{}
+	compared := map[*machine]uint64{}
+	for ; ctx.Err() == nil; clock.Sleep(ctx, step) {
+		for _, m := range w.members() {
+			if n := m.running(); n != nil {
+				if island, _ := n.Replica().View().Node("n1"); w.o.Island && (island.GetCutOff() || m.id == "n1" && n.Role().Isolated()) {
+					w.oracle.islands.Store(true)
+				}
+				compared[m] = w.compareLog(m, compared[m], n.Raft().CommitIndex())
+			}
+		}
+		for _, d := range w.domains {
+			d.measureGap()
+		}
+	}
+}
+
+// elected checks that a term has one leader.
+func (w *world) elected(m *machine) {
+	if n := m.running(); n != nil {
+		term := n.Raft().CurrentTerm()
+		if first, _ := w.oracle.leaders.LoadOrStore(term, m); first != m {
+			w.fail("%s and %s both lead term %d", first.(*machine).id, m.id, term)
+		}
+	}
+}
+
+// compareLog checks a node's entries after from, up to its commit index.
+func (w *world) compareLog(m *machine, from, commit uint64) uint64 {
+	for index := min(from, commit) + 1; index <= commit; index++ {
+		own, stored := m.disk.at(index)
+		if first, known := w.oracle.committed[index]; stored && known && own != first {
+			w.fail("committed logs differ: entry %d is %+v on %s, and was %+v elsewhere", index, own, m.id, first)
+			break
+		} else if stored {
+			w.oracle.committed[index] = own
+		}
+	}
+	return commit
+}
+
+// sameStates reports whether all nodes have applied the same entries, and checks their states then.
+func (w *world) sameStates() bool {
+	var views []*fsm.State
+	for _, m := range w.members() {
+		n := m.running()
+		if n == nil {
+			return false
+		}
+		if views = append(views, n.Replica().View()); views[len(views)-1].Index() != views[0].Index() {
+			return false
+		}
+	}
+	var first []byte
+	for i, v := range views {
+		var state bytes.Buffer
+		if err := v.WriteSnapshot(&state); err != nil || i > 0 && !bytes.Equal(first, state.Bytes()) {
+			w.fail("the states of n1 and %s differ at index %d: %v", w.members()[i].id, v.Index(), err)
+		}
+		first = state.Bytes()
+	}
+	return true
+}
+
+// check verifies a settled episode, and starts the next. want is nil after the start.
+func (w *world) check(want *expectation, verdicts map[*domain]streams.Verdict) {
+	o, leader := &w.oracle, w.leader().running()
+	term := leader.Raft().CurrentTerm()
+	o.islands.Store(false)
+	for _, d := range w.domains {
+		d.check(want, verdicts[d])
+	}
+	if want != nil {
+		for _, m := range w.machines {
+			if doomed := m.doomed.Swap(false); m.disk.clearAside() && !doomed {
+				w.fail("%s set correct data aside", m.id)
+			}
+		}
+		if off := time.Since(time.UnixMilli(leader.Replica().NowMS())); off.Abs() > maxTimeError {
+			w.fail("log time is off by %s", off)
+		}
+		if want.episode[0].Kind == Cut && term-o.term > termsPerCut {
+			w.fail("leadership went back and forth: %d terms", term-o.term)
+		}
+		w.count(func(r *Result) { r.Failovers += int(term - o.term) })
+	}
+	o.term = term
+	w.ledBy.Store(w.leader())
+	w.settled.Store(new(time.Now()))
+}

@@ -1,0 +1,108 @@
+package sim
+
+import (
+	"math/bits"
+	"slices"
+	"time"
+
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+)
+
+// This file states docs/reference/guarantees.md for an episode. It reads the schedule and the
+// switch, never the nodes' own account of what they could prove.
+
+const (
+	// replayTime covers the second between two probes of a client, and the commit of its position.
+	replayTime = 1500 * time.Millisecond
+	linger     = 30 * time.Second
+	// contested is how long a switchover may wait for a monitor or association that another node has.
+	contested = 7 * time.Second
+)
+
+// expectation is what an episode allows.
+type expectation struct {
+	episode Episode
+	began   time.Time
+	quorum  bool // a quorum was unharmed throughout
+}
+
+func (e Episode) has(kinds ...Kind) bool {
+	return slices.ContainsFunc(e, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
+}
+
+// only reports whether the episode is a single fault of one of the kinds.
+func (e Episode) only(kinds ...Kind) bool { return len(e) == 1 && e.has(kinds...) }
+
+// oneFailure reports whether at most one node, host, link or path fails, once.
+func (e Episode) oneFailure() bool {
+	return len(e) == 1 && !e.has(Outage, Firewall, SwitchRestart, ChannelFault) && (e[0].Kind != Cut || bits.OnesCount(uint(e[0].Variant)) <= 1)
+}
+
+// switchFails reports whether the switch restarts or loses events, or a link fails beside another fault.
+func (e Episode) switchFails() bool {
+	return e.has(SwitchRestart, ChannelFault) || len(e) > 1 && e.has(LinkDrop, LinkMute)
+}
+
+// stallsCommits reports whether a request may time out although there is a quorum: a leader whose disk
+// takes a second per write meets another fault.
+func (e Episode) stallsCommits() bool {
+	return len(e) > 1 && slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == SlowDisk && diskDelay(f.Variant) >= time.Second })
+}
+
+// replay bounds the replay after a reconnect. Faults that delay commits lengthen it.
+func (e Episode) replay() time.Duration {
+	d := replayTime
+	for _, f := range e {
+		switch f.Kind {
+		case SlowDisk:
+			d += 2 * diskDelay(f.Variant)
+		case Silence, OneWay, Partial, Bandwidth: // a node may still receive entries, and deliver them
+			d += time.Duration(f.For) * time.Millisecond
+		case Latency:
+			d += kinds[f.Kind].gap / 2
+		}
+	}
+	return d
+}
+
+// healthyStandbys lists the associations with all monitors on the nodes that an episode leaves able to lead.
+func (d *domain) healthyStandbys(e Episode, target func(node int) *machine) []standby {
+	return slices.DeleteFunc(d.protocol.standbys(d), func(s standby) bool {
+		return slices.ContainsFunc(e, func(f Fault) bool {
+			return (!kinds[f.Kind].harmless || f.Kind == Drain) && s.ip == target(f.Node).ip
+		})
+	})
+}
+
+// standbySurvived reports whether one healthy standby has monitored the switch throughout an episode.
+func (d *domain) standbySurvived() bool {
+	return slices.ContainsFunc(d.protocol.standbys(d), func(now standby) bool { return slices.Contains(d.standbys, now) })
+}
+
+// promise returns what the client's events must satisfy once an episode is over.
+func (d *domain) promise(want *expectation) streams.Promise {
+	e, island := want.episode, d.w.oracle.islands.Load()
+	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
+	p.NoLinkage, p.ReusedIDs = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil, d.o.has(LowestIDs)
+	planned := len(e.harmed(len(d.w.machines))) == 0
+	switch {
+	case !want.quorum || island || e.switchFails() || d.o.Gaps || d.o.has(SlowHeartbeat) && !planned:
+	case d.lag > 0 && (d.o.Hurried || !e.oneFailure()): // a young standby may not have found its anchors
+	case d.o.hot():
+		p.NoNotice = e.oneFailure() && !d.o.Island
+		p.NoLoss = len(e) == 1 || planned || d.o.Strict || d.standbySurvived()
+	default: // the active link is unharmed, or is read until the next one has all monitors
+		ofFollower := e.only(Crash, Restart) && e[0].Node != 0
+		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited()
+		p.NoLoss = e.only(Reconnect) || ofFollower || overlaps
+		p.NoNotice = p.NoLoss
+	}
+	return p
+}
+
+// boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the
+// keepalive finds a silent link; and a dead node may hold the switch's last association or monitor.
+func (w *world) boundsGap(want *expectation) bool {
+	_, worst := want.episode.allowedGap()
+	return want.quorum && !want.episode.switchFails() && (!w.o.limited() || want.episode.only(Drain, Transfer)) && (!w.o.has(Warm, Cold, SlowHeartbeat) || kinds[worst].gap <= detected)
+}
