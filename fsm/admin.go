@@ -11,15 +11,17 @@ import (
 )
 
 // Node finds a node.
-func (s *State) Node(id string) (*Node, bool) { return s.data().Nodes.Get(id) }
+func (s *State) Node(id string) (*Node, bool) { return dataOf(s).Nodes.Get(id) }
 
 // Nodes yields the nodes by ID.
-func (s *State) Nodes() iter.Seq[*Node] { return s.data().Nodes.Values() }
+func (s *State) Nodes() iter.Seq[*Node] { return dataOf(s).Nodes.Values() }
 
 // IsEdge reports whether a node is an edge.
-func (s *State) IsEdge(id string) bool { return s.data().Nodes.At(id).GetEdge() }
+func (s *State) IsEdge(id string) bool { return dataOf(s).Nodes.At(id).GetEdge() }
 
 // CoreNodes yields the voters and spares by ID: the nodes that can hold links.
+//
+//go:noinline
 func (s *State) CoreNodes() iter.Seq[*Node] {
 	return func(yield func(*Node) bool) {
 		for n := range s.Nodes() {
@@ -31,13 +33,15 @@ func (s *State) CoreNodes() iter.Seq[*Node] {
 }
 
 // Client finds a configured client.
-func (s *State) Client(name string) (*Client, bool) { return s.data().Clients.Get(name) }
+func (s *State) Client(name string) (*Client, bool) { return dataOf(s).Clients.Get(name) }
 
 // Clients yields the configured clients by name.
-func (s *State) Clients() iter.Seq[*Client] { return s.data().Clients.Values() }
+func (s *State) Clients() iter.Seq[*Client] { return dataOf(s).Clients.Values() }
 
 // ClientsChanged is the index of the entry that last changed a configured client, or 0.
-func (s *State) ClientsChanged() uint64 { return s.data().ClientsChanged }
+//
+//go:noinline
+func (s *State) ClientsChanged() uint64 { return dataOf(s).ClientsChanged }
 
 // Identity returns what identifies a client uniquely: the first that it has of applications,
 // certificates and addresses. The others only restrict it.
@@ -46,12 +50,12 @@ func Identity(c *Client) (what string, of []string) { return admin.Identity(c) }
 // CheckClient returns the refusal that a command would get, or nil. It does not check the syntax of
 // addresses and numbers: a malformed one matches nothing.
 func CheckClient(s *State, c *fsmpb.PutClient) *Refusal {
-	return (*Refusal)(admin.CheckClient(s.data(), c).Err)
+	return (*Refusal)(admin.CheckClient(dataOf(s), c).Err)
 }
 
 // CheckDevices returns the refusal that a command would get, or nil.
 func CheckDevices(s *State, c *fsmpb.PutDevices) *Refusal {
-	_, r := admin.CheckDevices(s.data(), c)
+	_, r := admin.CheckDevices(dataOf(s), c)
 	return (*Refusal)(r.Err)
 }
 
@@ -70,7 +74,7 @@ func SizedLimits() (feedRecords, feedBytes, monitors SizedLimit) {
 }
 
 // MaxMonitors is the number of monitors that one session may have.
-func (s *State) MaxMonitors() uint32 { return s.data().MaxMonitors() }
+func (s *State) MaxMonitors() uint32 { return dataOf(s).MaxMonitors() }
 
 // CheckSettings names a setting that is out of range, with its range. Zero selects the default.
 func CheckSettings(s *fsmpb.Settings) error {
@@ -79,22 +83,22 @@ func CheckSettings(s *fsmpb.Settings) error {
 }
 
 // Plan returns the configuration plan that is being drafted or carried out.
-func (s *State) Plan() (*Plan, bool) { return s.data().Plan() }
+func (s *State) Plan() (*Plan, bool) { return dataOf(s).Plan() }
 
 // Steps yields the plan's remaining steps in order.
-func (s *State) Steps() iter.Seq[*Step] { return s.data().Steps.Values() }
+func (s *State) Steps() iter.Seq[*Step] { return dataOf(s).Steps.Values() }
 
 // TryPlan applies steps to a copy of the state, and returns the first refusal or nil. It must not
 // run twice at once on one State.
 func TryPlan(s *State, steps []*Step) *Refusal {
-	return (*Refusal)(machine.NewLayers(state.Trial(s.data())).Provisioning.TryPlan(steps))
+	return (*Refusal)(machine.NewLayers(state.Trial(dataOf(s))).Provisioning.TryPlan(steps))
 }
 
 // Token finds an operator's token by its name.
-func (s *State) Token(name string) (*Token, bool) { return s.data().Tokens.Get(name) }
+func (s *State) Token(name string) (*Token, bool) { return dataOf(s).Tokens.Get(name) }
 
 // Tokens yields the tokens by name, including revoked and expired ones.
-func (s *State) Tokens() iter.Seq[*Token] { return s.data().Tokens.Values() }
+func (s *State) Tokens() iter.Seq[*Token] { return dataOf(s).Tokens.Values() }
 
 // TokenOf finds a token by the hash of its secret. Its timing reveals nothing useful, because a
 // caller cannot choose a hash's first bytes.
@@ -111,11 +115,11 @@ func (s *State) TokenOf(hash []byte) (*Token, bool) {
 func Counts(t *Token, nowMS int64) bool { return admin.Counts(t, nowMS) }
 
 // Action finds an entry of the audit log.
-func (s *State) Action(id uint64) (*Action, bool) { return s.data().Actions.Get(id) }
+func (s *State) Action(id uint64) (*Action, bool) { return dataOf(s).Actions.Get(id) }
 
 // ActionsAfter yields the audit log after the entry with an ID.
 func (s *State) ActionsAfter(id uint64) iter.Seq[*Action] {
-	return state.Values(s.data().Actions.From(id + 1))
+	return state.Values(dataOf(s).Actions.From(id + 1))
 }
 
 // StuckCallsCleared is the alarm for calls that were cleared because the switch no longer had them.
@@ -128,4 +132,4 @@ const (
 )
 
 // Alarms yields the active and recently cleared alarms, oldest first.
-func (s *State) Alarms() iter.Seq[*Alarm] { return s.data().Alarms.Values() }
+func (s *State) Alarms() iter.Seq[*Alarm] { return dataOf(s).Alarms.Values() }

@@ -8,19 +8,21 @@ import (
 )
 
 // Device finds a device by its ID or an alias.
-func (s *State) Device(sw, id string) (*Device, bool) { return s.data().Device(sw, id) }
+func (s *State) Device(sw, id string) (*Device, bool) { return dataOf(s).Device(sw, id) }
 
 // DeviceID resolves an alias, and returns any other ID unchanged.
-func (s *State) DeviceID(sw, id string) string { return s.data().DeviceID(sw, id) }
+func (s *State) DeviceID(sw, id string) string { return dataOf(s).DeviceID(sw, id) }
 
 // Devices yields a switch's devices by ID, or those of all switches if sw is empty.
-func (s *State) Devices(sw string) iter.Seq[*Device] { return s.data().DevicesOf(sw) }
+func (s *State) Devices(sw string) iter.Seq[*Device] { return dataOf(s).DevicesOf(sw) }
 
 // Aliased yields a switch's devices once for each of their aliases that has a prefix.
+//
+//go:noinline
 func (s *State) Aliased(sw, prefix string) iter.Seq[*Device] {
 	return func(yield func(*Device) bool) {
-		for _, id := range state.Under(&s.data().Aliases, state.DeviceKey(sw, prefix)) {
-			if !yield(s.data().Devices.At(state.DeviceKey(sw, id))) {
+		for _, id := range state.Under(&dataOf(s).Aliases, state.DeviceKey(sw, prefix)) {
+			if !yield(dataOf(s).Devices.At(state.DeviceKey(sw, id))) {
 				return
 			}
 		}
@@ -28,9 +30,11 @@ func (s *State) Aliased(sw, prefix string) iter.Seq[*Device] {
 }
 
 // DevicesAfter is Devices, starting after device after of switch afterSwitch.
+//
+//go:noinline
 func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
 	return func(yield func(*Device) bool) {
-		for _, d := range s.data().Devices.From(state.DeviceKey(afterSwitch, after) + state.Sep) {
+		for _, d := range dataOf(s).Devices.From(state.DeviceKey(afterSwitch, after) + state.Sep) {
 			if (sw == "" || d.Switch == sw) && !yield(d) {
 				return
 			}
@@ -39,33 +43,43 @@ func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
 }
 
 // AgentAt is the device at which an agent is logged on, or empty.
-func (s *State) AgentAt(sw, agent string) string { return s.data().AgentAt(sw, agent) }
+func (s *State) AgentAt(sw, agent string) string { return dataOf(s).AgentAt(sw, agent) }
 
 // Wanted reports whether a device needs a monitor at the switch: a client monitors it, or the whole
 // switch is monitored.
-func (s *State) Wanted(d *Device) bool { return s.data().Wanted(d) }
+func (s *State) Wanted(d *Device) bool { return dataOf(s).Wanted(d) }
 
 // Reported reports whether the switch sends the events of a device, which may be nil.
-func (s *State) Reported(d *Device) bool { return d != nil && s.data().Reported(d) }
+func (s *State) Reported(d *Device) bool { return d != nil && dataOf(s).Reported(d) }
 
 // Unwatched yields a switch's devices whose monitor must be started or stopped.
-func (s *State) Unwatched(sw string) iter.Seq[*Device] { return s.data().Unwatched(sw) }
+//
+//go:noinline
+func (s *State) Unwatched(sw string) iter.Seq[*Device] { return dataOf(s).Unwatched(sw) }
 
 // Unverified yields a switch's monitored devices that wait for a snapshot.
-func (s *State) Unverified(sw string) iter.Seq[*Device] { return s.data().Unverified(sw) }
+//
+//go:noinline
+func (s *State) Unverified(sw string) iter.Seq[*Device] { return dataOf(s).Unverified(sw) }
 
 // UnverifiedCount is the number of devices that wait for a snapshot, on all switches.
-func (s *State) UnverifiedCount() (n int) { return s.data().UnverifiedCount() }
+func (s *State) UnverifiedCount() (n int) { return dataOf(s).UnverifiedCount() }
 
 // Refused yields the wanted devices that a switch refused to monitor in its present epoch.
-func (s *State) Refused(sw string) iter.Seq[*Device] { return s.data().Refused(sw) }
+//
+//go:noinline
+func (s *State) Refused(sw string) iter.Seq[*Device] { return dataOf(s).Refused(sw) }
 
 // DefaultRouted yields a switch's route points that have a default route.
-func (s *State) DefaultRouted(sw string) iter.Seq[*Device] { return s.data().DefaultRouted(sw) }
+//
+//go:noinline
+func (s *State) DefaultRouted(sw string) iter.Seq[*Device] { return dataOf(s).DefaultRouted(sw) }
 
 // MonitoredIn yields a switch's devices with a given MonitoredEpoch.
+//
+//go:noinline
 func (s *State) MonitoredIn(sw string, epoch uint64) iter.Seq[*Device] {
-	return s.data().MonitoredIn(sw, epoch)
+	return dataOf(s).MonitoredIn(sw, epoch)
 }
 
 // Tally is the size and an order-independent checksum of a set of monitors.
@@ -82,25 +96,25 @@ func (t *Tally) Remove(device string, data []byte) { (*state.Tally)(t).Remove(de
 
 // MonitorsIn is the tally of the devices that MonitoredIn yields.
 func (s *State) MonitorsIn(sw string, epoch uint64) Tally {
-	return Tally(s.data().MonitorsIn(sw, epoch))
+	return Tally(dataOf(s).MonitorsIn(sw, epoch))
 }
 
 // Demand changes whenever a device of the switch becomes wanted, unwanted or released, or its
 // clients want other private data in its MonitorStart.
-func (s *State) Demand(sw string) Tally { return Tally(s.data().Demand(sw)) }
+func (s *State) Demand(sw string) Tally { return Tally(dataOf(s).Demand(sw)) }
 
 // Census is the size of one switch's state.
 type Census struct{ Devices, Monitored, Unverified, Calls int }
 
 // Census counts a switch's objects in constant time.
-func (s *State) Census(sw string) Census { return Census(s.data().Census(sw)) }
+func (s *State) Census(sw string) Census { return Census(dataOf(s).Census(sw)) }
 
 // Routable reports whether a device can take calls, as far as the cluster knows.
-func Routable(s *State, d *Device) bool { return requests.Routable(s.data(), d) }
+func Routable(s *State, d *Device) bool { return requests.Routable(dataOf(s), d) }
 
 // DialledAs is the number by which a site calls a device: number, unless the device has another one
 // for that site.
 func DialledAs(d *Device, site, number string) string { return requests.DialledAs(d, site, number) }
 
 // StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it.
-func (s *State) StillVerified(d *Device) bool { return s.data().StillVerified(d) }
+func (s *State) StillVerified(d *Device) bool { return dataOf(s).StillVerified(d) }

@@ -17,16 +17,18 @@ const (
 
 // Subscriptions returns what a node has subscribed to, or nil.
 func (s *State) Subscriptions(node string) *fsmpb.Subscriptions {
-	return s.data().Subscriptions.At(node)
+	return dataOf(s).Subscriptions.At(node)
 }
 
 // Journal finds a switch's journal.
-func (s *State) Journal(sw string) (*fsmpb.Journal, bool) { return s.data().Journals.Get(sw) }
+func (s *State) Journal(sw string) (*fsmpb.Journal, bool) { return dataOf(s).Journals.Get(sw) }
 
 // JournalAfter yields the entries of a switch's journal that have numbers above n.
+//
+//go:noinline
 func (s *State) JournalAfter(sw string, n uint64) iter.Seq[*fsmpb.JournalEntry] {
 	return func(yield func(*fsmpb.JournalEntry) bool) {
-		for _, e := range s.data().JournalEntries.From(state.JournalKey(sw, n+1)) {
+		for _, e := range dataOf(s).JournalEntries.From(state.JournalKey(sw, n+1)) {
 			if e.Switch != sw || !yield(e) {
 				return
 			}
@@ -39,19 +41,19 @@ func EventOf(e *fsmpb.JournalEntry) *fsmpb.JournalEvent { return journal.EventOf
 
 // CallRecord finds the record of a live or ended call of a switch that has a journal.
 func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
-	c := s.data().CallRecords.At(id)
+	c := dataOf(s).CallRecords.At(id)
 	if c.GetSwitch() != sw {
-		c = journal.Ended(s.data(), sw, id)
+		c = journal.Ended(dataOf(s), sw, id)
 	}
 	return c, c != nil
 }
 
 // CallRecords yields the records of the live calls of all switches that have a journal, by ID.
-func (s *State) CallRecords() iter.Seq[*fsmpb.CallRecord] { return s.data().CallRecords.Values() }
+func (s *State) CallRecords() iter.Seq[*fsmpb.CallRecord] { return dataOf(s).CallRecords.Values() }
 
 // EndedCall decodes the n-th call that has ended in a switch's journal, if it is kept.
 func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
-	c, ok := s.data().EndedCalls.Get(state.JournalKey(sw, n))
+	c, ok := dataOf(s).EndedCalls.Get(state.JournalKey(sw, n))
 	if !ok {
 		return nil, false
 	}
@@ -59,14 +61,14 @@ func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
 }
 
 // Webhook finds a webhook's queue.
-func (s *State) Webhook(name string) (*fsmpb.Webhook, bool) { return s.data().Webhooks.Get(name) }
+func (s *State) Webhook(name string) (*fsmpb.Webhook, bool) { return dataOf(s).Webhooks.Get(name) }
 
 // Webhooks yields the webhooks' queues by name.
-func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return s.data().Webhooks.Values() }
+func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return dataOf(s).Webhooks.Values() }
 
 // KeyedOutcome finds the outcome of a client's request by its idempotency key.
 func (s *State) KeyedOutcome(client, key string) (*fsmpb.KeyedOutcome, bool) {
-	o := s.data().KeyedOutcome(client, key)
+	o := dataOf(s).KeyedOutcome(client, key)
 	return o, o != nil
 }
 
@@ -77,10 +79,18 @@ func Retryable(o *fsmpb.KeyedOutcome) bool { return requests.Retryable(o) }
 type CallHistory journal.Replay
 
 // NewCallHistory returns an empty CallHistory for the feed of s.
-func NewCallHistory(s *State) *CallHistory { return (*CallHistory)(journal.NewReplay(s.data())) }
+//
+//go:noinline
+func NewCallHistory(s *State) *CallHistory {
+	return (*CallHistory)(journal.NewReplay((*state.View)(s)))
+}
 
 // Add applies the next record of the feed.
+//
+//go:noinline
 func (h *CallHistory) Add(r *Record) { (*journal.Replay)(h).Add(r) }
 
 // Ended returns the record of a call that has ended, or nil.
+//
+//go:noinline
 func (h *CallHistory) Ended(id uint64) *fsmpb.CallRecord { return (*journal.Replay)(h).Ended(id) }

@@ -22,23 +22,23 @@ const (
 )
 
 // Switch finds a switch.
-func (s *State) Switch(name string) (*Switch, bool) { return s.data().Switches.Get(name) }
+func (s *State) Switch(name string) (*Switch, bool) { return dataOf(s).Switches.Get(name) }
 
 // Switches yields the switches by name.
-func (s *State) Switches() iter.Seq[*Switch] { return s.data().Switches.Values() }
+func (s *State) Switches() iter.Seq[*Switch] { return dataOf(s).Switches.Values() }
 
 // Link finds a link.
-func (s *State) Link(name string) (*Link, bool) { return s.data().Links.Get(name) }
+func (s *State) Link(name string) (*Link, bool) { return dataOf(s).Links.Get(name) }
 
 // Links yields the links by name.
-func (s *State) Links() iter.Seq[*Link] { return s.data().Links.Values() }
+func (s *State) Links() iter.Seq[*Link] { return dataOf(s).Links.Values() }
 
 // Emulates reports whether Holdline itself provides attached data, treatments and recording for a
 // switch, because the switch does not speak CSTA.
-func (s *State) Emulates(sw string) bool { return s.data().Emulates(sw) }
+func (s *State) Emulates(sw string) bool { return dataOf(s).Emulates(sw) }
 
 // MonitorsAll reports whether a switch's monitor_all setting is in force.
-func (s *State) MonitorsAll(sw *Switch) bool { return s.data().MonitorsAll(sw) }
+func (s *State) MonitorsAll(sw *Switch) bool { return dataOf(s).MonitorsAll(sw) }
 
 // MonitorEpoch is the MonitoredEpoch of the devices that a switch reports on now, or 0.
 func MonitorEpoch(sw *Switch) uint64 { return state.MonitorEpoch(sw) }
@@ -51,7 +51,7 @@ func Inherits(h *fsmpb.Inheritance, ordinal uint64) bool { return links.Inherits
 
 // Heard returns how many facts of a switch's event have been applied, and whether that is all of them.
 func (s *State) Heard(sw, event string) (parts uint32, whole bool) {
-	h := s.data().SeenEvents.At(s.data().SeenByID.At(state.EventKey(sw, event))) // no event has number 0
+	h := dataOf(s).SeenEvents.At(dataOf(s).SeenByID.At(state.EventKey(sw, event))) // no event has number 0
 	return h.GetParts(), h.GetWhole()
 }
 
@@ -60,12 +60,12 @@ const MaxNoteBytes = links.MaxNoteBytes
 
 // Note returns the value that a switch's link driver has stored under a key; nil if there is none.
 func (s *State) Note(sw, key string) []byte {
-	return s.data().Notes.At(state.NoteKey(sw, key)).GetValue()
+	return dataOf(s).Notes.At(state.NoteKey(sw, key)).GetValue()
 }
 
 // Notes yields the notes of a switch's link driver by key.
 func (s *State) Notes(sw string) iter.Seq[*fsmpb.Note] {
-	return state.Values(state.RowsUnder(&s.data().Notes, state.NoteKey(sw, "")))
+	return state.Values(state.RowsUnder(&dataOf(s).Notes, state.NoteKey(sw, "")))
 }
 
 // Ahead is how far a subscription's sequence number b is ahead of a, or negative if it is behind.

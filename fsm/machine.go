@@ -15,12 +15,15 @@ const HashEvery = state.HashEvery
 
 // Machine is the state machine. One goroutine at a time may call Apply and Restore; any may call
 // the other methods.
-type Machine machine.Machine
+type Machine machine.Handle
 
-func (m *Machine) inner() *machine.Machine { return (*machine.Machine)(m) }
+//go:noinline
+func machineOf(m *Machine) *machine.Machine { return machine.Of((*machine.Handle)(m)) }
 
 // New returns the machine of a new cluster.
-func New() *Machine { return (*Machine)(machine.New()) }
+//
+//go:noinline
+func New() *Machine { return (*Machine)(machine.NewHandle()) }
 
 // Result is the outcome of one command.
 type Result struct {
@@ -67,7 +70,7 @@ func (m *Machine) Apply(index, term uint64, data []byte) ([]Result, error) {
 // afterwards.
 func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, error) {
 	results := make([]Result, 0, len(e.Commands))
-	err := m.inner().Apply(index, term, e, func(r state.Result) {
+	err := machineOf(m).Apply(index, term, e, func(r state.Result) {
 		results = append(results, Result{ID: r.ID, Err: (*Refusal)(r.Err), Again: r.Again, Replaced: r.Replaced})
 	})
 	if err != nil {
@@ -77,13 +80,13 @@ func (m *Machine) ApplyEntry(index, term uint64, e *fsmpb.Entry) ([]Result, erro
 }
 
 // View returns the state after the last applied entry, in constant time.
-func (m *Machine) View() *State { return (*State)(m.inner().View()) }
+func (m *Machine) View() *State { return (*State)(machineOf(m).View()) }
 
 // Hash returns the newest state hash and the index of the entry after which it was taken.
-func (m *Machine) Hash() (hash, index uint64) { return m.inner().Hash() }
+func (m *Machine) Hash() (hash, index uint64) { return machineOf(m).Hash() }
 
 // TimeMS is the log time of the last applied entry, in ms since the Unix epoch.
-func (m *Machine) TimeMS() int64 { return m.inner().TimeMS() }
+func (m *Machine) TimeMS() int64 { return machineOf(m).TimeMS() }
 
 // ErrSpoilt means that an object differs from what its last entry wrote: memory is faulty, or a
 // reader has changed a shared object.
@@ -97,13 +100,13 @@ type Snapshot struct {
 
 // Snapshot returns the state for a Raft snapshot.
 func (m *Machine) Snapshot() Snapshot {
-	view, sum := m.inner().Snapshot()
+	view, sum := machineOf(m).Snapshot()
 	return Snapshot{(*State)(view), sum}
 }
 
 // WriteSnapshot is State.WriteSnapshot, but finally fails with ErrSpoilt if the checksum differs.
 func (s Snapshot) WriteSnapshot(w io.Writer) error {
-	sum, err := s.data().WriteSnapshot(w)
+	sum, err := dataOf(s.State).WriteSnapshot(w)
 	if err == nil && sum != s.sum {
 		err = fmt.Errorf("write snapshot of entry %d: %w", s.Index(), ErrSpoilt)
 	}
@@ -111,4 +114,4 @@ func (s Snapshot) WriteSnapshot(w io.Writer) error {
 }
 
 // Restore replaces the state by that of a Raft snapshot. After an error the state is unchanged.
-func (m *Machine) Restore(r io.Reader) error { return m.inner().Restore(r) }
+func (m *Machine) Restore(r io.Reader) error { return machineOf(m).Restore(r) }

@@ -9,51 +9,57 @@ import (
 )
 
 // Sited reports whether any switch or device belongs to a site.
-func (s *State) Sited() bool { return s.data().Sited > 0 }
+//
+//go:noinline
+func (s *State) Sited() bool { return dataOf(s).Sited > 0 }
 
 // SiteOf is a device's site, or empty. A DN that needs a sign-on belongs to the site of its newest one.
-func (s *State) SiteOf(d *Device) string { return s.data().SiteOf(d) }
+func (s *State) SiteOf(d *Device) string { return dataOf(s).SiteOf(d) }
 
 // SitesOf lists a call's sites in order: those of its present and former parties, and of the queue
 // or route point that was called or last redirected it.
-func (s *State) SitesOf(c *Call) []string { return s.data().SitesOf(c) }
+func (s *State) SitesOf(c *Call) []string { return dataOf(s).SitesOf(c) }
 
 // SiteOfNode is a node's site.
-func (s *State) SiteOfNode(id string) string { return s.data().SiteOfNode(id) }
+func (s *State) SiteOfNode(id string) string { return dataOf(s).SiteOfNode(id) }
 
 // CutOff reports whether the leader reaches no node of a site, including a site without nodes.
-func (s *State) CutOff(site string) bool { return s.data().CutOff(site) }
+func (s *State) CutOff(site string) bool { return dataOf(s).CutOff(site) }
 
 // SignOns yields the sign-ons that keep a DN in service.
-func (s *State) SignOns(d *Device) iter.Seq[*SignOn] { return s.data().SignOnsOf(d) }
+func (s *State) SignOns(d *Device) iter.Seq[*SignOn] { return dataOf(s).SignOnsOf(d) }
 
 // SignsOn reports whether a client's monitor puts a DN into service.
 func SignsOn(d *Device, identity string) bool { return signon.SignsOn(d, identity) }
 
 // Island describes the island whose state this is, or is nil for the cluster's state.
-func (s *State) Island() *fsmpb.Island { return s.data().Island }
+//
+//go:noinline
+func (s *State) Island() *fsmpb.Island { return dataOf(s).Island }
 
 // AloneOn yields the switches that a node serves as an island.
-func (s *State) AloneOn(node string) iter.Seq[*Switch] { return s.data().AloneOn(node) }
+//
+//go:noinline
+func (s *State) AloneOn(node string) iter.Seq[*Switch] { return dataOf(s).AloneOn(node) }
 
 // IslandIndex is the first log index of an island that a node starts at a log time, or 0 if the
 // node serves no switch as an island.
 func IslandIndex(s *State, node string, timeMS int64) uint64 {
-	return sites.IslandIndex(s.data(), node, timeMS)
+	return sites.IslandIndex(dataOf(s), node, timeMS)
 }
 
 // Homeward returns the commands that import this island's calls and sign-ons into the cluster,
 // given the node's copy of the cluster's state. The last command starts the import.
 func (s *State) Homeward(cluster *State) []*fsmpb.Command {
-	return sites.Homeward(s.data(), cluster.data())
+	return sites.Homeward(dataOf(s), dataOf(cluster))
 }
 
 // Home reports whether the cluster has finished importing a node's island.
 func (s *State) Home(node string, island uint64) bool {
-	return s.data().Nodes.At(node).GetIslandTakenIn() == island && !s.data().IslandArriving(node)
+	return dataOf(s).Nodes.At(node).GetIslandTakenIn() == island && !dataOf(s).IslandArriving(node)
 }
 
 // Arriving reports whether a switch's calls are being replaced by those of its island.
 func (s *State) Arriving(sw string) bool {
-	return s.data().IslandArriving(s.data().Switches.At(sw).GetIsland())
+	return dataOf(s).IslandArriving(dataOf(s).Switches.At(sw).GetIsland())
 }

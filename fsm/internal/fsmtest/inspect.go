@@ -7,7 +7,7 @@ import (
 )
 
 // Inner returns the machine behind the public type.
-func Inner(m *fsm.Machine) *machine.Machine { return (*machine.Machine)(m) }
+func Inner(m *fsm.Machine) *machine.Machine { return machine.Of((*machine.Handle)(m)) }
 
 // LayersOf returns a machine's layers, for changes that bypass the log.
 func LayersOf(m *fsm.Machine) *machine.Layers { return Inner(m).Layers() }
@@ -23,7 +23,7 @@ func Begin(m *fsm.Machine, index, term uint64, timeMS int64) *machine.Layers {
 func Live(m *fsm.Machine) *fsm.State { return (*fsm.State)(LayersOf(m).Store.Live()) }
 
 // DataOf returns the tables behind a State.
-func DataOf(s *fsm.State) *state.Data { return (*state.View)(s).Data() }
+func DataOf(s *fsm.State) *state.Data { return state.DataOf((*state.View)(s)) }
 
 // Data returns a machine's live tables.
 func Data(m *fsm.Machine) *state.Data { return LayersOf(m).Txn.Data }

@@ -90,18 +90,18 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 
 // Replay builds call records from a feed, for switches without a journal.
 type Replay struct {
-	s     *state.Data
+	s     *state.View
 	calls map[uint64]*fsmpb.CallRecord // never ranged over
 	open  []uint64                     // calls that may have parties, in order of their first records
 }
 
 // NewReplay returns a Replay that looks devices up in s.
-func NewReplay(s *state.Data) *Replay {
+func NewReplay(s *state.View) *Replay {
 	return &Replay{s: s, calls: make(map[uint64]*fsmpb.CallRecord)}
 }
 
 // Add applies the next record of the feed.
-func (p *Replay) Add(x *fsmpb.Record) { fold(p.s, p, x) }
+func (p *Replay) Add(x *fsmpb.Record) { fold(state.DataOf(p.s), p, x) }
 
 // Ended returns the record of a call that has ended, or nil.
 func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {
@@ -109,10 +109,10 @@ func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {
 	if c == nil {
 		return nil
 	}
-	if kept := Ended(p.s, c.Switch, id); kept != nil {
+	if kept := Ended(state.DataOf(p.s), c.Switch, id); kept != nil {
 		return kept
 	}
-	r := edit(p.s, c, c.ChangedMs)
+	r := edit(state.DataOf(p.s), c, c.ChangedMs)
 	r.end()
 	return r.CallRecord
 }

@@ -9,7 +9,16 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Machine serialises access to a store. fsm.Machine is defined as a Machine.
+// Handle hides a Machine's type, as state.View hides the tables. fsm.Machine is defined as a Handle.
+type Handle struct{ machine any }
+
+// NewHandle returns the handle of a new cluster's machine.
+func NewHandle() *Handle { return &Handle{New()} }
+
+// Of returns the machine behind a handle.
+func Of(h *Handle) *Machine { return h.machine.(*Machine) }
+
+// Machine serialises access to a store.
 type Machine struct {
 	mu     sync.Mutex
 	layers *Layers

@@ -9,7 +9,7 @@ import (
 
 func TestFeedGrowsWithTheProvisionedDNs(t *testing.T) {
 	st := NewStore()
-	s := st.Live().Data()
+	s := DataOf(st.Live())
 	for i := range 13_001 {
 		st.Writers().Devices.Put(&fsmpb.Device{Switch: "pbx", Id: strconv.Itoa(i), Provisioned: true})
 	}

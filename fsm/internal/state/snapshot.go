@@ -123,7 +123,7 @@ func ReadSnapshot(in io.Reader) (*Store, error) {
 		return nil, fmt.Errorf("the snapshot needs feature level %d, but this build supports up to %d: upgrade this node", h.Level, MaxLevel)
 	}
 	st := NewStore()
-	s := &st.live.data
+	s := &st.data
 	if err := s.loadHeader(&h); err != nil {
 		return nil, err
 	}

@@ -8,15 +8,19 @@ import (
 )
 
 // View hides a Data from packages that do not import this one. fsm.State is defined as a View.
-type View struct{ data Data }
+type View struct {
+	// data is a *Data. The compiler instantiates every generic table again in each package that can
+	// reach its type, through a field, a method or an inlined function.
+	data any
+}
 
-// Data returns the state behind the view.
-func (v *View) Data() *Data { return &v.data }
+// DataOf returns the state behind a view.
+func DataOf(v *View) *Data { return v.data.(*Data) }
 
 // Store owns the one mutable state of a node and its hash. Only its holder can obtain Writers.
 // It is not safe for concurrent use; its views are.
 type Store struct {
-	live View
+	data Data
 	txn  Txn
 	sums sums
 }
@@ -24,8 +28,8 @@ type Store struct {
 // NewStore returns the state of a new cluster.
 func NewStore() *Store {
 	st := new(Store)
-	st.live.data.init()
-	st.txn.Data, st.sums = &st.live.data, newSums(&st.live.data)
+	st.data.init()
+	st.txn.Data, st.sums = &st.data, newSums(&st.data)
 	return st
 }
 
@@ -33,7 +37,7 @@ func NewStore() *Store {
 // feed. Trial must not run twice at once on one Data.
 func Trial(s *Data) *Store {
 	st := NewStore()
-	c := &st.live.data
+	c := &st.data
 	c.Index, c.Term, c.TimeMS, c.Level, c.ClusterID = s.Index, s.Term, s.TimeMS, s.Level, s.ClusterID
 	c.Settings, c.Counters = s.Settings, proto.CloneOf(s.Counters)
 	from := s.tables()
@@ -51,13 +55,12 @@ func Trial(s *Data) *Store {
 func (st *Store) Txn() *Txn { return &st.txn }
 
 // Live returns a view that changes with the store.
-func (st *Store) Live() *View { return &st.live }
+func (st *Store) Live() *View { return &View{&st.data} }
 
 // View returns an immutable copy in constant time: tables and feed are copied on write.
 func (st *Store) View() *View {
-	st.live.data.Feed.shared = true
-	v := &View{st.live.data}
-	c := &v.data
+	st.data.Feed.shared = true
+	c := new(st.data)
 	c.Counters = proto.CloneOf(c.Counters)
 	for _, t := range c.tables() {
 		t.fork()
@@ -65,12 +68,12 @@ func (st *Store) View() *View {
 	for _, x := range c.indexes() {
 		x.fork()
 	}
-	return v
+	return &View{c}
 }
 
 // Begin starts an entry, and reports whether it is the first of a Raft term.
 func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
-	s := &st.live.data
+	s := &st.data
 	newTerm = term > s.Term
 	s.Index, s.Term = index, term
 	s.TimeMS = max(s.TimeMS, timeMS) // log time never goes back
@@ -81,7 +84,7 @@ func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
 
 // End finishes an entry: it trims the feed and stores the state hash every HashEvery entries.
 func (st *Store) End() {
-	s := &st.live.data
+	s := &st.data
 	s.Feed.trim(s.MaxFeedRecords(), s.MaxFeedBytes())
 	if done := s.Entries % HashEvery; done == 0 {
 		st.TakeHash()
@@ -91,16 +94,16 @@ func (st *Store) End() {
 }
 
 // Hash computes the hash of the present state.
-func (st *Store) Hash() uint64 { return st.sums.hash(&st.live.data) }
+func (st *Store) Hash() uint64 { return st.sums.hash(&st.data) }
 
 // TakeHash stores the hash of the present state in the state.
 func (st *Store) TakeHash() {
-	st.live.data.Hash, st.live.data.HashIndex = st.Hash(), st.live.data.Index
+	st.data.Hash, st.data.HashIndex = st.Hash(), st.data.Index
 }
 
 // ObjectSum is the sum of the objects' hashes as entries wrote them. WriteSnapshot returns the same
 // sum unless memory is corrupt.
-func (st *Store) ObjectSum() uint64 { return st.sums.objects(&st.live.data) }
+func (st *Store) ObjectSum() uint64 { return st.sums.objects(&st.data) }
 
 // Writers has a Writer for each table but the deadlines, which Txn sets.
 type Writers struct {
@@ -141,7 +144,7 @@ type Writers struct {
 
 // Writers returns the Writers of the store's tables.
 func (st *Store) Writers() Writers {
-	s := &st.live.data
+	s := &st.data
 	return Writers{
 		Switches:      writerOf(&s.Switches),
 		Links:         writerOf(&s.Links),
