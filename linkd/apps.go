@@ -8,8 +8,6 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/appserver"
 	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
-	"github.com/holdline/holdline/linkd/operator"
-	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/crowd"
 )
 
@@ -62,18 +60,4 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 		})
 	}
 	return s
-}
-
-func (d *Daemon) appFindings() (out []*apipb.Finding) {
-	v := d.node.Replica().View()
-	for _, l := range d.c.Apps {
-		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
-			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
-				"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, l.Switch))
-		}
-	}
-	for _, t := range d.webhooks.Troubles(d.node.Role().Leading()) {
-		out = append(out, operator.WebhookFailing.Finding(operator.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
-	}
-	return out
 }

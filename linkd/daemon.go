@@ -25,9 +25,13 @@ import (
 	"github.com/holdline/holdline/linkd/health"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/internal/cluster/partition"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/process"
 	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/ivr"
+	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/linkd/logbook"
 	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
@@ -63,7 +67,7 @@ type Daemon struct {
 	store     *store.Store
 	node      *node.Node
 	vault     *vault.Vault
-	shift     atomic.Pointer[shift]
+	plane     atomic.Pointer[dataPlane]
 	driving   chan struct{}       // one slot: for whoever drives switches from this process, the cluster's leader or an island
 	writing   *semaphore.Weighted // into the log that is served: many at once, or an island that hands over
 	service   *operator.Service
@@ -75,17 +79,17 @@ type Daemon struct {
 	probes    probes
 	names     names.Cache
 	crossings clients.Crossings
-	monitors  monitorResponses
-	compared  comparison                          // of the node's file with what the cluster has
+	monitors  diagnose.MonitorResponses
+	checks    *diagnose.Checks
 	shown     *tlsfiles.Latest[[]tls.Certificate] // to operators; nil: nothing
 	secrets   access.Secrets
 	inbox     *api.Inbox // of the operators' API, for the other nodes
 
 	damage  string                  // why the data can't be read
-	again   context.CancelCauseFunc // ends this run, with errAnew
+	again   context.CancelCauseFunc // ends this run, with errRejoin
 	failed  chan error              // the node can't go on
 	stop    *time.Timer             // runs once the node stops
-	ending  atomic.Bool             // sick was called
+	ending  atomic.Bool             // fatal was called
 	mu      sync.Mutex
 	waiting []string // why the node is not ready yet
 
@@ -111,7 +115,7 @@ func Build() string { return api.Build() }
 // other end is an error.
 func Run(ctx context.Context, c *config.Config, log hclog.Logger, reload Reload, faults Faults) error {
 	defer flush(log, time.Second)
-	if err := hugePages(); err != nil { // once: a second time the memory would be in use
+	if err := process.HugePages(); err != nil { // once: a second time the memory would be in use
 		log.Info("huge pages unavailable: peers will detect a crash of this process some tens of milliseconds later", "why", err)
 	}
 	for _, warning := range c.Warnings() {
@@ -127,7 +131,7 @@ func RunOn(ctx context.Context, h host.Host, c *config.Config, log hclog.Logger,
 	for {
 		d := newDaemon(c, log, book, said, faults)
 		d.host, d.known, d.reload = h, known, reload
-		if err := d.run(ctx); !errors.Is(err, errAnew) {
+		if err := d.run(ctx); !errors.Is(err, errRejoin) {
 			return err
 		}
 		known = d.known
@@ -165,19 +169,19 @@ func (d *Daemon) run(ctx context.Context) (err error) {
 		return fmt.Errorf("set up metrics: %w", err)
 	}
 	d.wait("is starting")
-	d.stop = time.AfterFunc(math.MaxInt64, func() { d.sick(fmt.Errorf("shutdown did not finish within %s", stopTime)) })
+	d.stop = time.AfterFunc(math.MaxInt64, func() { d.fatal(fmt.Errorf("shutdown did not finish within %s", stopTime)) })
 	defer d.stop.Stop()
 	options := store.Options{
 		Logs: store.LogStore(d.c.Node.LogStore), Clock: d.host.Clock, Metrics: d.registry, Logger: d.log.Named("store"),
 		OnStuck: func(op string, elapsed time.Duration) {
-			d.sick(fmt.Errorf("the disk under %s hangs: %s has taken %s; exiting so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
+			d.fatal(fmt.Errorf("the disk under %s hangs: %s has taken %s; exiting so that another node can lead", d.c.Node.DataDir, op, elapsed.Round(time.Millisecond)))
 		},
 		OnFailed: func(op string, err error) {
 			help := "free disk space or repair the disk, and restart linkd"
 			if op == store.Read || op == store.ReadSnapshot {
 				help = "restart linkd: it checks its data and rejoins if necessary"
 			}
-			d.sick(fmt.Errorf("the disk under %s fails (%s: %w); exiting so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
+			d.fatal(fmt.Errorf("the disk under %s fails (%s: %w); exiting so that another node can lead: %s", d.c.Node.DataDir, op, err, help))
 		},
 	}
 	if s := d.host.Simulation; s != nil {
@@ -234,8 +238,8 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	o := d.nodeOptions(p.raft)
 	d.advertise(o.Self, p)
 	if file := d.faults.CutOff; file != "" {
-		c := newCut(ctx, d.host, file)
-		o.Dial, o.Listener = c.dial, c.listener(o.Listener)
+		c := partition.New(ctx, d.host, file)
+		o.Dial, o.Listener = c.Dial, c.Listener(o.Listener)
 	}
 	if d.node, err = node.New(o); err != nil {
 		return err
@@ -249,9 +253,9 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 		return errors.Join(err, d.node.Stop())
 	}
 	defer d.names.Start(d.dialled)()
-	defer d.node.Replica().WatchFacts(d.monitors.observe)()
+	defer d.node.Replica().WatchFacts(d.monitors.Observe)()
 	d.openVault()
-	d.shift.Store(d.newShift(d.node.Group, d.failover))
+	d.plane.Store(d.newDataPlane(d.node.Group, d.failover))
 	others := newOthers(d.tunnel)
 	defer others.close()
 	d.service, d.alarms = d.operators(others), alarms.New(d.alarmOptions())
@@ -261,6 +265,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 	if err := d.openWebhooks(); err != nil {
 		return errors.Join(err, d.node.Stop())
 	}
+	d.checks = d.newChecks()
 	d.offerReach()
 	d.node.Duty(d.drive)
 	d.node.Duty(func(ctx context.Context, _ uint64) error {
@@ -270,7 +275,7 @@ func (d *Daemon) serve(ctx context.Context, p *ports) (err error) {
 		return provision.CarryOut(ctx, d.node.Log(), d.node.Replica(), d.log.Named("provision"))
 	})
 	d.node.Duty(func(ctx context.Context, term uint64) error {
-		return logUnsyncedParties(ctx, d.node.Replica(), term, d.log.Named("resync"))
+		return diagnose.LogUnsyncedParties(ctx, d.node.Replica(), term, d.log.Named("resync"))
 	})
 	d.node.Duty(func(ctx context.Context, _ uint64) error {
 		d.secrets.Bind(ctx, d.node.Log(), d.node.Replica(), d.log.Named("api"))
@@ -306,7 +311,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	if s := d.host.Simulation; s != nil {
 		s.Started(n)
 	} else {
-		running.Go(func() { paceMemory(work) })
+		running.Go(func() { process.PaceMemory(work) })
 	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
 	subscriber := d.serveApps(work, p, &running, failed)
@@ -341,14 +346,14 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 		d.log.Warn("shutting down without a planned switchover", "error", err)
 	}
 	d.waitHandedOver(leave)
-	if errors.Is(context.Cause(ctx), errAnew) {
-		return errAnew
+	if errors.Is(context.Cause(ctx), errRejoin) {
+		return errRejoin
 	}
 	return nil
 }
 
 func (d *Daemon) waitHandedOver(ctx context.Context) {
-	if s := d.shift.Load(); s != nil { // nil while it starts
+	if s := d.plane.Load(); s != nil { // nil while it starts
 		s.links.WaitHandedOver(ctx)
 	}
 }
@@ -363,12 +368,21 @@ func (d *Daemon) register(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		if text, todo := d.servesStrangers(v); text != "" {
-			d.log.Warn("a listener accepts unknown clients, which can control the switch", "advice", todo)
-		}
-		if text, todo := d.otherFile(v); text != "" {
-			d.log.Warn("this node's configuration file "+text, "advice", todo)
-		}
+		d.checks.LogAdvice(v, d.log)
+	}
+}
+
+func (d *Daemon) newChecks() *diagnose.Checks {
+	return &diagnose.Checks{
+		Config: d.c, File: diagnose.File{Name: d.reload.File, Read: d.reload.Read}, Node: d.node, Store: d.store,
+		Monitors: &d.monitors, Names: &d.names, Alarms: d.alarms, Webhooks: d.webhooks, Served: served{d}.View,
+		Links:     func() []links.LinkInfo { return d.plane.Load().links.Status() },
+		Listeners: func() []*clients.Listener { return d.plane.Load().ports() },
+		Waiting: func() []string {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			return d.waiting
+		},
 	}
 }
 
@@ -389,7 +403,7 @@ func (d *Daemon) notReady() []string {
 		return append([]string(nil), d.waiting...)
 	}
 	if !d.node.Role().LeaderKnown() {
-		return append([]string{"has no contact with a leader"}, d.elsewhere()...)
+		return append([]string{"has no contact with a leader"}, diagnose.ForeignAddress(d.c)...)
 	}
 	return nil
 }
@@ -428,8 +442,8 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 	c := d.c
 	o := node.Options{
 		ID: c.Node.ID, Site: c.Node.Site, Listener: raft, Advertise: c.Node.RaftAdvertise, Store: d.store, Clock: d.host.Clock, Dial: d.dialer(),
-		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.sick, SpoilState: d.faults.SpoilState,
-		Unfit: d.unfit, Renounce: d.renounce, WaitHandedOver: d.waitHandedOver,
+		Logger: d.log, Seed: provision.Seed(c.Shared()), Settings: provision.Settings(c.Shared()), Fatal: d.fatal, SpoilState: d.faults.SpoilState,
+		Unfit: d.unfit, Renounce: d.discard, WaitHandedOver: d.waitHandedOver,
 		Standing: func() int {
 			if d.node.Drained(d.c.Node.ID) {
 				return -1 // whoever else could lead comes first
@@ -437,7 +451,7 @@ func (d *Daemon) nodeOptions(raft net.Listener) node.Options {
 			if d.alone() != nil {
 				return 0 // it has to end its island first
 			}
-			return d.shift.Load().links.Standing()
+			return d.plane.Load().links.Standing()
 		}, Failover: d.failover,
 		Self: &fsmpb.Node{
 			Id: c.Node.ID, Site: c.Node.Site, RaftAddress: c.Node.RaftAdvertise, Version: Version(), Level: fsm.MaxLevel, Edge: c.IsEdge(),

@@ -1,7 +1,7 @@
-// Package linkd is the daemon: the one place that knows both the state machine
-// and the protocols on the wire. It puts its packages together and starts them;
-// docs/architecture.md says what each is for.
+// Package linkd assembles the daemon and runs its life cycle. It is the only place that joins the
+// state machine to the wire protocols, and it has the entry points of the linkd command.
+// docs/architecture.md describes the packages below it.
 //
-// It never keeps call state of its own, and never decides what a message of a
-// protocol means to a call: that is package fsm.
+// It never keeps call state, and never decides what a protocol message means for a call: package
+// fsm does.
 package linkd

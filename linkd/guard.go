@@ -6,17 +6,14 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"strings"
 
-	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
 )
 
 // What is closed unless somebody opened it, and what an upgrade leaves open and reminds of.
 //
 // Whoever is taken for a node can vote, write into the log and reach the switches through
 // the others: the Raft port is closed to those who can't show that they belong here.
-
-const howGuarded = "give every node the same secret (linkctl secret new) in cluster.secret_file or HOLDLINE_SECRET"
 
 // guarded fails if a new node would be open to everybody, and nobody said that it may. One
 // that has data goes on as it was: an upgrade must not take it out of its cluster.
@@ -27,15 +24,15 @@ func (d *Daemon) guarded() error {
 		}
 	}
 	if d.c.OpensAPI() {
-		d.log.Warn("operator API is open to other hosts without authentication", "address", d.c.Node.APIListen, "advice", howGuarded)
+		d.log.Warn("operator API is open to other hosts without authentication", "address", d.c.Node.APIListen, "advice", diagnose.SecretRemedy)
 	}
 	if !d.c.Unguarded() || d.c.Node.Insecure {
 		return nil
 	}
 	if d.store.Empty() && !d.store.Joins && d.damage == "" {
-		return fmt.Errorf("without a cluster secret, anyone who reaches %s could act as a node and control the switches: %s; or set node.insecure = true", d.c.Node.RaftListen, howGuarded)
+		return fmt.Errorf("without a cluster secret, anyone who reaches %s could act as a node and control the switches: %s; or set node.insecure = true", d.c.Node.RaftListen, diagnose.SecretRemedy)
 	}
-	d.log.Warn("Raft port is unauthenticated: anyone who reaches it can act as a node and control the switches", "advice", howGuarded)
+	d.log.Warn("Raft port is unauthenticated: anyone who reaches it can act as a node and control the switches", "advice", diagnose.SecretRemedy)
 	return nil
 }
 
@@ -48,31 +45,4 @@ func (d *Daemon) here(address string) string {
 	}
 	own, _, _ := net.SplitHostPort(d.c.Node.RaftAdvertise)
 	return net.JoinHostPort(own, port)
-}
-
-// unguarded reminds of what is open, and says how it is closed.
-func (d *Daemon) unguarded() (text, todo string) {
-	switch {
-	case d.c.Unguarded():
-		return "has no cluster secret: anyone who reaches its ports can act as a node or an operator", howGuarded
-	case d.c.Node.Insecure && !d.c.OnOneHost():
-		return "also accepts nodes without the cluster secret", "once every node has the secret, remove insecure = true from this node's configuration file and restart linkd"
-	}
-	return "", ""
-}
-
-// servesStrangers reminds of listeners that serve clients whom nobody named, because the
-// cluster is from before clients had to be named and nobody has decided.
-func (d *Daemon) servesStrangers(v *fsm.State) (text, todo string) {
-	var open []string
-	for _, l := range d.c.ClientPorts() {
-		if l.Strangers == "" && v.ClusterID() != "" && l.ServesStrangers(v) {
-			open = append(open, l.Block+" "+l.Name)
-		}
-	}
-	if len(open) == 0 {
-		return "", ""
-	}
-	return "accepts unknown clients on " + strings.Join(open, " and ") + ": they can monitor and clear all calls",
-		`add a client block for each T-Server with linkctl apply, then set strangers = "refuse" on the listener and restart linkd; strangers = "serve" keeps it open`
 }

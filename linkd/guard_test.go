@@ -7,11 +7,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	"github.com/holdline/holdline/fsm"
-	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/clients/cstaserver"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/linkd/store"
 	"github.com/holdline/holdline/transport/raftnet/secret"
@@ -53,40 +50,12 @@ func TestNewNodesAreClosed(t *testing.T) {
 			if (err == nil) != c.starts || err != nil && !strings.Contains(err.Error(), "linkctl secret new") {
 				t.Errorf("starts with %v", err)
 			}
-			if text, todo := d.unguarded(); c.starts && ((text != "") != c.reminds || (text == "") != (todo == "")) {
+			if text, todo := diagnose.Unauthenticated(d.c); c.starts && ((text != "") != c.reminds || (text == "") != (todo == "")) {
 				t.Errorf("status says %q, %q", text, todo)
 			}
 			if at := d.here(d.c.Node.RaftListen); at != c.listens {
 				t.Errorf("listens on %s, want %s", at, c.listens)
 			}
 		})
-	}
-}
-
-// An older cluster goes on serving clients whom nobody named, and reminds of it until somebody
-// has decided. A new one refuses them.
-func TestStrangersAreReminded(t *testing.T) {
-	for name, c := range map[string]struct {
-		formed    uint32
-		strangers clients.Strangers
-		reminds   bool
-	}{
-		"new":               {formed: fsm.LevelOperators},
-		"older":             {reminds: true},
-		"older, closed":     {strangers: clients.RefuseStrangers},
-		"older, left as is": {strangers: clients.ServeStrangers},
-	} {
-		m := fsm.New()
-		d := &Daemon{c: &config.Config{Listeners: []cstaserver.Options{{Place: clients.Place{Name: "desk"}, Options: clients.Options{Strangers: c.strangers}}}}}
-		if text, _ := d.servesStrangers(m.View()); text != "" {
-			t.Errorf("%s: before the cluster is known: %s", name, text)
-		}
-		boot := &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: c.formed}}}
-		if _, err := m.ApplyEntry(1, 1, &fsmpb.Entry{Commands: []*fsmpb.Command{boot}}); err != nil {
-			t.Fatal(err)
-		}
-		if text, todo := d.servesStrangers(m.View()); (text != "") != c.reminds || c.reminds && (!strings.Contains(text, "desk") || todo == "") {
-			t.Errorf("%s: %q, %q", name, text, todo)
-		}
 	}
 }

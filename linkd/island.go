@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/deadlines"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/island"
 	"github.com/holdline/holdline/linkd/node"
 )
@@ -22,7 +23,7 @@ func (d *Daemon) drive(ctx context.Context, term uint64) error {
 		return nil
 	}
 	defer d.letGo()
-	return d.shift.Load().links.Lead(ctx, term)
+	return d.plane.Load().links.Lead(ctx, term)
 }
 
 func (d *Daemon) take(ctx context.Context) bool {
@@ -38,15 +39,15 @@ func (d *Daemon) letGo() { <-d.driving }
 
 // alone is the island that this node is; nil: it is none.
 func (d *Daemon) alone() *fsmpb.Island {
-	if d.shift.Load() == nil { // it is starting
+	if d.plane.Load() == nil { // it is starting
 		return nil
 	}
 	return served{d}.View().Island()
 }
 
-// turn has operators asked and answered from another shift's group.
-func (d *Daemon) turn(to *shift) {
-	before := d.shift.Swap(to)
+// turn makes a data plane the one from which operators and applications are served.
+func (d *Daemon) turn(to *dataPlane) {
+	before := d.plane.Swap(to)
 	before.group.Replica().Wake()
 }
 
@@ -58,7 +59,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 		}
 	}()
 	for {
-		end := d.work(ctx, d.shift.Load(), p, running, failed)
+		end := d.runDataPlane(ctx, d.plane.Load(), p, running, failed)
 		from, behind := d.cutOff(ctx)
 		end()
 		if from == nil {
@@ -73,7 +74,7 @@ func (d *Daemon) serveSwitches(ctx context.Context, p *ports, running *sync.Wait
 			d.log.Error("cannot start serving as an island", "error", err)
 			d.awaitOthers(ctx)
 		}
-		d.turn(d.newShift(d.node.Group, d.failover))
+		d.turn(d.newDataPlane(d.node.Group, d.failover))
 		back()
 		d.letGo()
 		if err == nil {
@@ -120,7 +121,7 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 	// Log time goes on from the last entry. After a restart that may be where an earlier island began.
 	now := max(d.node.Replica().NowMS(), from.TimeMS(), d.host.Clock.Now().UnixMilli())
 	i, err := island.New(island.Options{
-		Self: d.node.Self(), State: from, Behind: behind, NowMS: now, Clock: d.host.Clock, Logger: d.log.Named("island"), Fatal: d.sick,
+		Self: d.node.Self(), State: from, Behind: behind, NowMS: now, Clock: d.host.Clock, Logger: d.log.Named("island"), Fatal: d.fatal,
 	})
 	if err != nil {
 		return nil, err
@@ -129,7 +130,7 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 		return deadlines.Run(ctx, i.Log(), i.Replica(), i.Replica().NowMS, d.log.Named("deadlines"))
 	})
 	i.Duty(func(ctx context.Context, term uint64) error {
-		return logUnsyncedParties(ctx, i.Replica(), term, d.log.Named("resync"))
+		return diagnose.LogUnsyncedParties(ctx, i.Replica(), term, d.log.Named("resync"))
 	})
 	if err := i.Begin(ctx); err != nil {
 		return nil, errors.Join(err, i.End())
@@ -145,9 +146,9 @@ func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*isla
 func (d *Daemon) serveAlone(ctx context.Context, i *island.Island, p *ports, running *sync.WaitGroup, failed func(string, error)) (back func()) {
 	back = func() {}
 	for ctx.Err() == nil {
-		s := d.newShift(i.Group, i.Failover)
+		s := d.newDataPlane(i.Group, i.Failover)
 		d.turn(s)
-		end := d.work(ctx, s, p, running, failed)
+		end := d.runDataPlane(ctx, s, p, running, failed)
 		leading, resign := context.WithCancel(ctx)
 		var leads sync.WaitGroup
 		leads.Go(func() { failed("links", s.links.Lead(leading, i.Late().CurrentTerm())) })

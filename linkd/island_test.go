@@ -317,7 +317,7 @@ func (s *site) phones(id string) (registered func() []string) {
 func (s *site) oneSide() {
 	s.Helper()
 	for _, id := range []string{"n1", "n2"} {
-		for _, l := range s.nodes[id].shift.Load().links.Status() {
+		for _, l := range s.nodes[id].plane.Load().links.Status() {
 			if l.Via == "" && (l.State == links.Active || l.State == links.StandingBy || l.State == links.Spare || l.State == links.Draining) {
 				s.Errorf("%s has link %s open itself: %s", id, l.Name, l.State)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
+	"github.com/holdline/holdline/linkd/internal/diagnose"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/page"
 	"github.com/holdline/holdline/transport/api"
@@ -30,10 +31,10 @@ const operatorsWay = "operators' API"
 func (d *Daemon) operators(others *others) *operator.Service {
 	n := d.node
 	return operator.New(operator.Options{
-		NodeID: d.c.Node.ID, Edge: d.c.IsEdge(), Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.shift.Load().group.Late() }, Leading: func() bool { return d.shift.Load().group.Role().Leading() },
+		NodeID: d.c.Node.ID, Edge: d.c.IsEdge(), Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.plane.Load().group.Late() }, Leading: func() bool { return d.plane.Load().group.Role().Leading() },
 		CutOff:  func() bool { return d.node.Role().Isolated() && d.alone() == nil },
-		Members: d.members, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: d.findings, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
-		Links: d.linkInfos, SwitchLink: func(link string) error { return d.shift.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.shift.Load().links.Restart(link) }, Failover: d.failover.Last,
+		Members: d.members, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
+		Links: d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite,
 		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,
 		Dial: others.operator, Pin: d.pin, Secrets: d.secrets, Logger: d.log.Named("api"),
@@ -79,7 +80,7 @@ func (d *Daemon) openToAll() bool { return d.shown == nil }
 func (d *Daemon) pin() ([]byte, error) {
 	switch {
 	case d.shown == nil:
-		return nil, errors.New("this node's API has no authentication, so tokens have no effect: " + howGuarded)
+		return nil, errors.New("this node's API has no authentication, so tokens have no effect: " + diagnose.SecretRemedy)
 	case d.c.HTTPS != nil || d.c.TLS != nil:
 		return nil, nil
 	}

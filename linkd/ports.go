@@ -95,7 +95,7 @@ func (p *ports) close() {
 	}
 }
 
-func (d *Daemon) linkOptions(s *shift) links.Options {
+func (d *Daemon) linkOptions(s *dataPlane) links.Options {
 	g := s.group
 	return links.Options{
 		NodeID: d.c.Node.ID, Boot: d.node.Port().BootID(), Log: g.Log(), Secrets: g.Log(), Replica: g.Replica(), Clock: d.host.Clock, Drivers: protocols.All, Edge: d.c.IsEdge(),
@@ -118,7 +118,7 @@ func millis(t time.Time) int64 {
 // linkInfos are this node's links as operators see them.
 func (d *Daemon) linkInfos() []*apipb.LinkInfo {
 	var out []*apipb.LinkInfo
-	for _, l := range d.shift.Load().links.Status() {
+	for _, l := range d.plane.Load().links.Status() {
 		out = append(out, &apipb.LinkInfo{
 			Name: l.Name, Switch: l.Switch, Node: d.c.Node.ID, Address: l.Address, Priority: l.Priority, State: string(l.State), Epoch: l.Epoch,
 			SinceMs: l.Since.UnixMilli(), LastError: strings.ToValidUTF8(l.LastError, "?"), SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,

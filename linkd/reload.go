@@ -35,7 +35,7 @@ func (d *Daemon) reread(ctx context.Context, r Reload) {
 		d.mu.Lock()
 		ivrs := d.ivrs
 		d.mu.Unlock()
-		for _, l := range d.shift.Load().ports() {
+		for _, l := range d.plane.Load().ports() {
 			l.ReadTLS()
 		}
 		for _, s := range ivrs {

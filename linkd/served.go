@@ -11,12 +11,12 @@ import (
 )
 
 // served is the state and the log of the group that this node serves from now, for operators, and for who signs on:
-// they outlast its shifts.
+// they outlast each data plane.
 type served struct{ d *Daemon }
 
-func (s served) View() *fsm.State         { return s.d.shift.Load().group.Replica().View() }
-func (s served) NowMS() int64             { return s.d.shift.Load().group.Replica().NowMS() }
-func (s served) Changed() <-chan struct{} { return s.d.shift.Load().group.Replica().Changed() }
+func (s served) View() *fsm.State         { return s.d.plane.Load().group.Replica().View() }
+func (s served) NowMS() int64             { return s.d.plane.Load().group.Replica().NowMS() }
+func (s served) Changed() <-chan struct{} { return s.d.plane.Load().group.Replica().Changed() }
 
 // WaitFor waits until ok says yes to a view.
 func (s served) WaitFor(ctx context.Context, ok func(*fsm.State) bool) (*fsm.State, error) {
@@ -29,18 +29,18 @@ func (s served) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, erro
 		return fsm.Result{}, err
 	}
 	defer s.d.writing.Release(1)
-	return s.d.shift.Load().group.Log().Propose(ctx, c)
+	return s.d.plane.Load().group.Log().Propose(ctx, c)
 }
 
 // Stream implements proposer.Log.
 func (s served) Stream(name string, limit int) proposer.Stream {
-	return s.d.shift.Load().group.Log().Stream(name, limit)
+	return s.d.plane.Load().group.Log().Stream(name, limit)
 }
 
 // roleServed tells who leads that group.
 type roleServed struct{ d *Daemon }
 
-func (r roleServed) role() group.Role         { return r.d.shift.Load().group.Role() }
+func (r roleServed) role() group.Role         { return r.d.plane.Load().group.Role() }
 func (r roleServed) Leading() bool            { return r.role().Leading() }
 func (r roleServed) Leader() string           { return r.role().Leader() }
 func (r roleServed) LeaderKnown() bool        { return r.role().LeaderKnown() }

@@ -1,4 +1,4 @@
-package linkd
+package recovery
 
 import (
 	"errors"

@@ -16,33 +16,34 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// shift is the switches' links and the clients' listeners, for as long as this node serves them from one
-// group: the cluster's, or its island's. The next one begins with new ones, on the same ports.
-type shift struct {
+// dataPlane is the links and client listeners that serve from one Raft group: the cluster's, or an
+// island's. A change of group replaces it with a new one on the same ports.
+type dataPlane struct {
 	group    *group.Group
 	failover *failover.Recorder
 	links    *links.Manager
-	metrics  *lent
+	metrics  *scopedRegistry
 
 	mu        sync.Mutex
 	listeners []*clients.Listener
 }
 
-func (d *Daemon) newShift(g *group.Group, trace *failover.Recorder) *shift {
-	s := &shift{group: g, failover: trace, metrics: &lent{Registerer: d.registry}}
+func (d *Daemon) newDataPlane(g *group.Group, trace *failover.Recorder) *dataPlane {
+	s := &dataPlane{group: g, failover: trace, metrics: &scopedRegistry{Registerer: d.registry}}
 	s.links = links.New(d.linkOptions(s))
 	return s
 }
 
 // ports are its listeners.
-func (s *shift) ports() []*clients.Listener {
+func (s *dataPlane) ports() []*clients.Listener {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.listeners
 }
 
-// work runs a shift until end is called. Then nothing of it reaches a switch any more; clients may still be told.
-func (d *Daemon) work(ctx context.Context, s *shift, p *ports, running *sync.WaitGroup, failed func(string, error)) (end func()) {
+// runDataPlane runs s until end is called. After that it sends nothing to a switch, but may still
+// write to clients.
+func (d *Daemon) runDataPlane(ctx context.Context, s *dataPlane, p *ports, running *sync.WaitGroup, failed func(string, error)) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	closed := make(chan struct{})
 	running.Go(func() {
@@ -53,11 +54,11 @@ func (d *Daemon) work(ctx context.Context, s *shift, p *ports, running *sync.Wai
 	return func() {
 		cancel()
 		<-closed
-		s.metrics.takeBack()
+		s.metrics.unregisterAll()
 	}
 }
 
-func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *sync.WaitGroup, failed func(string, error)) {
+func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, p *ports, running *sync.WaitGroup, failed func(string, error)) {
 	logger, g := d.log.Named("clients"), s.group
 	progress := clients.NewProgress(g.Log(), logger)
 	running.Go(func() { progress.Run(ctx) })
@@ -93,15 +94,15 @@ func (d *Daemon) serveClients(ctx context.Context, s *shift, p *ports, running *
 	}
 }
 
-// lent is a registry from which all can be taken back that was registered through it.
-type lent struct {
+// scopedRegistry can unregister everything that was registered through it.
+type scopedRegistry struct {
 	prometheus.Registerer
 	mu  sync.Mutex
 	all []prometheus.Collector
 }
 
 // Register implements prometheus.Registerer.
-func (l *lent) Register(c prometheus.Collector) error {
+func (l *scopedRegistry) Register(c prometheus.Collector) error {
 	err := l.Registerer.Register(c)
 	if err == nil {
 		l.mu.Lock()
@@ -111,7 +112,7 @@ func (l *lent) Register(c prometheus.Collector) error {
 	return err
 }
 
-func (l *lent) takeBack() {
+func (l *scopedRegistry) unregisterAll() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, c := range l.all {

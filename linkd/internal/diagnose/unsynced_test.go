@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"bytes"
@@ -42,7 +42,7 @@ func TestNewLeaderLogsInheritedCorrections(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				done := make(chan error)
 				go func() {
-					done <- logUnsyncedParties(ctx, p.Replica, term, hclog.New(&hclog.LoggerOptions{Output: &out}))
+					done <- LogUnsyncedParties(ctx, p.Replica, term, hclog.New(&hclog.LoggerOptions{Output: &out}))
 				}()
 				synctest.Wait()
 				correct("1004")

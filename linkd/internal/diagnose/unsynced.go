@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"context"
@@ -15,10 +15,10 @@ import (
 // Numbers of log records that operators of T-Servers know.
 const logUnsynced = 37205 // one for each call party that was not synchronised
 
-// logUnsyncedParties writes log record 37205 for each party that turned out not
+// LogUnsyncedParties writes log record 37205 for each party that turned out not
 // to be synchronised with its switch, on the leader, until ctx ends. It first repeats the
 // records that the previous leader may have committed without logging them.
-func logUnsyncedParties(ctx context.Context, r *replica.Replica, term uint64, log hclog.Logger) error {
+func LogUnsyncedParties(ctx context.Context, r *replica.Replica, term uint64, log hclog.Logger) error {
 	v := r.View()
 	inherited, at := v.Feed().Last(), unloggedSince(v, term)
 	for {
@@ -31,7 +31,7 @@ func logUnsyncedParties(ctx context.Context, r *replica.Replica, term uint64, lo
 				if !inherited.Before(at) {
 					log = log.With("inherited", true)
 				}
-				log.Warn("call party not synchronised", "number", logUnsynced, "switch", rec.Switch, "call", u.Call, "device", hidden(r.View(), rec.Switch, u.Device),
+				log.Warn("call party not synchronised", "number", logUnsynced, "switch", rec.Switch, "call", u.Call, "device", masked(r.View(), rec.Switch, u.Device),
 					"held", u.Held.String(), "at_switch", u.Switch.String(), "absent", u.Absent, "names", u.Names, "stuck_call_watch", u.Audit, "position", at)
 			}
 			return true
@@ -92,8 +92,8 @@ func olderThan(feed *fsm.Feed, ms int64) (at fsm.Position, newest int64) {
 	return at, newest
 }
 
-// hidden is a device as a log may have it: of a caller's number only the end.
-func hidden(v *fsm.State, sw, device string) string {
+// masked is a device as a log may have it: of a caller's number only the end.
+func masked(v *fsm.State, sw, device string) string {
 	return trace.Mask{Own: func(id string) string {
 		if d, ok := v.Device(sw, id); ok && d.Provisioned {
 			return id

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/internal/vault"
 	"github.com/holdline/holdline/linkd/links"
 	"github.com/holdline/holdline/transport/raftnet"
 )
@@ -29,13 +30,13 @@ func (d *Daemon) offerReach() {
 		if name == operatorsWay {
 			return d.inbox.Connect(ctx, from)
 		}
-		return d.shift.Load().links.DialFor(ctx, from, name)
+		return d.plane.Load().links.DialFor(ctx, from, name)
 	})
 	port.Handle(methodSurvey, func(ctx context.Context, _ string, request []byte) ([]byte, error) {
-		return d.shift.Load().links.Surveyed(ctx, request)
+		return d.plane.Load().links.Surveyed(ctx, request)
 	})
 	port.Handle(methodReach, func(context.Context, string, []byte) ([]byte, error) {
-		return []byte(strings.Join(d.shift.Load().links.Reachable(), "\n")), nil
+		return []byte(strings.Join(d.plane.Load().links.Reachable(), "\n")), nil
 	})
 }
 
@@ -105,28 +106,6 @@ func (d *Daemon) members() []raft.Server {
 	return all
 }
 
-// elsewhere says so if the others look for this node where its host is not.
-func (d *Daemon) elsewhere() []string {
-	host, _, _ := net.SplitHostPort(d.c.Node.RaftAdvertise)
-	ip := net.ParseIP(host)
-	own, err := net.InterfaceAddrs()
-	if ip == nil || ip.IsLoopback() || err != nil || slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }) {
-		return nil
-	}
-	return []string{fmt.Sprintf("this host does not have its advertised address %s: unless NAT forwards it, correct the address of peer %s in the configuration file", host, d.c.Node.ID)}
-}
-
-// strangers are the peers in this node's file that are no members of its cluster.
-func (d *Daemon) strangers() (ids []string) {
-	members := d.node.Configuration().Servers
-	for _, p := range d.c.Cluster.Peers {
-		if len(members) > 0 && !slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == p.ID }) {
-			ids = append(ids, p.ID)
-		}
-	}
-	return ids
-}
-
 // probes are what came of trying the other members' Raft ports. However often the status is asked
 // for, each is tried once a second: its handshakes are for nodes.
 type probes struct {
@@ -169,4 +148,41 @@ func (d *Daemon) probe(ctx context.Context, m raft.Server) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// dialer opens connections to nodes and switches. It does not wait for DNS.
+func (d *Daemon) dialer() func(ctx context.Context, address string) (net.Conn, error) {
+	return d.names.Dialer(d.host.Connect)
+}
+
+// dialled lists the addresses that this node may have to dial in a failover.
+func (d *Daemon) dialled() (addresses []string) {
+	for _, m := range d.members() {
+		address, _ := raftnet.SplitDisk(string(m.Address))
+		addresses = append(addresses, address)
+	}
+	for l := range d.node.Replica().View().Links() {
+		if !l.Disabled && !d.c.IsEdge() {
+			addresses = append(addresses, l.Address)
+		}
+	}
+	return addresses
+}
+
+// methodSecrets fetches secret values of relayed messages from the node that received them.
+const methodSecrets = "secrets"
+
+// openVault makes this node's vault and lets the other nodes fetch from it.
+func (d *Daemon) openVault() {
+	port := d.node.Port()
+	d.vault = vault.New(d.c.Node.ID, func(ctx context.Context, node string, request []byte) ([]byte, error) {
+		address, err := d.raftAddress(node)
+		if err != nil {
+			return nil, err
+		}
+		return port.Call(ctx, address, methodSecrets, request)
+	})
+	port.Handle(methodSecrets, func(_ context.Context, _ string, request []byte) ([]byte, error) {
+		return d.vault.Serve(request), nil
+	})
 }

@@ -1,6 +1,6 @@
 //go:build !unix
 
-package linkd
+package process
 
 import "io"
 

@@ -1,4 +1,4 @@
-package linkd
+package process
 
 import (
 	"context"
@@ -22,9 +22,9 @@ const (
 	memoryEvery = 500 * time.Millisecond
 )
 
-// paceMemory sets how often garbage is collected, until ctx ends. GOGC in the
+// PaceMemory sets how often garbage is collected, until ctx ends. GOGC in the
 // environment is obeyed instead.
-func paceMemory(ctx context.Context) {
+func PaceMemory(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}

@@ -14,15 +14,15 @@ import (
 	"github.com/holdline/holdline/transport/loopback"
 )
 
-// The environment of a child that is a sick node: the switch that it is connected to, and its own port.
+// The environment of a child that is a faulty node: the switch that it is connected to, and its own port.
 const (
-	envSwitch = "HOLDLINE_SICK_SWITCH"
-	envListen = "HOLDLINE_SICK_LISTEN"
+	envSwitch = "HOLDLINE_FATAL_SWITCH"
+	envListen = "HOLDLINE_FATAL_LISTEN"
 )
 
-// sickNode is a process with a listener, whose address it writes to its standard output,
-// and a link to a switch. When the switch says something it turns out to be sick.
-func sickNode(address string) error {
+// faultyNode is a process with a listener, whose address it writes to its standard output,
+// and a link to a switch. When the switch says something it turns out to be faulty.
+func faultyNode(address string) error {
 	port, err := net.Listen("tcp", os.Getenv(envListen))
 	if err != nil {
 		return err
@@ -38,15 +38,15 @@ func sickNode(address string) error {
 		return err
 	}
 	d := &Daemon{log: hclog.New(&hclog.LoggerOptions{Output: os.Stderr})}
-	d.sick(errors.New("the disk hangs"))
-	return errors.New("sick returned")
+	d.fatal(errors.New("the disk hangs"))
+	return errors.New("fatal returned")
 }
 
-// A sick node resets its links, closes its listeners, says why and ends: also when nobody
+// A faulty node resets its links, closes its listeners, says why and ends: also when nobody
 // reads what it says.
-func TestSickNodeEndsAtOnce(t *testing.T) {
+func TestFatalErrorExitsAtOnce(t *testing.T) {
 	if address := os.Getenv(envSwitch); address != "" {
-		t.Fatal(sickNode(address))
+		t.Fatal(faultyNode(address))
 	}
 	for _, heard := range []bool{true, false} {
 		sw, err := net.Listen("tcp", "127.0.0.1:0")
@@ -64,7 +64,7 @@ func TestSickNodeEndsAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		node := exec.Command(os.Args[0], "-test.run=^TestSickNodeEndsAtOnce$")
+		node := exec.Command(os.Args[0], "-test.run=^TestFatalErrorExitsAtOnce$")
 		node.Env = append(os.Environ(), envSwitch+"="+sw.Addr().String(), envListen+"="+loopback.Address(t))
 		node.Stderr = log
 		out, err := node.StdoutPipe()

@@ -1,4 +1,4 @@
-package linkd
+package process
 
 import "testing"
 

@@ -1,4 +1,4 @@
-package linkd
+package process
 
 import (
 	"syscall"
@@ -9,10 +9,10 @@ import (
 // the lowest free one is always given out first.
 const unused = 1 << 13
 
-// hangUp closes every listener of this process and resets its connections, whoever
+// ResetSockets closes every listener of this process and resets its connections, whoever
 // opened them: connecting a TCP socket to nothing does both. What was written and not
 // sent is gone, so that no request reaches a switch behind a successor's.
-func hangUp() {
+func ResetSockets() {
 	nothing := syscall.RawSockaddr{Family: syscall.AF_UNSPEC}
 	for fd, closed := uintptr(3), 0; closed < unused; fd++ { // not the log, which may be a socket
 		_, _, err := syscall.RawSyscall(syscall.SYS_CONNECT, fd, uintptr(unsafe.Pointer(&nothing)), unsafe.Sizeof(nothing))

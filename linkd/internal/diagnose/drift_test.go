@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"errors"
@@ -14,7 +14,7 @@ import (
 // read changes nothing.
 func TestFileIsReadWhenItChanges(t *testing.T) {
 	name, reads, wrong := filepath.Join(t.TempDir(), "linkd.hcl"), 0, error(nil)
-	r := Reload{File: name, Read: func() (*config.Config, error) {
+	r := File{Name: name, Read: func() (*config.Config, error) {
 		reads++
 		return &config.Config{Limits: config.Limits{Sessions: reads}}, wrong
 	}}

@@ -1,4 +1,4 @@
-package linkd
+package partition
 
 import (
 	"errors"
@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-func TestCutIsSilentUntilItHeals(t *testing.T) {
+func TestPartitionIsSilentUntilItHeals(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "cut")
-	// Not newCut: its poller could overwrite the result of a look below with an older one.
-	c := &cut{file: file, conns: make(map[*cutConn]struct{})}
+	// Not New: its poller could overwrite the result of a poll below with an older one.
+	c := &Injector{file: file, conns: make(map[*lossyConn]struct{})}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	near, err := c.dial(t.Context(), l.Addr().String())
+	near, err := c.Dial(t.Context(), l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestCutIsSilentUntilItHeals(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.look()
+	c.poll()
 	if _, err := near.Write([]byte("x")); err != nil {
 		t.Errorf("a write while cut off: %v", err)
 	}
@@ -42,7 +42,7 @@ func TestCutIsSilentUntilItHeals(t *testing.T) {
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	c.look()
+	c.poll()
 	_ = far.SetReadDeadline(time.Time{})
 	if _, err := far.Read(make([]byte, 1)); err == nil {
 		t.Error("a connection that lost something goes on")

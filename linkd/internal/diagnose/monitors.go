@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"fmt"
@@ -10,9 +10,9 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// monitorResponses keeps what the state does not: the error with which a switch refused a monitor,
+// MonitorResponses keeps what the state does not: the error with which a switch refused a monitor,
 // and whether it has accepted any.
-type monitorResponses struct {
+type MonitorResponses struct {
 	mu     sync.Mutex
 	byLink map[string]linkResponses
 }
@@ -24,7 +24,8 @@ type linkResponses struct {
 	device, reason string // of the last refusal
 }
 
-func (m *monitorResponses) observe(f *fsmpb.Fact) {
+// Observe records a committed fact.
+func (m *MonitorResponses) Observe(f *fsmpb.Fact) {
 	response := f.GetMonitor()
 	if response == nil {
 		return
@@ -46,7 +47,7 @@ func (m *monitorResponses) observe(f *fsmpb.Fact) {
 	m.byLink[f.Link] = r
 }
 
-func (m *monitorResponses) of(sw *fsm.Switch) linkResponses {
+func (m *MonitorResponses) of(sw *fsm.Switch) linkResponses {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.byLink[sw.Link]; r.epoch == sw.Epoch {
@@ -57,7 +58,7 @@ func (m *monitorResponses) of(sw *fsm.Switch) linkResponses {
 
 // finding reports a switch's refused monitors; nil if there are none. Some refusals are no fault,
 // because a dn_range may have numbers without a phone.
-func (m *monitorResponses) finding(v *fsm.State, sw *fsm.Switch) *apipb.Finding {
+func (m *MonitorResponses) finding(v *fsm.State, sw *fsm.Switch) *apipb.Finding {
 	r, wanted := m.of(sw), 0
 	for d := range v.Refused(sw.Name) {
 		if wanted++; r.device == "" {
@@ -98,13 +99,13 @@ func monitorsPending(v *fsm.State, sw *fsm.Switch) bool {
 }
 
 // monitorFindings come from the leader, which has seen every response of its epochs.
-func (d *Daemon) monitorFindings() (out []*apipb.Finding) {
-	if !d.node.Role().Leading() {
+func (d *Checks) monitorFindings() (out []*apipb.Finding) {
+	if !d.Node.Role().Leading() {
 		return nil
 	}
-	v := d.node.Replica().View()
+	v := d.Node.Replica().View()
 	for sw := range v.Switches() {
-		if f := d.monitors.finding(v, sw); f != nil && sw.LinkUp {
+		if f := d.Monitors.finding(v, sw); f != nil && sw.LinkUp {
 			out = append(out, f)
 		}
 	}

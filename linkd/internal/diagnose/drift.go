@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"fmt"
@@ -9,11 +9,18 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/provision"
+	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// comparison is what a node's file says otherwise than the cluster. It is worked out again when
-// either has changed.
+// File is the node's configuration file. Its zero value stands for a node without one.
+type File struct {
+	Name string
+	Read func() (*config.Config, error)
+}
+
+// comparison caches the differences between the node's file and the cluster's configuration.
 type comparison struct {
 	mu      sync.Mutex
 	file    *config.Shared
@@ -23,8 +30,8 @@ type comparison struct {
 }
 
 // reread reads the file if it has changed since: one with 50,000 DNs takes seconds.
-func (c *comparison) reread(r Reload) {
-	info, err := os.Stat(r.File)
+func (c *comparison) reread(r File) {
+	info, err := os.Stat(r.Name)
 	if err != nil || info.ModTime().Equal(c.written) {
 		return
 	}
@@ -37,9 +44,9 @@ func (c *comparison) reread(r Reload) {
 // named is how many differences are written out.
 const named = 3
 
-// otherFile says in what this node's file, as it is now, differs from the cluster, which goes by
-// what was applied last. DNs count for nothing: imports change them every day.
-func (d *Daemon) otherFile(v *fsm.State) (text, todo string) {
+// drift reports how the file, as it is now, differs from the cluster's configuration. It ignores
+// DNs, which imports change every day.
+func (d *Checks) drift(v *fsm.State) (text, todo string) {
 	if v.ClusterID() == "" || v.Seeding() {
 		return "", ""
 	}
@@ -47,9 +54,9 @@ func (d *Daemon) otherFile(v *fsm.State) (text, todo string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.file == nil {
-		c.file = d.c.Stated()
+		c.file = d.Config.Stated()
 	}
-	c.reread(d.reload)
+	c.reread(d.File)
 	if of := fmt.Sprint(v.ClusterID(), v.Counters().Provisioned); of != c.of {
 		c.of, c.differs = of, differences(v, c.file)
 	}
@@ -70,4 +77,23 @@ func differences(v *fsm.State, file *config.Shared) string {
 		text += fmt.Sprintf("; and %d more", len(all)-named)
 	}
 	return text
+}
+
+// ignoredSettings reports switch settings without effect: each node its own, and the leader the cluster's.
+func (d *Checks) ignoredSettings() (out []*apipb.Finding) {
+	v := d.Node.Replica().View()
+	for sw := range v.Switches() {
+		for _, x := range provision.Ignored(v, sw, d.Config.Files(sw.Name)) {
+			if x.PerNode || d.Node.Role().Leading() {
+				out = append(out, operator.SettingIgnored.Finding(operator.OK, sw.Name+" "+x.Setting, x.Remedy, "reports that %s", x.Text))
+			}
+		}
+	}
+	for _, l := range d.Links() {
+		if l.Outdated {
+			out = append(out, operator.SettingIgnored.Finding(operator.OK, l.Name, "linkctl links restart "+l.Name,
+				"still uses the settings from before the last apply for link %s of switch %s", l.Name, l.Switch))
+		}
+	}
+	return out
 }

@@ -1,4 +1,4 @@
-package linkd
+package process
 
 import (
 	"bytes"
@@ -17,7 +17,7 @@ func TestHugePages(t *testing.T) {
 	}
 	debug.SetGCPercent(100) // daemons of other tests may have left another one
 	runtime.GC()
-	if err := hugePages(); err != nil {
+	if err := HugePages(); err != nil {
 		t.Fatal(err)
 	}
 	goal := []metrics.Sample{{Name: "/gc/heap/goal:bytes"}}
@@ -58,7 +58,7 @@ func TestHugePagesTouchLittleMemory(t *testing.T) {
 	garbage := make([]byte, 16<<20)
 	runtime.KeepAlive(garbage)
 	runtime.GC()
-	_ = hugePages() // fails without huge pages, and must touch no more then
+	_ = HugePages() // fails without huge pages, and must touch no more then
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,6 @@
 //go:build unix
 
-package linkd
+package process
 
 import (
 	"errors"
@@ -14,9 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/store"
 )
 
-// ActAsOwner has root continue as the user that owns a data directory, who could not use the files
-// that root creates there. With onlyIfSole, it remains root where a node may be meant to run as
-// root: in an empty directory, such as a container's volume, or one with files of several users.
+// ActAsOwner drops root for the owner of a data directory; see linkd.ActAsOwner.
 func ActAsOwner(dir string, onlyIfSole bool, notes io.Writer) error {
 	if os.Geteuid() != 0 {
 		return nil

@@ -1,4 +1,4 @@
-package linkd
+package process
 
 import (
 	"runtime"
@@ -12,7 +12,7 @@ const (
 	heapStep = 4 << 20
 )
 
-// hugePages asks Linux for huge pages under the heap, up to heapMost. A killed process's
+// HugePages asks Linux for huge pages under the heap, up to heapMost. A killed process's
 // memory is freed before its sockets are closed, and until then nobody can know that
 // it is dead: with small pages that takes some tenths of a millisecond a MB, with huge
 // ones a tenth of that. Go has no setting for it, so the heap's addresses are had through
@@ -20,7 +20,7 @@ const (
 //
 // The runtime zeroes a whole allocation if any of its pages was used before, so they are
 // made in small steps.
-func hugePages() error {
+func HugePages() error {
 	// FreeOSMemory also collects: the next collection would wait for a heap twice as large.
 	defer debug.FreeOSMemory()
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))

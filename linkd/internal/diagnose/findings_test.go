@@ -1,4 +1,4 @@
-package linkd
+package diagnose
 
 import (
 	"os"
@@ -20,7 +20,7 @@ import (
 
 // A tenth of a small disk is enough, and a gigabyte of a large one; below what the log needs
 // next nothing is.
-func TestRoom(t *testing.T) {
+func TestDiskSpaceThresholds(t *testing.T) {
 	const mib, gib = 1 << 20, 1 << 30
 	for _, tc := range []struct {
 		free, size uint64
@@ -29,7 +29,7 @@ func TestRoom(t *testing.T) {
 		{2 * gib, 100 * gib, operator.OK}, {gib - 1, 100 * gib, operator.Degraded}, {128*mib - 1, 100 * gib, operator.Unhealthy},
 		{300 * mib, 2 * gib, operator.OK}, {200 * mib, 2 * gib, operator.Degraded}, {100 * mib, 500 * mib, operator.Unhealthy},
 	} {
-		if got := roomHealth(tc.free, tc.size); got != tc.want {
+		if got := diskHealth(tc.free, tc.size); got != tc.want {
 			t.Errorf("%d MiB of %d: %s, want %s", tc.free/mib, tc.size/mib, got, tc.want)
 		}
 	}
@@ -47,24 +47,24 @@ func TestCertificateEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &Daemon{c: &config.Config{HTTPS: &config.HTTPS{Cert: expired.Cert, Key: expired.Key}}}
+	d := &Checks{Config: &config.Config{HTTPS: &config.HTTPS{Cert: expired.Cert, Key: expired.Key}}}
 	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that expired on ") {
 		t.Errorf("one of https that has ended: %v", f)
 	}
 	listener := cstaserver.Options{Options: clients.Options{TLS: &clients.TLS{Cert: expired.Cert, Key: expired.Key}}}
-	d = &Daemon{c: &config.Config{Listeners: []cstaserver.Options{listener}}}
+	d = &Checks{Config: &config.Config{Listeners: []cstaserver.Options{listener}}}
 	if f := d.certificates(); len(f) != 1 || !strings.HasPrefix(f[0].Text, "has a certificate that expired on ") {
 		t.Errorf("a listener's that has ended: %v", f)
 	}
 	for life, want := range map[time.Duration]string{
-		ahead + time.Hour: "", ahead - time.Hour: "degraded has a certificate that expires on " + time.Now().Add(ahead-time.Hour).UTC().Format(time.DateOnly),
+		expiryWarning + time.Hour: "", expiryWarning - time.Hour: "degraded has a certificate that expires on " + time.Now().Add(expiryWarning-time.Hour).UTC().Format(time.DateOnly),
 		-time.Minute: "unhealthy has an unusable certificate",
 	} {
 		files, err := ca.Issue(t.TempDir(), "n1", life)
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &Daemon{c: &config.Config{Node: config.Node{ID: "n1"}, TLS: &config.TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}}
+		d := &Checks{Config: &config.Config{Node: config.Node{ID: "n1"}, TLS: &config.TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}}
 		got := ""
 		for _, f := range d.certificates() {
 			got += f.Health + " " + f.Text
@@ -77,7 +77,7 @@ func TestCertificateEnds(t *testing.T) {
 
 func TestUnusableSecretFileIsAFinding(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
-	d := &Daemon{c: &config.Config{Cluster: config.Cluster{SecretFile: file}}}
+	d := &Checks{Config: &config.Config{Cluster: config.Cluster{SecretFile: file}}}
 	for text, want := range map[string]int{secret.New(): 0, "short": 1} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -101,13 +101,41 @@ func TestListenerThatTheOthersHave(t *testing.T) {
 	}
 	put("n1", "tservers pbx :7100", "apps pbx :7200")
 	put("n2", "tservers pbx :7100")
-	if got := lacking(m.View(), "n2"); len(got) > 0 {
+	if got := missingListeners(m.View(), "n2"); len(got) > 0 {
 		t.Errorf("of two nodes, one lacks %q", got)
 	}
 	put("n3", "tservers pbx :7100", "apps pbx :7200", "desk pbx :7300")
 	for node, want := range map[string]string{"n1": "", "n2": "apps", "n3": ""} {
-		if got := strings.Join(lacking(m.View(), node), " "); got != want {
+		if got := strings.Join(missingListeners(m.View(), node), " "); got != want {
 			t.Errorf("%s lacks %q, want %q", node, got, want)
+		}
+	}
+}
+
+// An older cluster goes on serving clients whom nobody named, and reminds of it until somebody
+// has decided. A new one refuses them.
+func TestStrangersAreReminded(t *testing.T) {
+	for name, c := range map[string]struct {
+		formed    uint32
+		strangers clients.Strangers
+		reminds   bool
+	}{
+		"new":               {formed: fsm.LevelOperators},
+		"older":             {reminds: true},
+		"older, closed":     {strangers: clients.RefuseStrangers},
+		"older, left as is": {strangers: clients.ServeStrangers},
+	} {
+		m := fsm.New()
+		d := &Checks{Config: &config.Config{Listeners: []cstaserver.Options{{Place: clients.Place{Name: "desk"}, Options: clients.Options{Strangers: c.strangers}}}}}
+		if text, _ := d.unknownClients(m.View()); text != "" {
+			t.Errorf("%s: before the cluster is known: %s", name, text)
+		}
+		boot := &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Level: c.formed}}}
+		if _, err := m.ApplyEntry(1, 1, &fsmpb.Entry{Commands: []*fsmpb.Command{boot}}); err != nil {
+			t.Fatal(err)
+		}
+		if text, todo := d.unknownClients(m.View()); (text != "") != c.reminds || c.reminds && (!strings.Contains(text, "desk") || todo == "") {
+			t.Errorf("%s: %q, %q", name, text, todo)
 		}
 	}
 }

@@ -1,0 +1,73 @@
+package diagnose
+
+import (
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/alarms"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/apps/webhook"
+	"github.com/holdline/holdline/linkd/internal/cluster/names"
+	"github.com/holdline/holdline/linkd/links"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// Checks examines one running node. All exported fields must be set.
+type Checks struct {
+	Config   *config.Config // as the node was started
+	File     File
+	Node     *node.Node
+	Store    *store.Store
+	Monitors *MonitorResponses
+	Names    *names.Cache
+	Alarms   *alarms.Alarms
+	Webhooks *webhook.Webhooks
+
+	Waiting   func() []string   // why the node is not ready
+	Served    func() *fsm.State // the cluster's state, or the island's
+	Links     func() []links.LinkInfo
+	Listeners func() []*clients.Listener
+
+	compared comparison
+}
+
+// Findings runs every check.
+func (d *Checks) Findings() (out []*apipb.Finding) {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskSpace, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+		out = append(out, source()...)
+	}
+	return out
+}
+
+func (d *Checks) stateFindings() (out []*apipb.Finding) {
+	if err := d.Store.Unsaved(); err != nil {
+		out = append(out, operator.StateNotSaved.Finding(operator.Degraded, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: the Raft log grows until the disk is full", "cannot write a Raft snapshot: %v", err))
+	}
+	if doubt := d.Node.Doubt(); doubt != nil {
+		out = append(out, operator.StatesDiffer.Finding(operator.Degraded, "", "restart linkd on that node, so that it reloads its state", "has a state hash mismatch: %v", doubt))
+	}
+	return out
+}
+
+// unsentAlarms is reported by the leader, which alone sends to the syslog server.
+func (d *Checks) unsentAlarms() []*apipb.Finding {
+	err := d.Alarms.Unsent()
+	if err == nil {
+		return nil
+	}
+	return []*apipb.Finding{operator.AlarmsWait.Finding(operator.Degraded, d.Config.Alarms.Syslog, "check the syslog server, the network path to it, and the alarms block in the node's configuration file",
+		"(leader) cannot send alarms to %s: %v", d.Config.Alarms.Syslog, err)}
+}
+
+// LogAdvice logs the findings that an operator should see once after a start.
+func (d *Checks) LogAdvice(v *fsm.State, log hclog.Logger) {
+	if text, todo := d.unknownClients(v); text != "" {
+		log.Warn("a listener accepts unknown clients, which can control the switch", "advice", todo)
+	}
+	if text, todo := d.drift(v); text != "" {
+		log.Warn("this node's configuration file "+text, "advice", todo)
+	}
+}

@@ -1,0 +1,64 @@
+package diagnose
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// clocks are reported by the leader, which alone compares them.
+func (d *Checks) clocks() (out []*apipb.Finding) {
+	off := d.Node.Clocks()
+	for _, id := range slices.Sorted(maps.Keys(off)) {
+		how := "ahead of"
+		if off[id] < 0 {
+			how = "behind"
+		}
+		out = append(out, operator.ClockDiffers.Finding(operator.Degraded, id, "synchronise all hosts' clocks with NTP; otherwise log timestamps disagree and certificates may appear expired",
+			"(leader) reports that %s's clock is %s %s its own", id, off[id].Abs().Round(time.Second), how))
+	}
+	return out
+}
+
+// Free space that the Raft log needs.
+const (
+	lowSpace = 1 << 30   // or a tenth of the disk, if that is less
+	noSpace  = 128 << 20 // the next segment of the log, and a snapshot
+)
+
+// diskSpace checks the disk under node.data_dir.
+func (d *Checks) diskSpace() []*apipb.Finding {
+	free, size, err := store.Room(d.Config.Node.DataDir)
+	if err != nil {
+		return nil // a disk that can't even say this fails soon, and ends the process
+	}
+	health := diskHealth(free, size)
+	if health == operator.OK {
+		return nil
+	}
+	return []*apipb.Finding{operator.DiskNearlyFull.Finding(health, d.Config.Node.ID, "free disk space under "+d.Config.Node.DataDir+" on that node: it exits if it cannot write its Raft log",
+		"has %d MiB of %d MiB free on its data disk", free>>20, size>>20)}
+}
+
+func diskHealth(free, size uint64) string {
+	switch {
+	case free < noSpace:
+		return operator.Unhealthy
+	case free < min(size/10, lowSpace):
+		return operator.Degraded
+	}
+	return operator.OK
+}
+
+func (d *Checks) dnsFindings() []*apipb.Finding {
+	trouble := d.Names.Trouble()
+	if trouble == "" {
+		return nil
+	}
+	return []*apipb.Finding{operator.DNSFailing.Finding(operator.OK, d.Config.Node.ID,
+		"check the host's DNS servers: a restart or an address change needs them", "is using cached DNS addresses: %s", trouble)}
+}

@@ -1,0 +1,96 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+func (d *Checks) listenerFindings() (out []*apipb.Finding) {
+	v := d.Node.Replica().View()
+	for _, l := range d.Config.ClientPorts() {
+		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
+			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add switch \""+l.Switch+"\" with linkctl apply, or correct the node's "+l.Block+" block and restart linkd",
+				"has listener %s for switch %s, which is not configured in the cluster: it serves no clients", l.Name, l.Switch))
+		}
+		if l.Scope != clients.LocalScope {
+			continue
+		}
+		if n := siteless(v, l.Switch); n > 0 {
+			out = append(out, operator.ListenerUseless.Finding(operator.Degraded, l.Name, "set site in switch \""+l.Switch+"\", or in its dn_range or dn blocks, and run linkctl apply",
+				"has listener %s with scope = \"local\", but %d DNs of switch %s have no site: its clients receive no events for them", l.Name, n, l.Switch))
+		}
+	}
+	for _, name := range missingListeners(v, d.Config.Node.ID) {
+		out = append(out, operator.FileDiffers.Finding(operator.OK, name, "if that is unintended, add the listener to the node's configuration file and restart linkd",
+			"lacks listener %s, which all other nodes have: its clients cannot fail over to this node", name))
+	}
+	return out
+}
+
+// missingListeners names the listeners that all other nodes have, two at least, and this one doesn't.
+// Edges have listeners of their own, and are not compared.
+func missingListeners(v *fsm.State, node string) (names []string) {
+	if v.IsEdge(node) {
+		return nil
+	}
+	nodes, have := 0, make(map[string]int)
+	for n := range v.CoreNodes() {
+		nodes++
+		for _, l := range n.Listeners {
+			name, _, _ := strings.Cut(l, " ")
+			have[name]++
+		}
+	}
+	self, _ := v.Node(node)
+	for _, l := range self.GetListeners() {
+		name, _, _ := strings.Cut(l, " ")
+		delete(have, name)
+	}
+	for name, n := range have {
+		if n > 1 && n == nodes-1 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// siteless counts a switch's DNs that operators named and that are at no site, wherever their phones are.
+func siteless(v *fsm.State, sw string) (n int) {
+	for d := range v.Devices(sw) {
+		if d.Provisioned && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH && v.SiteOf(d) == "" {
+			n++
+		}
+	}
+	return n
+}
+
+// refusals reports unknown clients that were rejected.
+func (d *Checks) refusals() (out []*apipb.Finding) {
+	for _, l := range d.Listeners() {
+		for _, p := range l.Refused() {
+			out = append(out, operator.ClientRefused.Finding(operator.Degraded, p.Address.String(), p.HowNamed(), "refuses %s on listener %s: no client block matches it", p, l.Name()))
+		}
+	}
+	return out
+}
+
+func (d *Checks) appFindings() (out []*apipb.Finding) {
+	v := d.Node.Replica().View()
+	for _, l := range d.Config.Apps {
+		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
+			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
+				"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, l.Switch))
+		}
+	}
+	for _, t := range d.Webhooks.Troubles(d.Node.Role().Leading()) {
+		out = append(out, operator.WebhookFailing.Finding(operator.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
+	}
+	return out
+}

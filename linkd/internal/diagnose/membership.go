@@ -1,0 +1,94 @@
+package diagnose
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// membership is how this node stands in the cluster.
+func (d *Checks) membership() (out []*apipb.Finding) {
+	id := d.Config.Node.ID
+	say := func(k operator.Kind, health, todo, text string, args ...any) {
+		out = append(out, k.Finding(health, id, todo, text, args...))
+	}
+	for _, why := range d.Waiting() {
+		say(operator.NodeNotReady, operator.Degraded, "", "%s", why)
+	}
+	if why := d.Node.Forming(); why != "" {
+		say(operator.NotFormed, operator.Degraded, "", "has not joined a cluster yet: %s", why)
+	}
+	if rival := d.Node.Rival(); rival != "" {
+		say(operator.TwoClusters, operator.Unhealthy, "choose the cluster to keep, and run linkd rejoin on each host of the other", "leads one cluster and %s leads another (split brain): both serve clients", rival)
+	} else if strangers := d.absentPeers(); len(strangers) > 0 {
+		say(operator.PeerUnknown, operator.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
+			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))
+	}
+	if d.Node.Drained(id) {
+		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
+	}
+	if served := d.Served(); served.Island() != nil {
+		var names []string
+		for sw := range served.AloneOn(id) {
+			names = append(names, sw.Name)
+		}
+		say(operator.NodeAlone, operator.Degraded, "restore the network to the other nodes; the cluster then merges the island's calls automatically (docs/guides/islands.md)",
+			"has been partitioned since %s and serves %s as an island: other switches and configuration changes are unavailable on it", time.UnixMilli(served.Island().SinceMs).Local().Format(time.DateTime), strings.Join(names, " and "))
+	}
+	if text, todo := Unauthenticated(d.Config); text != "" {
+		say(operator.NodeOpen, operator.OK, todo, "%s", text)
+	}
+	v := d.Node.Replica().View()
+	if text, todo := d.unknownClients(v); text != "" {
+		say(operator.StrangersServed, operator.OK, todo, "%s", text)
+	}
+	if text, todo := d.drift(v); text != "" {
+		say(operator.FileDiffers, operator.OK, todo, "has a configuration file that %s", text)
+	}
+	if !d.Node.Role().LeaderKnown() {
+		for _, why := range ForeignAddress(d.Config) {
+			say(operator.NodeOutside, operator.Degraded, "correct the node's address in its configuration file, and restart linkd", "may be unreachable at its advertised address: %s", why)
+		}
+	}
+	if lost := d.Node.Orphaned(); len(lost) > 0 {
+		say(operator.NoMajority, operator.Unhealthy, "if that data is permanently lost, run linkd recover on this host (docs/guides/backup-restore.md)",
+			"has the cluster's data, but %s restarted with empty data directories: quorum is lost", strings.Join(lost, " and "))
+	}
+	if are, wanted := d.Node.Votes(); are < wanted {
+		say(operator.VotesMissing, operator.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
+			"leads a cluster of %d voters instead of %d: the next failure may cause an outage", are, wanted)
+	}
+	if why := d.Node.Outside(); why != "" {
+		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)
+	}
+	return out
+}
+
+// ForeignAddress reports an advertised address that this host does not have.
+func ForeignAddress(c *config.Config) []string {
+	host, _, _ := net.SplitHostPort(c.Node.RaftAdvertise)
+	ip := net.ParseIP(host)
+	own, err := net.InterfaceAddrs()
+	if ip == nil || ip.IsLoopback() || err != nil || slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this host does not have its advertised address %s: unless NAT forwards it, correct the address of peer %s in the configuration file", host, c.Node.ID)}
+}
+
+// absentPeers are the peers in this node's file that are no members of its cluster.
+func (d *Checks) absentPeers() (ids []string) {
+	members := d.Node.Configuration().Servers
+	for _, p := range d.Config.Cluster.Peers {
+		if len(members) > 0 && !slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == p.ID }) {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}

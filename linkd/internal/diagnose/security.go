@@ -1,0 +1,99 @@
+package diagnose
+
+import (
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/operator"
+	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/tlsfiles"
+)
+
+// SecretRemedy is the advice for a node without a cluster secret.
+const SecretRemedy = "give every node the same secret (linkctl secret new) in cluster.secret_file or HOLDLINE_SECRET"
+
+// Unauthenticated reports ports that accept peers without the cluster secret, and the remedy.
+func Unauthenticated(c *config.Config) (text, todo string) {
+	switch {
+	case c.Unguarded():
+		return "has no cluster secret: anyone who reaches its ports can act as a node or an operator", SecretRemedy
+	case c.Node.Insecure && !c.OnOneHost():
+		return "also accepts nodes without the cluster secret", "once every node has the secret, remove insecure = true from this node's configuration file and restart linkd"
+	}
+	return "", ""
+}
+
+// unknownClients reports listeners that accept unknown clients only because the cluster predates
+// client blocks.
+func (d *Checks) unknownClients(v *fsm.State) (text, todo string) {
+	var open []string
+	for _, l := range d.Config.ClientPorts() {
+		if l.Strangers == "" && v.ClusterID() != "" && l.ServesStrangers(v) {
+			open = append(open, l.Block+" "+l.Name)
+		}
+	}
+	if len(open) == 0 {
+		return "", ""
+	}
+	return "accepts unknown clients on " + strings.Join(open, " and ") + ": they can monitor and clear all calls",
+		`add a client block for each T-Server with linkctl apply, then set strangers = "refuse" on the listener and restart linkd; strangers = "serve" keeps it open`
+}
+
+// secretFile checks the cluster secret's file.
+func (d *Checks) secretFile() []*apipb.Finding {
+	secret := d.Config.Secret()
+	if secret == nil {
+		return nil
+	}
+	if err := secret.Check(); err != nil {
+		return []*apipb.Finding{operator.SecretUnusable.Finding(operator.Unhealthy, d.Config.Node.ID, "correct the secret file; it is reloaded without a restart",
+			"cannot use its secret file, so the previous secrets and their tokens stay valid, and a restart would fail: %v", err)}
+	}
+	return nil
+}
+
+// expiryWarning is how long before its expiry a certificate is reported.
+const expiryWarning = 30 * 24 * time.Hour
+
+// certificates checks the certificates that the node's file names.
+func (d *Checks) certificates() (out []*apipb.Finding) {
+	look := func(block, cert, key, ca string) {
+		ends, err := tlsfiles.Ends(cert, key, ca)
+		todo := "replace the files named in " + block + " on that node; they are reloaded without a restart"
+		say := func(health, text string, args ...any) {
+			out = append(out, operator.CertificateEnds.Finding(health, d.Config.Node.ID, todo, text, args...))
+		}
+		switch left := time.Until(ends); {
+		case err != nil:
+			say(operator.Unhealthy, "has an unusable certificate: %v", err)
+		case left < 0:
+			say(operator.Unhealthy, "has a certificate that expired on %s", ends.UTC().Format(time.DateOnly))
+		case left < expiryWarning:
+			say(operator.Degraded, "has a certificate that expires on %s", ends.UTC().Format(time.DateOnly))
+		}
+	}
+	if t := d.Config.TLS; t != nil {
+		look("tls", t.Cert, t.Key, t.CA)
+	}
+	if h := d.Config.HTTPS; h != nil {
+		look("https", h.Cert, h.Key, "")
+	}
+	for _, l := range d.Config.ClientPorts() {
+		if l.TLS != nil {
+			look(l.Block+" "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+		}
+	}
+	for _, l := range d.Config.Apps {
+		if l.TLS != nil {
+			look("app_listener "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+		}
+	}
+	for _, l := range d.Config.IVRs {
+		if l.TLS != nil {
+			look("ivr_listener "+l.Name, l.TLS.Cert, l.TLS.Key, "")
+		}
+	}
+	return out
+}

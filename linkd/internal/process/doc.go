@@ -1,0 +1,5 @@
+// Package process has the daemon's dealings with the operating system's process: garbage
+// collection pacing, huge pages, resetting all sockets before a fatal exit, and dropping root.
+//
+// It never knows about the cluster. Its effects are process-wide, so simulated nodes do not use it.
+package process

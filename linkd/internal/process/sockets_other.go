@@ -1,0 +1,6 @@
+//go:build !linux
+
+package process
+
+// ResetSockets is left to the end of the process.
+func ResetSockets() {}

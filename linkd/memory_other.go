@@ -1,5 +1,0 @@
-//go:build !linux
-
-package linkd
-
-func hugePages() error { return nil }
