@@ -15,7 +15,15 @@
 // what gets lost, phones that speak UDP are passed on over UDP, and others over TCP.
 //
 // Registrations that a PBX reports or grants are remembered for about a minute, within fixed
-// limits, so that a retransmission cannot undo a newer one.
+// limits, so that a retransmission cannot undo a newer one. An outdated REGISTER is counted as
+// stale, and a third-party one still gets 200.
+//
+// All TCP and TLS phones share one connection to the PBX, with a send queue of 32 MiB; requests
+// beyond that get 503. The node closes it only if the PBX reads nothing for 32 s.
+//
+// As an edge proxy for SIP outbound (RFC 5626), the node responds to CRLF and STUN keep-alives, and
+// adds ;ob to the Path of a REGISTER with a reg-id. Requests to such a phone get 430 instead of 480
+// once its connection has closed.
 //
 // One end of all that is passed on is always a PBX that the node's file names. So the package
 // never sends anything to anybody else, whoever asks; it never knows a password, and never judges what
