@@ -24,6 +24,8 @@ const (
 	LevelTokenSecrets = state.LevelTokenSecrets // a token is bound to the cluster secret under which it was created
 	LevelLoginRetries = state.LevelLoginRetries // links count the logins that the switch rejects without a reason
 	LevelNotes        = state.LevelNotes        // a link driver can replicate notes
+	LevelUserViews    = state.LevelUserViews    // the BroadWorks driver replicates each user's calls and event order
+	LevelRevisions    = state.LevelRevisions    // the Asterisk driver notes when the switch's lists have corrected its channels
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations

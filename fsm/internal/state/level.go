@@ -111,6 +111,12 @@ const (
 	// LevelNotes: facts carry notes, in which a link driver replicates what the switch cannot list.
 	LevelNotes = 12
 
+	// LevelUserViews: the BroadWorks driver replicates each user's calls and event order in notes.
+	LevelUserViews = 13
+
+	// LevelRevisions: the Asterisk driver notes when the switch's lists have corrected its channels.
+	LevelRevisions = 13
+
 	// LevelReturningData: a call that returns from unmonitored parties has its attached data again.
 	LevelReturningData = 12
 

@@ -73,7 +73,7 @@ func (x ChangeLinkRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeLinkRequest_Action.Descriptor instead.
 func (ChangeLinkRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{30, 0}
+	return file_api_proto_rawDescGZIP(), []int{31, 0}
 }
 
 // NotLeader is the detail of an UNAVAILABLE error: the node doesn't lead and
@@ -2235,31 +2235,32 @@ func (x *LinksResponse) GetLinks() []*LinkInfo {
 }
 
 type LinkInfo struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
-	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
-	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
-	Priority      int32                  `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
-	State         string                 `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"` // active, spare, standby, idle, draining, connecting, down, disabled, unreachable node
-	Epoch         uint64                 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	SinceMs       int64                  `protobuf:"varint,8,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	LastError     string                 `protobuf:"bytes,9,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
-	SystemStatus  string                 `protobuf:"bytes,10,opt,name=system_status,json=systemStatus,proto3" json:"system_status,omitempty"`
-	InFlight      uint32                 `protobuf:"varint,11,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
-	Facts         uint64                 `protobuf:"varint,12,opt,name=facts,proto3" json:"facts,omitempty"`
-	Requests      uint64                 `protobuf:"varint,13,opt,name=requests,proto3" json:"requests,omitempty"`
-	RoundTripUs   int64                  `protobuf:"varint,14,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
-	Monitors      uint32                 `protobuf:"varint,15,opt,name=monitors,proto3" json:"monitors,omitempty"`
-	Mismatches    uint64                 `protobuf:"varint,16,opt,name=mismatches,proto3" json:"mismatches,omitempty"`
-	FailedMs      int64                  `protobuf:"varint,17,opt,name=failed_ms,json=failedMs,proto3" json:"failed_ms,omitempty"`
-	Via           string                 `protobuf:"bytes,18,opt,name=via,proto3" json:"via,omitempty"`
-	Losses        uint64                 `protobuf:"varint,19,opt,name=losses,proto3" json:"losses,omitempty"`                     // mismatches: calls of which a hot standby did not hear what the driven link brought
-	SilentMs      int64                  `protobuf:"varint,20,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"` // the switch was asked, and has said nothing for so long; 0: it answers
-	Standby       string                 `protobuf:"bytes,21,opt,name=standby,proto3" json:"standby,omitempty"`                    // the mode in effect on an open connection that is not active: hot or warm
-	Covered       uint64                 `protobuf:"varint,22,opt,name=covered,proto3" json:"covered,omitempty"`                   // devices that it would continue without a gap
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Switch            string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
+	Node              string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
+	Address           string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	Priority          int32                  `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
+	State             string                 `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"` // active, spare, standby, idle, draining, connecting, down, disabled, unreachable node
+	Epoch             uint64                 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	SinceMs           int64                  `protobuf:"varint,8,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	LastError         string                 `protobuf:"bytes,9,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	SystemStatus      string                 `protobuf:"bytes,10,opt,name=system_status,json=systemStatus,proto3" json:"system_status,omitempty"`
+	InFlight          uint32                 `protobuf:"varint,11,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
+	Facts             uint64                 `protobuf:"varint,12,opt,name=facts,proto3" json:"facts,omitempty"`
+	Requests          uint64                 `protobuf:"varint,13,opt,name=requests,proto3" json:"requests,omitempty"`
+	RoundTripUs       int64                  `protobuf:"varint,14,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
+	Monitors          uint32                 `protobuf:"varint,15,opt,name=monitors,proto3" json:"monitors,omitempty"`
+	Mismatches        uint64                 `protobuf:"varint,16,opt,name=mismatches,proto3" json:"mismatches,omitempty"`
+	FailedMs          int64                  `protobuf:"varint,17,opt,name=failed_ms,json=failedMs,proto3" json:"failed_ms,omitempty"`
+	Via               string                 `protobuf:"bytes,18,opt,name=via,proto3" json:"via,omitempty"`
+	Losses            uint64                 `protobuf:"varint,19,opt,name=losses,proto3" json:"losses,omitempty"`                     // mismatches: calls of which a hot standby did not hear what the driven link brought
+	SilentMs          int64                  `protobuf:"varint,20,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"` // the switch was asked, and has said nothing for so long; 0: it answers
+	Standby           string                 `protobuf:"bytes,21,opt,name=standby,proto3" json:"standby,omitempty"`                    // the mode in effect on an open connection that is not active: hot or warm
+	Covered           uint64                 `protobuf:"varint,22,opt,name=covered,proto3" json:"covered,omitempty"`                   // devices that it would continue without a gap
+	BrokenAssumptions []*BrokenAssumption    `protobuf:"bytes,23,rep,name=broken_assumptions,json=brokenAssumptions,proto3" json:"broken_assumptions,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *LinkInfo) Reset() {
@@ -2446,6 +2447,74 @@ func (x *LinkInfo) GetCovered() uint64 {
 	return 0
 }
 
+func (x *LinkInfo) GetBrokenAssumptions() []*BrokenAssumption {
+	if x != nil {
+		return x.BrokenAssumptions
+	}
+	return nil
+}
+
+// BrokenAssumption is a recent measurement that contradicts an assumption of the guarantees about the switch.
+type BrokenAssumption struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // event_order, response_order or monitor_lag
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Todo          string                 `protobuf:"bytes,3,opt,name=todo,proto3" json:"todo,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokenAssumption) Reset() {
+	*x = BrokenAssumption{}
+	mi := &file_api_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokenAssumption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokenAssumption) ProtoMessage() {}
+
+func (x *BrokenAssumption) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokenAssumption.ProtoReflect.Descriptor instead.
+func (*BrokenAssumption) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *BrokenAssumption) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BrokenAssumption) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *BrokenAssumption) GetTodo() string {
+	if x != nil {
+		return x.Todo
+	}
+	return ""
+}
+
 // ChangeLink changes one link of a switch. Enable and disable are provisioning;
 // switch has it driven, until it fails; restart closes its connection and opens it
 // again, on one node: the leader, if none is given.
@@ -2461,7 +2530,7 @@ type ChangeLinkRequest struct {
 
 func (x *ChangeLinkRequest) Reset() {
 	*x = ChangeLinkRequest{}
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2542,7 @@ func (x *ChangeLinkRequest) String() string {
 func (*ChangeLinkRequest) ProtoMessage() {}
 
 func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[30]
+	mi := &file_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2555,7 @@ func (x *ChangeLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkRequest.ProtoReflect.Descriptor instead.
 func (*ChangeLinkRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{30}
+	return file_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ChangeLinkRequest) GetLink() string {
@@ -2530,7 +2599,7 @@ type ChangeLinkResponse struct {
 
 func (x *ChangeLinkResponse) Reset() {
 	*x = ChangeLinkResponse{}
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2611,7 @@ func (x *ChangeLinkResponse) String() string {
 func (*ChangeLinkResponse) ProtoMessage() {}
 
 func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[31]
+	mi := &file_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2624,7 @@ func (x *ChangeLinkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeLinkResponse.ProtoReflect.Descriptor instead.
 func (*ChangeLinkResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{31}
+	return file_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ChangeLinkResponse) GetLink() string {
@@ -2609,7 +2678,7 @@ type CallsRequest struct {
 
 func (x *CallsRequest) Reset() {
 	*x = CallsRequest{}
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2690,7 @@ func (x *CallsRequest) String() string {
 func (*CallsRequest) ProtoMessage() {}
 
 func (x *CallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[32]
+	mi := &file_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2703,7 @@ func (x *CallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRequest.ProtoReflect.Descriptor instead.
 func (*CallsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{32}
+	return file_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CallsRequest) GetRead() *Read {
@@ -2705,7 +2774,7 @@ type CallsResponse struct {
 
 func (x *CallsResponse) Reset() {
 	*x = CallsResponse{}
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2786,7 @@ func (x *CallsResponse) String() string {
 func (*CallsResponse) ProtoMessage() {}
 
 func (x *CallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[33]
+	mi := &file_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2799,7 @@ func (x *CallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsResponse.ProtoReflect.Descriptor instead.
 func (*CallsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{33}
+	return file_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CallsResponse) GetApplied() *Applied {
@@ -2785,7 +2854,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2797,7 +2866,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[34]
+	mi := &file_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2810,7 +2879,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{34}
+	return file_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CallInfo) GetId() uint64 {
@@ -2935,7 +3004,7 @@ type VariableInfo struct {
 
 func (x *VariableInfo) Reset() {
 	*x = VariableInfo{}
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3016,7 @@ func (x *VariableInfo) String() string {
 func (*VariableInfo) ProtoMessage() {}
 
 func (x *VariableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[35]
+	mi := &file_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3029,7 @@ func (x *VariableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
 func (*VariableInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{35}
+	return file_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *VariableInfo) GetName() string {
@@ -2987,7 +3056,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3068,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[36]
+	mi := &file_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3081,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{36}
+	return file_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CallName) GetLink() string {
@@ -3040,7 +3109,7 @@ type PartyInfo struct {
 
 func (x *PartyInfo) Reset() {
 	*x = PartyInfo{}
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3121,7 @@ func (x *PartyInfo) String() string {
 func (*PartyInfo) ProtoMessage() {}
 
 func (x *PartyInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[37]
+	mi := &file_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3134,7 @@ func (x *PartyInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartyInfo.ProtoReflect.Descriptor instead.
 func (*PartyInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{37}
+	return file_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PartyInfo) GetDevice() string {
@@ -3105,7 +3174,7 @@ type DevicesRequest struct {
 
 func (x *DevicesRequest) Reset() {
 	*x = DevicesRequest{}
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3117,7 +3186,7 @@ func (x *DevicesRequest) String() string {
 func (*DevicesRequest) ProtoMessage() {}
 
 func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[38]
+	mi := &file_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3130,7 +3199,7 @@ func (x *DevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesRequest.ProtoReflect.Descriptor instead.
 func (*DevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{38}
+	return file_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DevicesRequest) GetRead() *Read {
@@ -3193,7 +3262,7 @@ type DevicesResponse struct {
 
 func (x *DevicesResponse) Reset() {
 	*x = DevicesResponse{}
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3205,7 +3274,7 @@ func (x *DevicesResponse) String() string {
 func (*DevicesResponse) ProtoMessage() {}
 
 func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[39]
+	mi := &file_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3218,7 +3287,7 @@ func (x *DevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DevicesResponse.ProtoReflect.Descriptor instead.
 func (*DevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{39}
+	return file_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DevicesResponse) GetApplied() *Applied {
@@ -3275,7 +3344,7 @@ type DeviceInfo struct {
 
 func (x *DeviceInfo) Reset() {
 	*x = DeviceInfo{}
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3356,7 @@ func (x *DeviceInfo) String() string {
 func (*DeviceInfo) ProtoMessage() {}
 
 func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[40]
+	mi := &file_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3369,7 @@ func (x *DeviceInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceInfo.ProtoReflect.Descriptor instead.
 func (*DeviceInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{40}
+	return file_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeviceInfo) GetSwitch() string {
@@ -3489,7 +3558,7 @@ type SignOnInfo struct {
 
 func (x *SignOnInfo) Reset() {
 	*x = SignOnInfo{}
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3570,7 @@ func (x *SignOnInfo) String() string {
 func (*SignOnInfo) ProtoMessage() {}
 
 func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[41]
+	mi := &file_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3583,7 @@ func (x *SignOnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOnInfo.ProtoReflect.Descriptor instead.
 func (*SignOnInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{41}
+	return file_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SignOnInfo) GetBy() string {
@@ -3551,7 +3620,7 @@ type AgentInfo struct {
 
 func (x *AgentInfo) Reset() {
 	*x = AgentInfo{}
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3563,7 +3632,7 @@ func (x *AgentInfo) String() string {
 func (*AgentInfo) ProtoMessage() {}
 
 func (x *AgentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[42]
+	mi := &file_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3576,7 +3645,7 @@ func (x *AgentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentInfo.ProtoReflect.Descriptor instead.
 func (*AgentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{42}
+	return file_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AgentInfo) GetAgent() string {
@@ -3625,7 +3694,7 @@ type ForwardInfo struct {
 
 func (x *ForwardInfo) Reset() {
 	*x = ForwardInfo{}
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3637,7 +3706,7 @@ func (x *ForwardInfo) String() string {
 func (*ForwardInfo) ProtoMessage() {}
 
 func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[43]
+	mi := &file_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3650,7 +3719,7 @@ func (x *ForwardInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardInfo.ProtoReflect.Descriptor instead.
 func (*ForwardInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{43}
+	return file_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ForwardInfo) GetType() string {
@@ -3691,7 +3760,7 @@ type PutDevicesRequest struct {
 
 func (x *PutDevicesRequest) Reset() {
 	*x = PutDevicesRequest{}
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3703,7 +3772,7 @@ func (x *PutDevicesRequest) String() string {
 func (*PutDevicesRequest) ProtoMessage() {}
 
 func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[44]
+	mi := &file_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3716,7 +3785,7 @@ func (x *PutDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesRequest.ProtoReflect.Descriptor instead.
 func (*PutDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{44}
+	return file_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PutDevicesRequest) GetSwitch() string {
@@ -3757,7 +3826,7 @@ type PlannedDevices struct {
 
 func (x *PlannedDevices) Reset() {
 	*x = PlannedDevices{}
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +3838,7 @@ func (x *PlannedDevices) String() string {
 func (*PlannedDevices) ProtoMessage() {}
 
 func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[45]
+	mi := &file_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +3851,7 @@ func (x *PlannedDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedDevices.ProtoReflect.Descriptor instead.
 func (*PlannedDevices) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{45}
+	return file_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PlannedDevices) GetSwitch() string {
@@ -3812,7 +3881,7 @@ type PutDevicesResponse struct {
 
 func (x *PutDevicesResponse) Reset() {
 	*x = PutDevicesResponse{}
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +3893,7 @@ func (x *PutDevicesResponse) String() string {
 func (*PutDevicesResponse) ProtoMessage() {}
 
 func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[46]
+	mi := &file_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +3906,7 @@ func (x *PutDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevicesResponse.ProtoReflect.Descriptor instead.
 func (*PutDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{46}
+	return file_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PutDevicesResponse) GetResults() []*DeviceResult {
@@ -3887,7 +3956,7 @@ type DeviceResult struct {
 
 func (x *DeviceResult) Reset() {
 	*x = DeviceResult{}
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3899,7 +3968,7 @@ func (x *DeviceResult) String() string {
 func (*DeviceResult) ProtoMessage() {}
 
 func (x *DeviceResult) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[47]
+	mi := &file_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3912,7 +3981,7 @@ func (x *DeviceResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceResult.ProtoReflect.Descriptor instead.
 func (*DeviceResult) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{47}
+	return file_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DeviceResult) GetId() string {
@@ -3955,7 +4024,7 @@ type DeleteDevicesRequest struct {
 
 func (x *DeleteDevicesRequest) Reset() {
 	*x = DeleteDevicesRequest{}
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3967,7 +4036,7 @@ func (x *DeleteDevicesRequest) String() string {
 func (*DeleteDevicesRequest) ProtoMessage() {}
 
 func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[48]
+	mi := &file_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3980,7 +4049,7 @@ func (x *DeleteDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{48}
+	return file_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DeleteDevicesRequest) GetSwitch() string {
@@ -4014,7 +4083,7 @@ type DeleteDevicesResponse struct {
 
 func (x *DeleteDevicesResponse) Reset() {
 	*x = DeleteDevicesResponse{}
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +4095,7 @@ func (x *DeleteDevicesResponse) String() string {
 func (*DeleteDevicesResponse) ProtoMessage() {}
 
 func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[49]
+	mi := &file_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +4108,7 @@ func (x *DeleteDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevicesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{49}
+	return file_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DeleteDevicesResponse) GetResults() []*DeviceResult {
@@ -4072,7 +4141,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4084,7 +4153,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[50]
+	mi := &file_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4097,7 +4166,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{50}
+	return file_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ApplyRequest) GetName() string {
@@ -4142,7 +4211,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4154,7 +4223,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[51]
+	mi := &file_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4236,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{51}
+	return file_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ApplyResponse) GetApplied() *Applied {
@@ -4223,7 +4292,7 @@ type SetupChange struct {
 
 func (x *SetupChange) Reset() {
 	*x = SetupChange{}
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4235,7 +4304,7 @@ func (x *SetupChange) String() string {
 func (*SetupChange) ProtoMessage() {}
 
 func (x *SetupChange) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[52]
+	mi := &file_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4248,7 +4317,7 @@ func (x *SetupChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupChange.ProtoReflect.Descriptor instead.
 func (*SetupChange) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{52}
+	return file_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetupChange) GetAction() string {
@@ -4281,7 +4350,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4293,7 +4362,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[53]
+	mi := &file_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4306,7 +4375,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{53}
+	return file_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExportRequest) GetRead() *Read {
@@ -4326,7 +4395,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4338,7 +4407,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[54]
+	mi := &file_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4351,7 +4420,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{54}
+	return file_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExportResponse) GetApplied() *Applied {
@@ -4378,7 +4447,7 @@ type SessionsRequest struct {
 
 func (x *SessionsRequest) Reset() {
 	*x = SessionsRequest{}
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4390,7 +4459,7 @@ func (x *SessionsRequest) String() string {
 func (*SessionsRequest) ProtoMessage() {}
 
 func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[55]
+	mi := &file_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4403,7 +4472,7 @@ func (x *SessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsRequest.ProtoReflect.Descriptor instead.
 func (*SessionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{55}
+	return file_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SessionsRequest) GetRead() *Read {
@@ -4430,7 +4499,7 @@ type SessionsResponse struct {
 
 func (x *SessionsResponse) Reset() {
 	*x = SessionsResponse{}
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4442,7 +4511,7 @@ func (x *SessionsResponse) String() string {
 func (*SessionsResponse) ProtoMessage() {}
 
 func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[56]
+	mi := &file_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4455,7 +4524,7 @@ func (x *SessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionsResponse.ProtoReflect.Descriptor instead.
 func (*SessionsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{56}
+	return file_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SessionsResponse) GetApplied() *Applied {
@@ -4496,7 +4565,7 @@ type SessionInfo struct {
 
 func (x *SessionInfo) Reset() {
 	*x = SessionInfo{}
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4508,7 +4577,7 @@ func (x *SessionInfo) String() string {
 func (*SessionInfo) ProtoMessage() {}
 
 func (x *SessionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[57]
+	mi := &file_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4521,7 +4590,7 @@ func (x *SessionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionInfo.ProtoReflect.Descriptor instead.
 func (*SessionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{57}
+	return file_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SessionInfo) GetId() uint64 {
@@ -4645,7 +4714,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4657,7 +4726,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[58]
+	mi := &file_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4670,7 +4739,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{58}
+	return file_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SitesRequest) GetRead() *Read {
@@ -4690,7 +4759,7 @@ type SitesResponse struct {
 
 func (x *SitesResponse) Reset() {
 	*x = SitesResponse{}
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4702,7 +4771,7 @@ func (x *SitesResponse) String() string {
 func (*SitesResponse) ProtoMessage() {}
 
 func (x *SitesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[59]
+	mi := &file_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4715,7 +4784,7 @@ func (x *SitesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesResponse.ProtoReflect.Descriptor instead.
 func (*SitesResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{59}
+	return file_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SitesResponse) GetApplied() *Applied {
@@ -4747,7 +4816,7 @@ type SiteInfo struct {
 
 func (x *SiteInfo) Reset() {
 	*x = SiteInfo{}
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4759,7 +4828,7 @@ func (x *SiteInfo) String() string {
 func (*SiteInfo) ProtoMessage() {}
 
 func (x *SiteInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[60]
+	mi := &file_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4772,7 +4841,7 @@ func (x *SiteInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SiteInfo.ProtoReflect.Descriptor instead.
 func (*SiteInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{60}
+	return file_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SiteInfo) GetName() string {
@@ -4838,7 +4907,7 @@ type MonitorsRequest struct {
 
 func (x *MonitorsRequest) Reset() {
 	*x = MonitorsRequest{}
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4850,7 +4919,7 @@ func (x *MonitorsRequest) String() string {
 func (*MonitorsRequest) ProtoMessage() {}
 
 func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[61]
+	mi := &file_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4863,7 +4932,7 @@ func (x *MonitorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsRequest.ProtoReflect.Descriptor instead.
 func (*MonitorsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{61}
+	return file_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MonitorsRequest) GetRead() *Read {
@@ -4919,7 +4988,7 @@ type MonitorsResponse struct {
 
 func (x *MonitorsResponse) Reset() {
 	*x = MonitorsResponse{}
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4931,7 +5000,7 @@ func (x *MonitorsResponse) String() string {
 func (*MonitorsResponse) ProtoMessage() {}
 
 func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[62]
+	mi := &file_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4944,7 +5013,7 @@ func (x *MonitorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorsResponse.ProtoReflect.Descriptor instead.
 func (*MonitorsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{62}
+	return file_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MonitorsResponse) GetApplied() *Applied {
@@ -4987,7 +5056,7 @@ type MonitorInfo struct {
 
 func (x *MonitorInfo) Reset() {
 	*x = MonitorInfo{}
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4999,7 +5068,7 @@ func (x *MonitorInfo) String() string {
 func (*MonitorInfo) ProtoMessage() {}
 
 func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[63]
+	mi := &file_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5012,7 +5081,7 @@ func (x *MonitorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorInfo.ProtoReflect.Descriptor instead.
 func (*MonitorInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{63}
+	return file_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MonitorInfo) GetXref() uint64 {
@@ -5101,7 +5170,7 @@ type IntentsRequest struct {
 
 func (x *IntentsRequest) Reset() {
 	*x = IntentsRequest{}
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5113,7 +5182,7 @@ func (x *IntentsRequest) String() string {
 func (*IntentsRequest) ProtoMessage() {}
 
 func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[64]
+	mi := &file_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5126,7 +5195,7 @@ func (x *IntentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsRequest.ProtoReflect.Descriptor instead.
 func (*IntentsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{64}
+	return file_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *IntentsRequest) GetRead() *Read {
@@ -5146,7 +5215,7 @@ type IntentsResponse struct {
 
 func (x *IntentsResponse) Reset() {
 	*x = IntentsResponse{}
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5158,7 +5227,7 @@ func (x *IntentsResponse) String() string {
 func (*IntentsResponse) ProtoMessage() {}
 
 func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[65]
+	mi := &file_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5171,7 +5240,7 @@ func (x *IntentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentsResponse.ProtoReflect.Descriptor instead.
 func (*IntentsResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{65}
+	return file_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *IntentsResponse) GetApplied() *Applied {
@@ -5205,7 +5274,7 @@ type IntentInfo struct {
 
 func (x *IntentInfo) Reset() {
 	*x = IntentInfo{}
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5286,7 @@ func (x *IntentInfo) String() string {
 func (*IntentInfo) ProtoMessage() {}
 
 func (x *IntentInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[66]
+	mi := &file_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5299,7 @@ func (x *IntentInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentInfo.ProtoReflect.Descriptor instead.
 func (*IntentInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{66}
+	return file_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *IntentInfo) GetId() uint64 {
@@ -5311,7 +5380,7 @@ type ResyncRequest struct {
 
 func (x *ResyncRequest) Reset() {
 	*x = ResyncRequest{}
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5392,7 @@ func (x *ResyncRequest) String() string {
 func (*ResyncRequest) ProtoMessage() {}
 
 func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[67]
+	mi := &file_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5405,7 @@ func (x *ResyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncRequest.ProtoReflect.Descriptor instead.
 func (*ResyncRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{67}
+	return file_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ResyncRequest) GetSwitch() string {
@@ -5377,7 +5446,7 @@ type ResyncProgress struct {
 
 func (x *ResyncProgress) Reset() {
 	*x = ResyncProgress{}
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5389,7 +5458,7 @@ func (x *ResyncProgress) String() string {
 func (*ResyncProgress) ProtoMessage() {}
 
 func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[68]
+	mi := &file_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5402,7 +5471,7 @@ func (x *ResyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResyncProgress.ProtoReflect.Descriptor instead.
 func (*ResyncProgress) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{68}
+	return file_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ResyncProgress) GetSwitch() string {
@@ -5485,7 +5554,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5497,7 +5566,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[69]
+	mi := &file_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5510,7 +5579,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{69}
+	return file_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *WatchRequest) GetSwitch() string {
@@ -5602,7 +5671,7 @@ type WatchEvent struct {
 
 func (x *WatchEvent) Reset() {
 	*x = WatchEvent{}
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5614,7 +5683,7 @@ func (x *WatchEvent) String() string {
 func (*WatchEvent) ProtoMessage() {}
 
 func (x *WatchEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[70]
+	mi := &file_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5627,7 +5696,7 @@ func (x *WatchEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvent.ProtoReflect.Descriptor instead.
 func (*WatchEvent) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{70}
+	return file_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *WatchEvent) GetPosition() string {
@@ -5773,7 +5842,7 @@ type EventParty struct {
 
 func (x *EventParty) Reset() {
 	*x = EventParty{}
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5785,7 +5854,7 @@ func (x *EventParty) String() string {
 func (*EventParty) ProtoMessage() {}
 
 func (x *EventParty) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[71]
+	mi := &file_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5798,7 +5867,7 @@ func (x *EventParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventParty.ProtoReflect.Descriptor instead.
 func (*EventParty) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{71}
+	return file_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *EventParty) GetDevice() string {
@@ -5827,7 +5896,7 @@ type ActionsRequest struct {
 
 func (x *ActionsRequest) Reset() {
 	*x = ActionsRequest{}
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +5908,7 @@ func (x *ActionsRequest) String() string {
 func (*ActionsRequest) ProtoMessage() {}
 
 func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[72]
+	mi := &file_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +5921,7 @@ func (x *ActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionsRequest.ProtoReflect.Descriptor instead.
 func (*ActionsRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{72}
+	return file_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ActionsRequest) GetAfter() uint64 {
@@ -5891,7 +5960,7 @@ type ActionInfo struct {
 
 func (x *ActionInfo) Reset() {
 	*x = ActionInfo{}
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5903,7 +5972,7 @@ func (x *ActionInfo) String() string {
 func (*ActionInfo) ProtoMessage() {}
 
 func (x *ActionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[73]
+	mi := &file_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5916,7 +5985,7 @@ func (x *ActionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActionInfo.ProtoReflect.Descriptor instead.
 func (*ActionInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{73}
+	return file_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ActionInfo) GetId() uint64 {
@@ -5978,7 +6047,7 @@ type TokensRequest struct {
 
 func (x *TokensRequest) Reset() {
 	*x = TokensRequest{}
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5990,7 +6059,7 @@ func (x *TokensRequest) String() string {
 func (*TokensRequest) ProtoMessage() {}
 
 func (x *TokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[74]
+	mi := &file_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6003,7 +6072,7 @@ func (x *TokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensRequest.ProtoReflect.Descriptor instead.
 func (*TokensRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{74}
+	return file_api_proto_rawDescGZIP(), []int{75}
 }
 
 type TokensResponse struct {
@@ -6016,7 +6085,7 @@ type TokensResponse struct {
 
 func (x *TokensResponse) Reset() {
 	*x = TokensResponse{}
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6028,7 +6097,7 @@ func (x *TokensResponse) String() string {
 func (*TokensResponse) ProtoMessage() {}
 
 func (x *TokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[75]
+	mi := &file_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6041,7 +6110,7 @@ func (x *TokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensResponse.ProtoReflect.Descriptor instead.
 func (*TokensResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{75}
+	return file_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TokensResponse) GetApplied() *Applied {
@@ -6071,7 +6140,7 @@ type TokenInfo struct {
 
 func (x *TokenInfo) Reset() {
 	*x = TokenInfo{}
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6083,7 +6152,7 @@ func (x *TokenInfo) String() string {
 func (*TokenInfo) ProtoMessage() {}
 
 func (x *TokenInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[76]
+	mi := &file_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6096,7 +6165,7 @@ func (x *TokenInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenInfo.ProtoReflect.Descriptor instead.
 func (*TokenInfo) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{76}
+	return file_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TokenInfo) GetName() string {
@@ -6145,7 +6214,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6157,7 +6226,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[77]
+	mi := &file_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6170,7 +6239,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{77}
+	return file_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -6204,7 +6273,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6216,7 +6285,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[78]
+	mi := &file_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6229,7 +6298,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{78}
+	return file_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -6255,7 +6324,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6267,7 +6336,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[79]
+	mi := &file_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6280,7 +6349,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{79}
+	return file_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RevokeTokenRequest) GetName() string {
@@ -6299,7 +6368,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6311,7 +6380,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[80]
+	mi := &file_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6324,7 +6393,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{80}
+	return file_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RevokeTokenResponse) GetName() string {
@@ -6359,7 +6428,7 @@ type TraceRequest struct {
 
 func (x *TraceRequest) Reset() {
 	*x = TraceRequest{}
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6371,7 +6440,7 @@ func (x *TraceRequest) String() string {
 func (*TraceRequest) ProtoMessage() {}
 
 func (x *TraceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[81]
+	mi := &file_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6384,7 +6453,7 @@ func (x *TraceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceRequest.ProtoReflect.Descriptor instead.
 func (*TraceRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{81}
+	return file_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *TraceRequest) GetSwitch() string {
@@ -6490,7 +6559,7 @@ type TraceResponse struct {
 
 func (x *TraceResponse) Reset() {
 	*x = TraceResponse{}
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6502,7 +6571,7 @@ func (x *TraceResponse) String() string {
 func (*TraceResponse) ProtoMessage() {}
 
 func (x *TraceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[82]
+	mi := &file_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6515,7 +6584,7 @@ func (x *TraceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceResponse.ProtoReflect.Descriptor instead.
 func (*TraceResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{82}
+	return file_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TraceResponse) GetNodes() []*TraceNode {
@@ -6550,7 +6619,7 @@ type TraceNode struct {
 
 func (x *TraceNode) Reset() {
 	*x = TraceNode{}
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6562,7 +6631,7 @@ func (x *TraceNode) String() string {
 func (*TraceNode) ProtoMessage() {}
 
 func (x *TraceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[83]
+	mi := &file_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6575,7 +6644,7 @@ func (x *TraceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceNode.ProtoReflect.Descriptor instead.
 func (*TraceNode) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{83}
+	return file_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TraceNode) GetNode() string {
@@ -6623,7 +6692,7 @@ type TraceMessage struct {
 
 func (x *TraceMessage) Reset() {
 	*x = TraceMessage{}
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6635,7 +6704,7 @@ func (x *TraceMessage) String() string {
 func (*TraceMessage) ProtoMessage() {}
 
 func (x *TraceMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[84]
+	mi := &file_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6648,7 +6717,7 @@ func (x *TraceMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceMessage.ProtoReflect.Descriptor instead.
 func (*TraceMessage) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{84}
+	return file_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *TraceMessage) GetTimeMs() int64 {
@@ -6773,7 +6842,7 @@ type TraceField struct {
 
 func (x *TraceField) Reset() {
 	*x = TraceField{}
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6785,7 +6854,7 @@ func (x *TraceField) String() string {
 func (*TraceField) ProtoMessage() {}
 
 func (x *TraceField) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[85]
+	mi := &file_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6798,7 +6867,7 @@ func (x *TraceField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceField.ProtoReflect.Descriptor instead.
 func (*TraceField) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{85}
+	return file_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TraceField) GetName() string {
@@ -6833,7 +6902,7 @@ type CallHistoryRequest struct {
 
 func (x *CallHistoryRequest) Reset() {
 	*x = CallHistoryRequest{}
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6845,7 +6914,7 @@ func (x *CallHistoryRequest) String() string {
 func (*CallHistoryRequest) ProtoMessage() {}
 
 func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[86]
+	mi := &file_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6858,7 +6927,7 @@ func (x *CallHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryRequest.ProtoReflect.Descriptor instead.
 func (*CallHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{86}
+	return file_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CallHistoryRequest) GetRead() *Read {
@@ -6941,7 +7010,7 @@ type CallHistoryResponse struct {
 
 func (x *CallHistoryResponse) Reset() {
 	*x = CallHistoryResponse{}
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6953,7 +7022,7 @@ func (x *CallHistoryResponse) String() string {
 func (*CallHistoryResponse) ProtoMessage() {}
 
 func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[87]
+	mi := &file_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6966,7 +7035,7 @@ func (x *CallHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallHistoryResponse.ProtoReflect.Descriptor instead.
 func (*CallHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{87}
+	return file_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CallHistoryResponse) GetApplied() *Applied {
@@ -7063,7 +7132,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7075,7 +7144,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[88]
+	mi := &file_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7088,7 +7157,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{88}
+	return file_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *EndedCall) GetId() uint64 {
@@ -7265,7 +7334,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7277,7 +7346,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[89]
+	mi := &file_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7290,7 +7359,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{89}
+	return file_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -7330,7 +7399,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7342,7 +7411,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7355,7 +7424,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -7378,7 +7447,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7390,7 +7459,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7403,7 +7472,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -7452,7 +7521,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7464,7 +7533,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7477,7 +7546,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -7506,7 +7575,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7518,7 +7587,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7531,7 +7600,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -7743,7 +7812,7 @@ const file_api_proto_rawDesc = "" +
 	"\x05local\x18\x01 \x01(\bR\x05local\"t\n" +
 	"\rLinksResponse\x122\n" +
 	"\aapplied\x18\x01 \x01(\v2\x18.holdline.api.v1.AppliedR\aapplied\x12/\n" +
-	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xd2\x04\n" +
+	"\x05links\x18\x02 \x03(\v2\x19.holdline.api.v1.LinkInfoR\x05links\"\xa4\x05\n" +
 	"\bLinkInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x12\n" +
@@ -7770,7 +7839,12 @@ const file_api_proto_rawDesc = "" +
 	"\x06losses\x18\x13 \x01(\x04R\x06losses\x12\x1b\n" +
 	"\tsilent_ms\x18\x14 \x01(\x03R\bsilentMs\x12\x18\n" +
 	"\astandby\x18\x15 \x01(\tR\astandby\x12\x18\n" +
-	"\acovered\x18\x16 \x01(\x04R\acovered\"\xdd\x01\n" +
+	"\acovered\x18\x16 \x01(\x04R\acovered\x12P\n" +
+	"\x12broken_assumptions\x18\x17 \x03(\v2!.holdline.api.v1.BrokenAssumptionR\x11brokenAssumptions\"N\n" +
+	"\x10BrokenAssumption\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
+	"\x04todo\x18\x03 \x01(\tR\x04todo\"\xdd\x01\n" +
 	"\x11ChangeLinkRequest\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12A\n" +
 	"\x06action\x18\x02 \x01(\x0e2).holdline.api.v1.ChangeLinkRequest.ActionR\x06action\x12\x12\n" +
@@ -8264,7 +8338,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -8297,70 +8371,71 @@ var file_api_proto_goTypes = []any{
 	(*LinksRequest)(nil),           // 28: holdline.api.v1.LinksRequest
 	(*LinksResponse)(nil),          // 29: holdline.api.v1.LinksResponse
 	(*LinkInfo)(nil),               // 30: holdline.api.v1.LinkInfo
-	(*ChangeLinkRequest)(nil),      // 31: holdline.api.v1.ChangeLinkRequest
-	(*ChangeLinkResponse)(nil),     // 32: holdline.api.v1.ChangeLinkResponse
-	(*CallsRequest)(nil),           // 33: holdline.api.v1.CallsRequest
-	(*CallsResponse)(nil),          // 34: holdline.api.v1.CallsResponse
-	(*CallInfo)(nil),               // 35: holdline.api.v1.CallInfo
-	(*VariableInfo)(nil),           // 36: holdline.api.v1.VariableInfo
-	(*CallName)(nil),               // 37: holdline.api.v1.CallName
-	(*PartyInfo)(nil),              // 38: holdline.api.v1.PartyInfo
-	(*DevicesRequest)(nil),         // 39: holdline.api.v1.DevicesRequest
-	(*DevicesResponse)(nil),        // 40: holdline.api.v1.DevicesResponse
-	(*DeviceInfo)(nil),             // 41: holdline.api.v1.DeviceInfo
-	(*SignOnInfo)(nil),             // 42: holdline.api.v1.SignOnInfo
-	(*AgentInfo)(nil),              // 43: holdline.api.v1.AgentInfo
-	(*ForwardInfo)(nil),            // 44: holdline.api.v1.ForwardInfo
-	(*PutDevicesRequest)(nil),      // 45: holdline.api.v1.PutDevicesRequest
-	(*PlannedDevices)(nil),         // 46: holdline.api.v1.PlannedDevices
-	(*PutDevicesResponse)(nil),     // 47: holdline.api.v1.PutDevicesResponse
-	(*DeviceResult)(nil),           // 48: holdline.api.v1.DeviceResult
-	(*DeleteDevicesRequest)(nil),   // 49: holdline.api.v1.DeleteDevicesRequest
-	(*DeleteDevicesResponse)(nil),  // 50: holdline.api.v1.DeleteDevicesResponse
-	(*ApplyRequest)(nil),           // 51: holdline.api.v1.ApplyRequest
-	(*ApplyResponse)(nil),          // 52: holdline.api.v1.ApplyResponse
-	(*SetupChange)(nil),            // 53: holdline.api.v1.SetupChange
-	(*ExportRequest)(nil),          // 54: holdline.api.v1.ExportRequest
-	(*ExportResponse)(nil),         // 55: holdline.api.v1.ExportResponse
-	(*SessionsRequest)(nil),        // 56: holdline.api.v1.SessionsRequest
-	(*SessionsResponse)(nil),       // 57: holdline.api.v1.SessionsResponse
-	(*SessionInfo)(nil),            // 58: holdline.api.v1.SessionInfo
-	(*SitesRequest)(nil),           // 59: holdline.api.v1.SitesRequest
-	(*SitesResponse)(nil),          // 60: holdline.api.v1.SitesResponse
-	(*SiteInfo)(nil),               // 61: holdline.api.v1.SiteInfo
-	(*MonitorsRequest)(nil),        // 62: holdline.api.v1.MonitorsRequest
-	(*MonitorsResponse)(nil),       // 63: holdline.api.v1.MonitorsResponse
-	(*MonitorInfo)(nil),            // 64: holdline.api.v1.MonitorInfo
-	(*IntentsRequest)(nil),         // 65: holdline.api.v1.IntentsRequest
-	(*IntentsResponse)(nil),        // 66: holdline.api.v1.IntentsResponse
-	(*IntentInfo)(nil),             // 67: holdline.api.v1.IntentInfo
-	(*ResyncRequest)(nil),          // 68: holdline.api.v1.ResyncRequest
-	(*ResyncProgress)(nil),         // 69: holdline.api.v1.ResyncProgress
-	(*WatchRequest)(nil),           // 70: holdline.api.v1.WatchRequest
-	(*WatchEvent)(nil),             // 71: holdline.api.v1.WatchEvent
-	(*EventParty)(nil),             // 72: holdline.api.v1.EventParty
-	(*ActionsRequest)(nil),         // 73: holdline.api.v1.ActionsRequest
-	(*ActionInfo)(nil),             // 74: holdline.api.v1.ActionInfo
-	(*TokensRequest)(nil),          // 75: holdline.api.v1.TokensRequest
-	(*TokensResponse)(nil),         // 76: holdline.api.v1.TokensResponse
-	(*TokenInfo)(nil),              // 77: holdline.api.v1.TokenInfo
-	(*CreateTokenRequest)(nil),     // 78: holdline.api.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),    // 79: holdline.api.v1.CreateTokenResponse
-	(*RevokeTokenRequest)(nil),     // 80: holdline.api.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),    // 81: holdline.api.v1.RevokeTokenResponse
-	(*TraceRequest)(nil),           // 82: holdline.api.v1.TraceRequest
-	(*TraceResponse)(nil),          // 83: holdline.api.v1.TraceResponse
-	(*TraceNode)(nil),              // 84: holdline.api.v1.TraceNode
-	(*TraceMessage)(nil),           // 85: holdline.api.v1.TraceMessage
-	(*TraceField)(nil),             // 86: holdline.api.v1.TraceField
-	(*CallHistoryRequest)(nil),     // 87: holdline.api.v1.CallHistoryRequest
-	(*CallHistoryResponse)(nil),    // 88: holdline.api.v1.CallHistoryResponse
-	(*EndedCall)(nil),              // 89: holdline.api.v1.EndedCall
-	(*LogLevelRequest)(nil),        // 90: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 91: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 92: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 93: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 94: holdline.api.v1.DebugFile
+	(*BrokenAssumption)(nil),       // 31: holdline.api.v1.BrokenAssumption
+	(*ChangeLinkRequest)(nil),      // 32: holdline.api.v1.ChangeLinkRequest
+	(*ChangeLinkResponse)(nil),     // 33: holdline.api.v1.ChangeLinkResponse
+	(*CallsRequest)(nil),           // 34: holdline.api.v1.CallsRequest
+	(*CallsResponse)(nil),          // 35: holdline.api.v1.CallsResponse
+	(*CallInfo)(nil),               // 36: holdline.api.v1.CallInfo
+	(*VariableInfo)(nil),           // 37: holdline.api.v1.VariableInfo
+	(*CallName)(nil),               // 38: holdline.api.v1.CallName
+	(*PartyInfo)(nil),              // 39: holdline.api.v1.PartyInfo
+	(*DevicesRequest)(nil),         // 40: holdline.api.v1.DevicesRequest
+	(*DevicesResponse)(nil),        // 41: holdline.api.v1.DevicesResponse
+	(*DeviceInfo)(nil),             // 42: holdline.api.v1.DeviceInfo
+	(*SignOnInfo)(nil),             // 43: holdline.api.v1.SignOnInfo
+	(*AgentInfo)(nil),              // 44: holdline.api.v1.AgentInfo
+	(*ForwardInfo)(nil),            // 45: holdline.api.v1.ForwardInfo
+	(*PutDevicesRequest)(nil),      // 46: holdline.api.v1.PutDevicesRequest
+	(*PlannedDevices)(nil),         // 47: holdline.api.v1.PlannedDevices
+	(*PutDevicesResponse)(nil),     // 48: holdline.api.v1.PutDevicesResponse
+	(*DeviceResult)(nil),           // 49: holdline.api.v1.DeviceResult
+	(*DeleteDevicesRequest)(nil),   // 50: holdline.api.v1.DeleteDevicesRequest
+	(*DeleteDevicesResponse)(nil),  // 51: holdline.api.v1.DeleteDevicesResponse
+	(*ApplyRequest)(nil),           // 52: holdline.api.v1.ApplyRequest
+	(*ApplyResponse)(nil),          // 53: holdline.api.v1.ApplyResponse
+	(*SetupChange)(nil),            // 54: holdline.api.v1.SetupChange
+	(*ExportRequest)(nil),          // 55: holdline.api.v1.ExportRequest
+	(*ExportResponse)(nil),         // 56: holdline.api.v1.ExportResponse
+	(*SessionsRequest)(nil),        // 57: holdline.api.v1.SessionsRequest
+	(*SessionsResponse)(nil),       // 58: holdline.api.v1.SessionsResponse
+	(*SessionInfo)(nil),            // 59: holdline.api.v1.SessionInfo
+	(*SitesRequest)(nil),           // 60: holdline.api.v1.SitesRequest
+	(*SitesResponse)(nil),          // 61: holdline.api.v1.SitesResponse
+	(*SiteInfo)(nil),               // 62: holdline.api.v1.SiteInfo
+	(*MonitorsRequest)(nil),        // 63: holdline.api.v1.MonitorsRequest
+	(*MonitorsResponse)(nil),       // 64: holdline.api.v1.MonitorsResponse
+	(*MonitorInfo)(nil),            // 65: holdline.api.v1.MonitorInfo
+	(*IntentsRequest)(nil),         // 66: holdline.api.v1.IntentsRequest
+	(*IntentsResponse)(nil),        // 67: holdline.api.v1.IntentsResponse
+	(*IntentInfo)(nil),             // 68: holdline.api.v1.IntentInfo
+	(*ResyncRequest)(nil),          // 69: holdline.api.v1.ResyncRequest
+	(*ResyncProgress)(nil),         // 70: holdline.api.v1.ResyncProgress
+	(*WatchRequest)(nil),           // 71: holdline.api.v1.WatchRequest
+	(*WatchEvent)(nil),             // 72: holdline.api.v1.WatchEvent
+	(*EventParty)(nil),             // 73: holdline.api.v1.EventParty
+	(*ActionsRequest)(nil),         // 74: holdline.api.v1.ActionsRequest
+	(*ActionInfo)(nil),             // 75: holdline.api.v1.ActionInfo
+	(*TokensRequest)(nil),          // 76: holdline.api.v1.TokensRequest
+	(*TokensResponse)(nil),         // 77: holdline.api.v1.TokensResponse
+	(*TokenInfo)(nil),              // 78: holdline.api.v1.TokenInfo
+	(*CreateTokenRequest)(nil),     // 79: holdline.api.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),    // 80: holdline.api.v1.CreateTokenResponse
+	(*RevokeTokenRequest)(nil),     // 81: holdline.api.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),    // 82: holdline.api.v1.RevokeTokenResponse
+	(*TraceRequest)(nil),           // 83: holdline.api.v1.TraceRequest
+	(*TraceResponse)(nil),          // 84: holdline.api.v1.TraceResponse
+	(*TraceNode)(nil),              // 85: holdline.api.v1.TraceNode
+	(*TraceMessage)(nil),           // 86: holdline.api.v1.TraceMessage
+	(*TraceField)(nil),             // 87: holdline.api.v1.TraceField
+	(*CallHistoryRequest)(nil),     // 88: holdline.api.v1.CallHistoryRequest
+	(*CallHistoryResponse)(nil),    // 89: holdline.api.v1.CallHistoryResponse
+	(*EndedCall)(nil),              // 90: holdline.api.v1.EndedCall
+	(*LogLevelRequest)(nil),        // 91: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 92: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 93: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 94: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 95: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -8381,115 +8456,116 @@ var file_api_proto_depIdxs = []int32{
 	27, // 15: holdline.api.v1.RatesResponse.switches:type_name -> holdline.api.v1.SwitchRates
 	3,  // 16: holdline.api.v1.LinksResponse.applied:type_name -> holdline.api.v1.Applied
 	30, // 17: holdline.api.v1.LinksResponse.links:type_name -> holdline.api.v1.LinkInfo
-	0,  // 18: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
-	2,  // 19: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 20: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
-	35, // 21: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
-	37, // 22: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
-	38, // 23: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
-	36, // 24: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
-	2,  // 25: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 26: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
-	41, // 27: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
-	43, // 28: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
-	44, // 29: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
-	42, // 30: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
-	41, // 31: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
-	46, // 32: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
-	48, // 33: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	48, // 34: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
-	3,  // 35: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
-	53, // 36: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
-	2,  // 37: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 38: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
-	2,  // 39: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 40: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
-	58, // 41: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
-	2,  // 42: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 43: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
-	61, // 44: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
-	2,  // 45: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 46: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
-	64, // 47: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
-	2,  // 48: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 49: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
-	67, // 50: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
-	72, // 51: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
-	3,  // 52: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
-	77, // 53: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
-	77, // 54: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
-	84, // 55: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
-	85, // 56: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
-	86, // 57: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
-	2,  // 58: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
-	3,  // 59: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
-	89, // 60: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
-	71, // 61: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
-	37, // 62: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	92, // 63: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
-	4,  // 64: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
-	11, // 65: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
-	14, // 66: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
-	16, // 67: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
-	18, // 68: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
-	20, // 69: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
-	25, // 70: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
-	28, // 71: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
-	31, // 72: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
-	33, // 73: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
-	39, // 74: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
-	45, // 75: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
-	49, // 76: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
-	56, // 77: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
-	59, // 78: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
-	62, // 79: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
-	65, // 80: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
-	51, // 81: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
-	54, // 82: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
-	68, // 83: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
-	70, // 84: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
-	73, // 85: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
-	75, // 86: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
-	78, // 87: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
-	80, // 88: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
-	82, // 89: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
-	87, // 90: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	90, // 91: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	93, // 92: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	5,  // 93: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	12, // 94: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	15, // 95: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	17, // 96: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	19, // 97: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	21, // 98: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	26, // 99: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	29, // 100: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	32, // 101: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	34, // 102: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	40, // 103: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	47, // 104: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	50, // 105: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	57, // 106: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	60, // 107: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	63, // 108: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	66, // 109: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	52, // 110: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	55, // 111: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	69, // 112: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	71, // 113: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	74, // 114: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	76, // 115: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	79, // 116: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	81, // 117: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	83, // 118: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	88, // 119: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	91, // 120: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	94, // 121: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	93, // [93:122] is the sub-list for method output_type
-	64, // [64:93] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	31, // 18: holdline.api.v1.LinkInfo.broken_assumptions:type_name -> holdline.api.v1.BrokenAssumption
+	0,  // 19: holdline.api.v1.ChangeLinkRequest.action:type_name -> holdline.api.v1.ChangeLinkRequest.Action
+	2,  // 20: holdline.api.v1.CallsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 21: holdline.api.v1.CallsResponse.applied:type_name -> holdline.api.v1.Applied
+	36, // 22: holdline.api.v1.CallsResponse.calls:type_name -> holdline.api.v1.CallInfo
+	38, // 23: holdline.api.v1.CallInfo.names:type_name -> holdline.api.v1.CallName
+	39, // 24: holdline.api.v1.CallInfo.parties:type_name -> holdline.api.v1.PartyInfo
+	37, // 25: holdline.api.v1.CallInfo.variables:type_name -> holdline.api.v1.VariableInfo
+	2,  // 26: holdline.api.v1.DevicesRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 27: holdline.api.v1.DevicesResponse.applied:type_name -> holdline.api.v1.Applied
+	42, // 28: holdline.api.v1.DevicesResponse.devices:type_name -> holdline.api.v1.DeviceInfo
+	44, // 29: holdline.api.v1.DeviceInfo.agents:type_name -> holdline.api.v1.AgentInfo
+	45, // 30: holdline.api.v1.DeviceInfo.forwarding:type_name -> holdline.api.v1.ForwardInfo
+	43, // 31: holdline.api.v1.DeviceInfo.signed_on:type_name -> holdline.api.v1.SignOnInfo
+	42, // 32: holdline.api.v1.PutDevicesRequest.devices:type_name -> holdline.api.v1.DeviceInfo
+	47, // 33: holdline.api.v1.PutDevicesRequest.planned:type_name -> holdline.api.v1.PlannedDevices
+	49, // 34: holdline.api.v1.PutDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	49, // 35: holdline.api.v1.DeleteDevicesResponse.results:type_name -> holdline.api.v1.DeviceResult
+	3,  // 36: holdline.api.v1.ApplyResponse.applied:type_name -> holdline.api.v1.Applied
+	54, // 37: holdline.api.v1.ApplyResponse.changes:type_name -> holdline.api.v1.SetupChange
+	2,  // 38: holdline.api.v1.ExportRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 39: holdline.api.v1.ExportResponse.applied:type_name -> holdline.api.v1.Applied
+	2,  // 40: holdline.api.v1.SessionsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 41: holdline.api.v1.SessionsResponse.applied:type_name -> holdline.api.v1.Applied
+	59, // 42: holdline.api.v1.SessionsResponse.sessions:type_name -> holdline.api.v1.SessionInfo
+	2,  // 43: holdline.api.v1.SitesRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 44: holdline.api.v1.SitesResponse.applied:type_name -> holdline.api.v1.Applied
+	62, // 45: holdline.api.v1.SitesResponse.sites:type_name -> holdline.api.v1.SiteInfo
+	2,  // 46: holdline.api.v1.MonitorsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 47: holdline.api.v1.MonitorsResponse.applied:type_name -> holdline.api.v1.Applied
+	65, // 48: holdline.api.v1.MonitorsResponse.monitors:type_name -> holdline.api.v1.MonitorInfo
+	2,  // 49: holdline.api.v1.IntentsRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 50: holdline.api.v1.IntentsResponse.applied:type_name -> holdline.api.v1.Applied
+	68, // 51: holdline.api.v1.IntentsResponse.intents:type_name -> holdline.api.v1.IntentInfo
+	73, // 52: holdline.api.v1.WatchEvent.parties:type_name -> holdline.api.v1.EventParty
+	3,  // 53: holdline.api.v1.TokensResponse.applied:type_name -> holdline.api.v1.Applied
+	78, // 54: holdline.api.v1.TokensResponse.tokens:type_name -> holdline.api.v1.TokenInfo
+	78, // 55: holdline.api.v1.CreateTokenResponse.info:type_name -> holdline.api.v1.TokenInfo
+	85, // 56: holdline.api.v1.TraceResponse.nodes:type_name -> holdline.api.v1.TraceNode
+	86, // 57: holdline.api.v1.TraceResponse.messages:type_name -> holdline.api.v1.TraceMessage
+	87, // 58: holdline.api.v1.TraceMessage.fields:type_name -> holdline.api.v1.TraceField
+	2,  // 59: holdline.api.v1.CallHistoryRequest.read:type_name -> holdline.api.v1.Read
+	3,  // 60: holdline.api.v1.CallHistoryResponse.applied:type_name -> holdline.api.v1.Applied
+	90, // 61: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
+	72, // 62: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
+	38, // 63: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
+	93, // 64: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	4,  // 65: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
+	11, // 66: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
+	14, // 67: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
+	16, // 68: holdline.api.v1.Operator.RemoveMember:input_type -> holdline.api.v1.RemoveMemberRequest
+	18, // 69: holdline.api.v1.Operator.DrainMember:input_type -> holdline.api.v1.DrainMemberRequest
+	20, // 70: holdline.api.v1.Operator.Failover:input_type -> holdline.api.v1.FailoverRequest
+	25, // 71: holdline.api.v1.Operator.Rates:input_type -> holdline.api.v1.RatesRequest
+	28, // 72: holdline.api.v1.Operator.Links:input_type -> holdline.api.v1.LinksRequest
+	32, // 73: holdline.api.v1.Operator.ChangeLink:input_type -> holdline.api.v1.ChangeLinkRequest
+	34, // 74: holdline.api.v1.Operator.Calls:input_type -> holdline.api.v1.CallsRequest
+	40, // 75: holdline.api.v1.Operator.Devices:input_type -> holdline.api.v1.DevicesRequest
+	46, // 76: holdline.api.v1.Operator.PutDevices:input_type -> holdline.api.v1.PutDevicesRequest
+	50, // 77: holdline.api.v1.Operator.DeleteDevices:input_type -> holdline.api.v1.DeleteDevicesRequest
+	57, // 78: holdline.api.v1.Operator.Sessions:input_type -> holdline.api.v1.SessionsRequest
+	60, // 79: holdline.api.v1.Operator.Sites:input_type -> holdline.api.v1.SitesRequest
+	63, // 80: holdline.api.v1.Operator.Monitors:input_type -> holdline.api.v1.MonitorsRequest
+	66, // 81: holdline.api.v1.Operator.Intents:input_type -> holdline.api.v1.IntentsRequest
+	52, // 82: holdline.api.v1.Operator.Apply:input_type -> holdline.api.v1.ApplyRequest
+	55, // 83: holdline.api.v1.Operator.Export:input_type -> holdline.api.v1.ExportRequest
+	69, // 84: holdline.api.v1.Operator.Resync:input_type -> holdline.api.v1.ResyncRequest
+	71, // 85: holdline.api.v1.Operator.Watch:input_type -> holdline.api.v1.WatchRequest
+	74, // 86: holdline.api.v1.Operator.Actions:input_type -> holdline.api.v1.ActionsRequest
+	76, // 87: holdline.api.v1.Operator.Tokens:input_type -> holdline.api.v1.TokensRequest
+	79, // 88: holdline.api.v1.Operator.CreateToken:input_type -> holdline.api.v1.CreateTokenRequest
+	81, // 89: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
+	83, // 90: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
+	88, // 91: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
+	91, // 92: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	94, // 93: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	5,  // 94: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	12, // 95: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	15, // 96: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	17, // 97: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	19, // 98: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	21, // 99: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	26, // 100: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	29, // 101: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	33, // 102: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	35, // 103: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	41, // 104: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	48, // 105: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	51, // 106: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	58, // 107: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	61, // 108: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	64, // 109: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	67, // 110: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	53, // 111: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	56, // 112: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	70, // 113: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	72, // 114: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	75, // 115: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	77, // 116: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	80, // 117: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	82, // 118: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	84, // 119: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	89, // 120: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	92, // 121: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	95, // 122: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	94, // [94:123] is the sub-list for method output_type
+	65, // [65:94] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_api_proto_init() }
@@ -8503,7 +8579,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   94,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
