@@ -94,6 +94,8 @@ func (r *reader) entry(b []byte) *fsmpb.Entry {
 			e.Level = uint32(n)
 		case 3<<3 | octets:
 			e.Commands = append(e.Commands, r.command(of))
+		case 4<<3 | number:
+			e.WallMs = int64(n)
 		default:
 			r.odd = true
 		}
@@ -138,6 +140,8 @@ func (r *reader) callFact(b []byte) *fsmpb.Command {
 			f.Ordinal = n
 		case 4<<3 | number:
 			f.TextSum = uint32(n)
+		case 8<<3 | number:
+			f.ReceivedMs = int64(n)
 		case 10<<3 | octets:
 			r.expect(x.body.Call == nil)
 			x.body.Call = &x.event

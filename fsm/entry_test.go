@@ -52,8 +52,8 @@ func oddEntries(t testing.TB) (plain []byte, odd [][]byte) {
 		Device: state.DeviceParty("1000"), Calling: state.DeviceParty("ß☎"), Called: &fsmpb.Party{Kind: fsmpb.Party_NOT_KNOWN, TypeOfNumber: "other"},
 		Local: fsmpb.ConnectionState_ALERTING, HasLocal: true, Cause: "normal", LastRedirection: &fsmpb.Party{},
 		Data: &fsmpb.CallData{Correlator: []byte{0xff}, UserData: []byte("u"), AccountCode: []byte("a")}, DataPresent: true, Linkage: "c1"}
-	plain, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1000, Level: 2, Commands: []*fsmpb.Command{{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{Link: "one",
-		Epoch: 1 << 40, Ordinal: 300, TextSum: 1 << 31, Body: &fsmpb.Fact_Call{Call: event}, Event: "e", Part: 2, Target: "1000", Subscription: "s", Sequence: 1 << 30, Restarted: true, Last: true}}}}})
+	plain, err := proto.Marshal(&fsmpb.Entry{TimeMs: 1000, WallMs: 3000, Level: 2, Commands: []*fsmpb.Command{{Kind: &fsmpb.Command_Fact{Fact: &fsmpb.Fact{Link: "one",
+		Epoch: 1 << 40, Ordinal: 300, TextSum: 1 << 31, ReceivedMs: 900, Body: &fsmpb.Fact_Call{Call: event}, Event: "e", Part: 2, Target: "1000", Subscription: "s", Sequence: 1 << 30, Restarted: true, Last: true}}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,6 +31,7 @@ const (
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 	LevelEdges             = state.LevelEdges             // a node can be an edge
 	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
+	LevelWallTime          = state.LevelWallTime          // entries carry wall time, and facts their time of receipt
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -57,6 +58,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetReceivedMs() != 0:
+		return state.LevelWallTime
 	case len(f.GetNotes()) > 0:
 		return state.LevelNotes
 	case f.GetCall().GetVoicemail():

@@ -119,7 +119,8 @@ func (d *Daemon) remains() (from *fsm.State, behind bool) {
 // begin starts this node's island.
 func (d *Daemon) begin(ctx context.Context, from *fsm.State, behind bool) (*island.Island, error) {
 	// Log time goes on from the last entry. After a restart that may be where an earlier island began.
-	now := max(d.node.Replica().NowMS(), from.TimeMS(), d.host.Clock.Now().UnixMilli())
+	offset := from.WallMS(from.TimeMS()) - from.TimeMS()
+	now := max(d.node.Replica().NowMS(), from.TimeMS(), d.host.Clock.Now().UnixMilli()-offset)
 	i, err := island.New(island.Options{
 		Self: d.node.Self(), State: from, Behind: behind, NowMS: now, Clock: d.host.Clock, Logger: d.log.Named("island"), Fatal: d.fatal,
 	})

@@ -444,10 +444,12 @@ type Fact struct {
 	Target        string    `protobuf:"bytes,32,opt,name=target,proto3" json:"target,omitempty"`
 	Subscription  string    `protobuf:"bytes,33,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	Sequence      uint32    `protobuf:"varint,34,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"` // the switch counts anew from here, or events before this one were lost
-	Last          bool      `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`           // Level 4: the event has no further part
-	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`    // Level 11: the message that the fact was made of, if the switch is relayed
-	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`          // Level 12: applied in order, even if the event is a duplicate. The body may be absent
+	Restarted     bool      `protobuf:"varint,35,opt,name=restarted,proto3" json:"restarted,omitempty"`                    // the switch counts anew from here, or events before this one were lost
+	Last          bool      `protobuf:"varint,36,opt,name=last,proto3" json:"last,omitempty"`                              // Level 4: the event has no further part
+	Verbatim      *Verbatim `protobuf:"bytes,37,opt,name=verbatim,proto3" json:"verbatim,omitempty"`                       // Level 11: the message that the fact was made of, if the switch is relayed
+	ReceivedMs    int64     `protobuf:"varint,8,opt,name=received_ms,json=receivedMs,proto3" json:"received_ms,omitempty"` // Level 13: the steady time at which the link received it (see ClockOffset); 0: the entry's
+	Arrived       int64     `protobuf:"varint,9,opt,name=arrived,proto3" json:"arrived,omitempty"`                         // the same on the receiving process's monotonic clock; always 0 in the Raft log
+	Notes         []*Note   `protobuf:"bytes,50,rep,name=notes,proto3" json:"notes,omitempty"`                             // Level 12: applied in order, even if the event is a duplicate. The body may be absent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -715,6 +717,20 @@ func (x *Fact) GetVerbatim() *Verbatim {
 		return x.Verbatim
 	}
 	return nil
+}
+
+func (x *Fact) GetReceivedMs() int64 {
+	if x != nil {
+		return x.ReceivedMs
+	}
+	return 0
+}
+
+func (x *Fact) GetArrived() int64 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
 }
 
 func (x *Fact) GetNotes() []*Note {
@@ -3500,7 +3516,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xc2\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xfd\n" +
 	"\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
@@ -3533,7 +3549,10 @@ const file_fact_proto_rawDesc = "" +
 	"\bsequence\x18\" \x01(\rR\bsequence\x12\x1c\n" +
 	"\trestarted\x18# \x01(\bR\trestarted\x12\x12\n" +
 	"\x04last\x18$ \x01(\bR\x04last\x125\n" +
-	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12+\n" +
+	"\bverbatim\x18% \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x1f\n" +
+	"\vreceived_ms\x18\b \x01(\x03R\n" +
+	"receivedMs\x12\x18\n" +
+	"\aarrived\x18\t \x01(\x03R\aarrived\x12+\n" +
 	"\x05notes\x182 \x03(\v2\x15.holdline.fsm.v1.NoteR\x05notesB\x06\n" +
 	"\x04bodyJ\x04\b\x16\x10\x17\"F\n" +
 	"\x04Note\x12\x16\n" +

@@ -147,6 +147,16 @@ func (m *Fact) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf2
 	}
+	if m.Arrived != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Arrived))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.ReceivedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReceivedMs))
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.TextSum != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TextSum))
 		i--
@@ -3158,6 +3168,12 @@ func (m *Fact) SizeVT() (n int) {
 	}
 	if m.TextSum != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.TextSum))
+	}
+	if m.ReceivedMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ReceivedMs))
+	}
+	if m.Arrived != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Arrived))
 	}
 	if vtmsg, ok := m.Body.(interface{ SizeVT() int }); ok {
 		n += vtmsg.SizeVT()

@@ -225,7 +225,8 @@ func (JournalEvent_Type) EnumDescriptor() ([]byte, []int) {
 	return file_journal_proto_rawDescGZIP(), []int{2, 0}
 }
 
-// CallRecord summarises the feed's records of one call.
+// CallRecord summarises the feed's records of one call. Its times, like a JournalEvent's, are wall
+// times from level 13 on, and log times below.
 type CallRecord struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Id              uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -248,7 +249,8 @@ type CallRecord struct {
 	Into            uint64                 `protobuf:"varint,18,opt,name=into,proto3" json:"into,omitempty"`                                               // the call in which it continues
 	BeganMs         int64                  `protobuf:"varint,19,opt,name=began_ms,json=beganMs,proto3" json:"began_ms,omitempty"`
 	AnsweredMs      int64                  `protobuf:"varint,20,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"`
-	ChangedMs       int64                  `protobuf:"varint,21,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"` // the durations count up to here
+	ChangedMs       int64                  `protobuf:"varint,21,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`   // the durations count up to here
+	SteppedMs       int64                  `protobuf:"zigzag64,70,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"` // level 13: ClockOffset.stepped_ms at changed_ms
 	Ended           bool                   `protobuf:"varint,22,opt,name=ended,proto3" json:"ended,omitempty"`
 	WaitMs          int64                  `protobuf:"varint,23,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // queued or ringing, with no person talking to the caller
 	TalkMs          int64                  `protobuf:"varint,24,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"` // includes hold_ms
@@ -435,6 +437,13 @@ func (x *CallRecord) GetAnsweredMs() int64 {
 func (x *CallRecord) GetChangedMs() int64 {
 	if x != nil {
 		return x.ChangedMs
+	}
+	return 0
+}
+
+func (x *CallRecord) GetSteppedMs() int64 {
+	if x != nil {
+		return x.SteppedMs
 	}
 	return 0
 }
@@ -1316,7 +1325,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xc8\b\n" +
+	"fact.proto\"\xe7\b\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -1344,7 +1353,9 @@ const file_journal_proto_rawDesc = "" +
 	"\vanswered_ms\x18\x14 \x01(\x03R\n" +
 	"answeredMs\x12\x1d\n" +
 	"\n" +
-	"changed_ms\x18\x15 \x01(\x03R\tchangedMs\x12\x14\n" +
+	"changed_ms\x18\x15 \x01(\x03R\tchangedMs\x12\x1d\n" +
+	"\n" +
+	"stepped_ms\x18F \x01(\x12R\tsteppedMs\x12\x14\n" +
 	"\x05ended\x18\x16 \x01(\bR\x05ended\x12\x17\n" +
 	"\await_ms\x18\x17 \x01(\x03R\x06waitMs\x12\x17\n" +
 	"\atalk_ms\x18\x18 \x01(\x03R\x06talkMs\x12\x17\n" +

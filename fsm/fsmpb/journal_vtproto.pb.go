@@ -46,6 +46,13 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.SteppedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xb0
+	}
 	if m.FirstEvent != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FirstEvent))
 		i--
@@ -1097,6 +1104,9 @@ func (m *CallRecord) SizeVT() (n int) {
 	}
 	if m.FirstEvent != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.FirstEvent))
+	}
+	if m.SteppedMs != 0 {
+		n += 2 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -553,7 +553,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57, 0}
+	return file_state_proto_rawDescGZIP(), []int{59, 0}
 }
 
 // Position is a place in the feed.
@@ -2663,6 +2663,7 @@ type Call struct {
 	LastRedirection *Party                 `protobuf:"bytes,8,opt,name=last_redirection,json=lastRedirection,proto3" json:"last_redirection,omitempty"`
 	Data            *CallData              `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
 	BeganMs         int64                  `protobuf:"varint,10,opt,name=began_ms,json=beganMs,proto3" json:"began_ms,omitempty"`
+	BeganOffsetMs   int64                  `protobuf:"zigzag64,70,opt,name=began_offset_ms,json=beganOffsetMs,proto3" json:"began_offset_ms,omitempty"` // level 13: began_ms plus this is the wall time of its first fact's receipt
 	ChangedMs       int64                  `protobuf:"varint,11,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
 	Version         uint64                 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`                   // index of the entry that last changed it
 	Recent          []*Transition          `protobuf:"bytes,13,rep,name=recent,proto3" json:"recent,omitempty"`                      // oldest first, bounded
@@ -2781,6 +2782,13 @@ func (x *Call) GetData() *CallData {
 func (x *Call) GetBeganMs() int64 {
 	if x != nil {
 		return x.BeganMs
+	}
+	return 0
+}
+
+func (x *Call) GetBeganOffsetMs() int64 {
+	if x != nil {
+		return x.BeganOffsetMs
 	}
 	return 0
 }
@@ -5658,6 +5666,7 @@ type Header struct {
 	Seeding        bool                   `protobuf:"varint,15,opt,name=seeding,proto3" json:"seeding,omitempty"`                                     // the cluster's seed isn't complete
 	Formed         uint32                 `protobuf:"varint,16,opt,name=formed,proto3" json:"formed,omitempty"`                                       // feature level at which the cluster was formed; 0: below 6
 	ClientsChanged uint64                 `protobuf:"varint,17,opt,name=clients_changed,json=clientsChanged,proto3" json:"clients_changed,omitempty"` // entry that last changed a client; 0: the cluster never had any
+	WallClock      *WallClock             `protobuf:"bytes,18,opt,name=wall_clock,json=wallClock,proto3" json:"wall_clock,omitempty"`
 	Island         *Island                `protobuf:"bytes,30,opt,name=island,proto3" json:"island,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -5812,11 +5821,133 @@ func (x *Header) GetClientsChanged() uint64 {
 	return 0
 }
 
+func (x *Header) GetWallClock() *WallClock {
+	if x != nil {
+		return x.WallClock
+	}
+	return nil
+}
+
 func (x *Header) GetIsland() *Island {
 	if x != nil {
 		return x.Island
 	}
 	return nil
+}
+
+// WallClock relates log time to the leaders' wall clocks. Level 13.
+type WallClock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Offsets       []*ClockOffset         `protobuf:"bytes,1,rep,name=offsets,proto3" json:"offsets,omitempty"`                                     // oldest first, bounded
+	UndatedFromMs int64                  `protobuf:"varint,2,opt,name=undated_from_ms,json=undatedFromMs,proto3" json:"undated_from_ms,omitempty"` // log time from which a new term has had no entry with a wall time; 0: it has had one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WallClock) Reset() {
+	*x = WallClock{}
+	mi := &file_state_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WallClock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WallClock) ProtoMessage() {}
+
+func (x *WallClock) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
+func (*WallClock) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *WallClock) GetOffsets() []*ClockOffset {
+	if x != nil {
+		return x.Offsets
+	}
+	return nil
+}
+
+func (x *WallClock) GetUndatedFromMs() int64 {
+	if x != nil {
+		return x.UndatedFromMs
+	}
+	return 0
+}
+
+// ClockOffset converts log times from from_ms on. Log time plus paused_ms is steady time, in which
+// durations are measured. Steady time plus stepped_ms is wall time.
+type ClockOffset struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	PausedMs      int64                  `protobuf:"zigzag64,2,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`    // the time that log time has lost in outages and elections
+	SteppedMs     int64                  `protobuf:"zigzag64,3,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"` // the sum of the wall clock's steps
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClockOffset) Reset() {
+	*x = ClockOffset{}
+	mi := &file_state_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClockOffset) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClockOffset) ProtoMessage() {}
+
+func (x *ClockOffset) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
+func (*ClockOffset) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *ClockOffset) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *ClockOffset) GetPausedMs() int64 {
+	if x != nil {
+		return x.PausedMs
+	}
+	return 0
+}
+
+func (x *ClockOffset) GetSteppedMs() int64 {
+	if x != nil {
+		return x.SteppedMs
+	}
+	return 0
 }
 
 // Item is one object of a snapshot, after the header.
@@ -5865,7 +5996,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5877,7 +6008,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5890,7 +6021,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -6425,7 +6556,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6437,7 +6568,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6450,7 +6581,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6469,11 +6600,13 @@ func (x *Trailer) GetSum() uint64 {
 
 // Record is one change in the feed.
 type Record struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Position  *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	TimeMs    int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	Switch    string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`
-	ModelOnly bool                   `protobuf:"varint,4,opt,name=model_only,json=modelOnly,proto3" json:"model_only,omitempty"` // level 11: not for relayed streams, which carry the switch's own event
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Position     *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	TimeMs       int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Switch       string                 `protobuf:"bytes,3,opt,name=switch,proto3" json:"switch,omitempty"`
+	ModelOnly    bool                   `protobuf:"varint,4,opt,name=model_only,json=modelOnly,proto3" json:"model_only,omitempty"`              // level 11: not for relayed streams, which carry the switch's own event
+	WallOffsetMs int64                  `protobuf:"zigzag64,5,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"` // level 13: time_ms plus this is the wall time of the change, or of its fact's receipt
+	SteppedMs    int64                  `protobuf:"zigzag64,6,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"`            // level 13: ClockOffset.stepped_ms at that time
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Record_Call
@@ -6499,7 +6632,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6511,7 +6644,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6524,7 +6657,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -6553,6 +6686,20 @@ func (x *Record) GetModelOnly() bool {
 		return x.ModelOnly
 	}
 	return false
+}
+
+func (x *Record) GetWallOffsetMs() int64 {
+	if x != nil {
+		return x.WallOffsetMs
+	}
+	return 0
+}
+
+func (x *Record) GetSteppedMs() int64 {
+	if x != nil {
+		return x.SteppedMs
+	}
+	return 0
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -6822,7 +6969,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6834,7 +6981,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6847,7 +6994,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -6911,7 +7058,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6923,7 +7070,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6936,7 +7083,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7007,7 +7154,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7019,7 +7166,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7032,7 +7179,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7304,7 +7451,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7316,7 +7463,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7329,7 +7476,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -7360,7 +7507,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +7519,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +7532,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7448,7 +7595,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7460,7 +7607,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7473,7 +7620,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7562,7 +7709,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7574,7 +7721,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7587,7 +7734,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7660,7 +7807,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7672,7 +7819,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7685,7 +7832,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -7738,7 +7885,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7750,7 +7897,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7763,7 +7910,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -7830,7 +7977,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7842,7 +7989,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7855,7 +8002,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -7989,7 +8136,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8001,7 +8148,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8014,7 +8161,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8098,7 +8245,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8110,7 +8257,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8123,7 +8270,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8163,7 +8310,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8175,7 +8322,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8188,7 +8335,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8256,7 +8403,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8268,7 +8415,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8281,7 +8428,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8303,7 +8450,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8315,7 +8462,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8328,7 +8475,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8373,7 +8520,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8385,7 +8532,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8398,7 +8545,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8453,7 +8600,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8465,7 +8612,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8478,7 +8625,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8512,7 +8659,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8524,7 +8671,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8537,7 +8684,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8619,7 +8766,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8631,7 +8778,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8644,7 +8791,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -8708,7 +8855,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8720,7 +8867,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8733,7 +8880,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -8993,7 +9140,7 @@ const file_state_proto_rawDesc = "" +
 	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\x8f\b\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xb7\b\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -9005,7 +9152,8 @@ const file_state_proto_rawDesc = "" +
 	"\x10last_redirection\x18\b \x01(\v2\x16.holdline.fsm.v1.PartyR\x0flastRedirection\x12-\n" +
 	"\x04data\x18\t \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12\x19\n" +
 	"\bbegan_ms\x18\n" +
-	" \x01(\x03R\abeganMs\x12\x1d\n" +
+	" \x01(\x03R\abeganMs\x12&\n" +
+	"\x0fbegan_offset_ms\x18F \x01(\x12R\rbeganOffsetMs\x12\x1d\n" +
 	"\n" +
 	"changed_ms\x18\v \x01(\x03R\tchangedMs\x12\x18\n" +
 	"\aversion\x18\f \x01(\x04R\aversion\x123\n" +
@@ -9326,7 +9474,7 @@ const file_state_proto_rawDesc = "" +
 	"\asign_on\x18F \x01(\x04R\x06signOn\x12\x16\n" +
 	"\x06island\x18P \x01(\x04R\x06island\x12\x18\n" +
 	"\arepairs\x18Z \x01(\x04R\arepairs\x12\x14\n" +
-	"\x05keyed\x18d \x01(\x04R\x05keyed\"\xcb\x04\n" +
+	"\x05keyed\x18d \x01(\x04R\x05keyed\"\x86\x05\n" +
 	"\x06Header\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x12\x1d\n" +
@@ -9349,8 +9497,18 @@ const file_state_proto_rawDesc = "" +
 	"hash_index\x18\x0e \x01(\x04R\thashIndex\x12\x18\n" +
 	"\aseeding\x18\x0f \x01(\bR\aseeding\x12\x16\n" +
 	"\x06formed\x18\x10 \x01(\rR\x06formed\x12'\n" +
-	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"\xf6\x0e\n" +
+	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x129\n" +
+	"\n" +
+	"wall_clock\x18\x12 \x01(\v2\x1a.holdline.fsm.v1.WallClockR\twallClock\x12/\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"k\n" +
+	"\tWallClock\x126\n" +
+	"\aoffsets\x18\x01 \x03(\v2\x1c.holdline.fsm.v1.ClockOffsetR\aoffsets\x12&\n" +
+	"\x0fundated_from_ms\x18\x02 \x01(\x03R\rundatedFromMs\"b\n" +
+	"\vClockOffset\x12\x17\n" +
+	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x1b\n" +
+	"\tpaused_ms\x18\x02 \x01(\x12R\bpausedMs\x12\x1d\n" +
+	"\n" +
+	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"\xf6\x0e\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -9393,13 +9551,16 @@ const file_state_proto_rawDesc = "" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xb6\b\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xfb\b\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
 	"\x06switch\x18\x03 \x01(\tR\x06switch\x12\x1d\n" +
 	"\n" +
-	"model_only\x18\x04 \x01(\bR\tmodelOnly\x121\n" +
+	"model_only\x18\x04 \x01(\bR\tmodelOnly\x12$\n" +
+	"\x0ewall_offset_ms\x18\x05 \x01(\x12R\fwallOffsetMs\x12\x1d\n" +
+	"\n" +
+	"stepped_ms\x18\x06 \x01(\x12R\tsteppedMs\x121\n" +
 	"\x04call\x18\n" +
 	" \x01(\v2\x1b.holdline.fsm.v1.CallChangeH\x00R\x04call\x124\n" +
 	"\x05agent\x18\v \x01(\v2\x1c.holdline.fsm.v1.AgentChangeH\x00R\x05agent\x12:\n" +
@@ -9716,7 +9877,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -9765,53 +9926,55 @@ var file_state_proto_goTypes = []any{
 	(*Alarm)(nil),             // 44: holdline.fsm.v1.Alarm
 	(*Counters)(nil),          // 45: holdline.fsm.v1.Counters
 	(*Header)(nil),            // 46: holdline.fsm.v1.Header
-	(*Item)(nil),              // 47: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 48: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 49: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 50: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 51: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 52: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 53: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 54: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 55: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 56: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 57: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 58: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 59: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 60: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 61: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 62: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 63: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 64: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 65: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 66: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 67: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 68: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 69: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 70: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 71: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 72: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 73: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 74: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 75: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 76: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 77: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 78: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 79: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 80: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 81: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 82: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 83: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 84: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 85: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 86: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 87: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 88: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 89: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 90: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 91: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 92: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 93: holdline.fsm.v1.OutcomeResult
+	(*WallClock)(nil),         // 47: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 48: holdline.fsm.v1.ClockOffset
+	(*Item)(nil),              // 49: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 50: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 51: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 52: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 53: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 54: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 55: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 56: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 57: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 58: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 59: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 60: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 61: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 62: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 63: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 64: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 65: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 66: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 67: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 68: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 69: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 70: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 71: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 72: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 73: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 74: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 75: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 76: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 77: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 78: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 79: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 80: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 81: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 82: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 83: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 84: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 85: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 86: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 87: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 88: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 89: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 90: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 91: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 92: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 93: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 94: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 95: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9822,41 +9985,41 @@ var file_state_proto_depIdxs = []int32{
 	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	70,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	72,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	28,  // 9: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
 	0,   // 10: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 11: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 12: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	71,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	72,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	73,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	74,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	24,  // 15: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	24,  // 16: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	24,  // 17: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	24,  // 18: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	73,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	55,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	75,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	57,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	22,  // 21: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	29,  // 22: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 23: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	74,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	74,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	75,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	76,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	76,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	76,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	77,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	31,  // 28: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	30,  // 29: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	52,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	76,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	54,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	78,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	29,  // 32: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	27,  // 33: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	52,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	77,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	53,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	78,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	78,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	54,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	79,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	55,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	80,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	80,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	29,  // 40: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 41: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	75,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	77,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	8,   // 43: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 44: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 45: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -9867,122 +10030,124 @@ var file_state_proto_depIdxs = []int32{
 	6,   // 50: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
 	36,  // 51: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
 	36,  // 52: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	75,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	77,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
 	38,  // 54: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
 	37,  // 55: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	74,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	75,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	79,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	76,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	76,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	77,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	81,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	37,  // 60: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 61: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
 	9,   // 62: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
 	45,  // 63: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
 	8,   // 64: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	18,  // 65: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	14,  // 66: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 67: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 68: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 69: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 70: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	32,  // 71: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	33,  // 72: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	34,  // 73: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 74: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	40,  // 75: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	41,  // 76: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	43,  // 77: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	49,  // 78: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	48,  // 79: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	42,  // 80: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 81: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 82: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 83: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 84: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 85: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	44,  // 86: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 87: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 88: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 89: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	35,  // 90: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	80,  // 91: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	28,  // 92: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	81,  // 93: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	82,  // 94: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	83,  // 95: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	84,  // 96: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	85,  // 97: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	86,  // 98: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	70,  // 99: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 100: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	52,  // 101: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	55,  // 102: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	56,  // 103: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	87,  // 104: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	57,  // 105: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	59,  // 106: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	64,  // 107: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	65,  // 108: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	66,  // 109: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	67,  // 110: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	68,  // 111: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	69,  // 112: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	58,  // 113: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	50,  // 114: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	51,  // 115: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	88,  // 116: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	78,  // 117: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 118: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	52,  // 119: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	55,  // 120: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	89,  // 121: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	79,  // 122: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	78,  // 123: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 124: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	53,  // 125: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	74,  // 126: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	74,  // 127: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	74,  // 128: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	74,  // 129: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	74,  // 130: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	74,  // 131: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	54,  // 132: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	75,  // 133: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	74,  // 134: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	74,  // 135: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	74,  // 136: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	90,  // 137: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	29,  // 138: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	91,  // 139: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	77,  // 140: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	74,  // 141: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	77,  // 142: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	78,  // 143: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	92,  // 144: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	78,  // 145: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	72,  // 146: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	60,  // 147: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	62,  // 148: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	63,  // 149: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	61,  // 150: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 151: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 152: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 153: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	93,  // 154: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 155: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	54,  // 156: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	79,  // 157: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 158: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 159: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	74,  // 160: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	79,  // 161: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	77,  // 162: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	77,  // 163: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	164, // [164:164] is the sub-list for method output_type
-	164, // [164:164] is the sub-list for method input_type
-	164, // [164:164] is the sub-list for extension type_name
-	164, // [164:164] is the sub-list for extension extendee
-	0,   // [0:164] is the sub-list for field type_name
+	47,  // 65: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	18,  // 66: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	48,  // 67: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	14,  // 68: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 69: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 70: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 71: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 72: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	32,  // 73: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	33,  // 74: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	34,  // 75: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 76: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	40,  // 77: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	41,  // 78: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	43,  // 79: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	51,  // 80: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	50,  // 81: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	42,  // 82: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 83: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 84: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 85: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 86: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 87: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	44,  // 88: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 89: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 90: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 91: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	35,  // 92: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	82,  // 93: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	28,  // 94: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	83,  // 95: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	84,  // 96: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	85,  // 97: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	86,  // 98: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	87,  // 99: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	88,  // 100: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	72,  // 101: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 102: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	54,  // 103: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	57,  // 104: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	58,  // 105: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	89,  // 106: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	59,  // 107: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	61,  // 108: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	66,  // 109: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	67,  // 110: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	68,  // 111: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	69,  // 112: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	70,  // 113: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	71,  // 114: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	60,  // 115: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	52,  // 116: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	53,  // 117: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	90,  // 118: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	80,  // 119: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 120: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	54,  // 121: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	57,  // 122: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	91,  // 123: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	81,  // 124: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	80,  // 125: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 126: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	55,  // 127: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	76,  // 128: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	76,  // 129: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	76,  // 130: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	76,  // 131: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	76,  // 132: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	76,  // 133: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	56,  // 134: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	77,  // 135: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	76,  // 136: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	76,  // 137: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	76,  // 138: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	92,  // 139: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	29,  // 140: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	93,  // 141: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	79,  // 142: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	76,  // 143: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	79,  // 144: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	80,  // 145: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	94,  // 146: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	80,  // 147: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	74,  // 148: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	62,  // 149: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	64,  // 150: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	65,  // 151: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	63,  // 152: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 153: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 154: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 155: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	95,  // 156: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 157: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	56,  // 158: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	81,  // 159: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 160: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 161: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	76,  // 162: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	81,  // 163: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	79,  // 164: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	79,  // 165: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	166, // [166:166] is the sub-list for method output_type
+	166, // [166:166] is the sub-list for method input_type
+	166, // [166:166] is the sub-list for extension type_name
+	166, // [166:166] is the sub-list for extension extendee
+	0,   // [0:166] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -9992,7 +10157,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[39].OneofWrappers = []any{
+	file_state_proto_msgTypes[41].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -10028,7 +10193,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[41].OneofWrappers = []any{
+	file_state_proto_msgTypes[43].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -10046,8 +10211,8 @@ func file_state_proto_init() {
 		(*Record_FromSwitch)(nil),
 		(*Record_Voicemail)(nil),
 	}
-	file_state_proto_msgTypes[44].OneofWrappers = []any{}
-	file_state_proto_msgTypes[51].OneofWrappers = []any{
+	file_state_proto_msgTypes[46].OneofWrappers = []any{}
+	file_state_proto_msgTypes[53].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10059,7 +10224,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   62,
+			NumMessages:   64,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

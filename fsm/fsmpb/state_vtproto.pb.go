@@ -2043,6 +2043,13 @@ func (m *Call) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.BeganOffsetMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.BeganOffsetMs)<<1)^uint64((m.BeganOffsetMs>>63))))
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0xb0
+	}
 	if len(m.Recordings) > 0 {
 		for iNdEx := len(m.Recordings) - 1; iNdEx >= 0; iNdEx-- {
 			size, err := m.Recordings[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
@@ -4854,6 +4861,18 @@ func (m *Header) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xf2
 	}
+	if m.WallClock != nil {
+		size, err := m.WallClock.MarshalToSizedBufferVT(dAtA[:i])
+		if err != nil {
+			return 0, err
+		}
+		i -= size
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x92
+	}
 	if m.ClientsChanged != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ClientsChanged))
 		i--
@@ -4962,6 +4981,104 @@ func (m *Header) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	}
 	if m.Format != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Format))
+		i--
+		dAtA[i] = 0x8
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *WallClock) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *WallClock) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *WallClock) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.UndatedFromMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.UndatedFromMs))
+		i--
+		dAtA[i] = 0x10
+	}
+	if len(m.Offsets) > 0 {
+		for iNdEx := len(m.Offsets) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Offsets[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0xa
+		}
+	}
+	return len(dAtA) - i, nil
+}
+
+func (m *ClockOffset) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *ClockOffset) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *ClockOffset) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.SteppedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
+		i--
+		dAtA[i] = 0x18
+	}
+	if m.PausedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.PausedMs)<<1)^uint64((m.PausedMs>>63))))
+		i--
+		dAtA[i] = 0x10
+	}
+	if m.FromMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FromMs))
 		i--
 		dAtA[i] = 0x8
 	}
@@ -5777,6 +5894,16 @@ func (m *Record) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 			return 0, err
 		}
 		i -= size
+	}
+	if m.SteppedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
+		i--
+		dAtA[i] = 0x30
+	}
+	if m.WallOffsetMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.WallOffsetMs)<<1)^uint64((m.WallOffsetMs>>63))))
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.ModelOnly {
 		i--
@@ -9006,6 +9133,9 @@ func (m *Call) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.BeganOffsetMs != 0 {
+		n += 2 + protohelpers.SizeOfZigzag(uint64(m.BeganOffsetMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -10123,9 +10253,51 @@ func (m *Header) SizeVT() (n int) {
 	if m.ClientsChanged != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.ClientsChanged))
 	}
+	if m.WallClock != nil {
+		l = m.WallClock.SizeVT()
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	if m.Island != nil {
 		l = m.Island.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *WallClock) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if len(m.Offsets) > 0 {
+		for _, e := range m.Offsets {
+			l = e.SizeVT()
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.UndatedFromMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.UndatedFromMs))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *ClockOffset) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	if m.FromMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.FromMs))
+	}
+	if m.PausedMs != 0 {
+		n += 1 + protohelpers.SizeOfZigzag(uint64(m.PausedMs))
+	}
+	if m.SteppedMs != 0 {
+		n += 1 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -10587,6 +10759,12 @@ func (m *Record) SizeVT() (n int) {
 	}
 	if m.ModelOnly {
 		n += 2
+	}
+	if m.WallOffsetMs != 0 {
+		n += 1 + protohelpers.SizeOfZigzag(uint64(m.WallOffsetMs))
+	}
+	if m.SteppedMs != 0 {
+		n += 1 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
 	}
 	if vtmsg, ok := m.Kind.(interface{ SizeVT() int }); ok {
 		n += vtmsg.SizeVT()

@@ -77,7 +77,7 @@ func (a *Alarms) send(ctx context.Context, messages ...syslog.Message) (int, err
 // when no more of it comes.
 func (a *Alarms) untold(v *fsm.State) (all []news) {
 	for x := range v.Alarms() {
-		i := &apipb.AlarmInfo{Name: x.Name, Object: x.Object, Health: x.Health, Text: x.Text, Todo: stored.Text(x.Todo), RaisedMs: x.RaisedMs}
+		i := &apipb.AlarmInfo{Name: x.Name, Object: x.Object, Health: x.Health, Text: x.Text, Todo: stored.Text(x.Todo), RaisedMs: v.WallMS(x.RaisedMs)}
 		over := x.ClearedMs != 0
 		switch {
 		case x.Count > 0 && over && x.Told < fsm.ClearTold:
@@ -89,7 +89,7 @@ func (a *Alarms) untold(v *fsm.State) (all []news) {
 			all = append(all, news{a.message(i), &fsm.Alarm{Id: x.Id, Told: fsm.RaiseTold}})
 		}
 		if over && x.Told < fsm.ClearTold {
-			i.ClearedMs = x.ClearedMs
+			i.ClearedMs = v.WallMS(x.ClearedMs)
 			all = append(all, news{a.message(i), &fsm.Alarm{Id: x.Id, Told: fsm.ClearTold}})
 		}
 	}

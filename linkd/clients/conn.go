@@ -323,6 +323,9 @@ func (c *Conn) lasting(f func(ctx context.Context) (done, undo func())) {
 // View is the node's present state. What the client is told may be behind it.
 func (c *Conn) View() *fsm.State { return c.l.d.Replica.View() }
 
+// WallMS is the cluster's wall time, in ms since the Unix epoch.
+func (c *Conn) WallMS() int64 { return c.View().WallMS(c.l.d.Replica.NowMS()) }
+
 // Bad counts input that is refused, and logs it once per peer and reason.
 func (c *Conn) Bad(reason string, err error) { c.l.bad(c.addr, reason, err) }
 

@@ -221,6 +221,7 @@ func (c *Conn) repairCrossing(m *Monitor, continued bool, from *fsmpb.Position) 
 		d, _ := v.Device(sw, m.Device)
 		send := func(r *fsm.Record) {
 			r.Position, r.TimeMs, r.Switch = v.Feed().Last().Proto(), v.TimeMS(), sw
+			r.WallOffsetMs = v.WallMS(r.TimeMs) - r.TimeMs
 			c.hear(r, func(o *Monitor) bool { return o == m })
 		}
 		believed = slices.DeleteFunc(believed, func(id uint64) bool { return slices.Contains(d.GetCalls(), id) })

@@ -78,7 +78,7 @@ func (c *Conn) outside(r Right, o Object) *fsm.Refusal {
 // take devices for being in service until they hear otherwise.
 func (c *Conn) tellService(m *Monitor, k *fsmpb.MonitorStarted, at *fsm.Record) {
 	if k.OutOfService || c.l.o.Scope == LocalScope && k.Site != "" && k.Site != c.l.d.Site {
-		told := &fsm.Record{Position: at.Position, TimeMs: at.TimeMs, Switch: at.Switch, Kind: &fsmpb.Record_Feature{
+		told := &fsm.Record{Position: at.Position, TimeMs: at.TimeMs, WallOffsetMs: at.WallOffsetMs, Switch: at.Switch, Kind: &fsmpb.Record_Feature{
 			Feature: &fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: m.Device, Site: c.l.d.Site, Reconstructed: true}}}
 		c.hear(told, func(o *Monitor) bool { return o == m })
 	}

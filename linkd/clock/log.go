@@ -63,6 +63,9 @@ func (l *LogClock) StampMS() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.stamped = l.now()
+	if boot := l.clock.Boottime(); l.stamped > l.estimate(boot) { // it was taken back, and would stand still
+		l.base, l.at = l.stamped, boot
+	}
 	return l.stamped
 }
 

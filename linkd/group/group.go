@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -56,6 +57,7 @@ type Group struct {
 	raft     *raft.Raft
 	late     LateRaft
 	logClock *clock.LogClock
+	agreed   atomic.Int64 // the voters' last agreed wall time minus boottime, in ms; 0: none
 	replica  *replica.Replica
 	proposer *proposer.Proposer
 	role     *role
@@ -73,7 +75,7 @@ func New(o Options) *Group {
 	g := &Group{o: o, log: o.Logger, role: newRole(), logClock: clock.NewLogClock(o.Clock)}
 	g.replica, g.late.group = replica.New(g.logClock, o.Fatal), g
 	g.proposer = proposer.New(proposer.Options{
-		Raft: timed{&g.late, g}, NowMS: g.replica.StampMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
+		Raft: timed{&g.late, g}, NowMS: g.replica.StampMS, WallMS: g.wallMS, Logger: o.Logger.Named("proposer"), EntryBytes: o.EntryBytes, Forward: o.Forward,
 		Distant: func() bool { n := g.late.node.Load(); return n != nil && n.Distant() },
 	})
 	return g

@@ -25,7 +25,7 @@ func (g *Group) setLogTime(ctx context.Context) {
 		g.logClock.Observe(g.foundingTime(ctx).UnixMilli())
 	}
 	g.proposer.LeaderChanged()
-	if g.lags(g.o.Clock.Now()) { // otherwise a failover does not wait for the other clocks
+	if g.lags(g.o.Clock.Now()) || g.clockInDoubt() { // otherwise a failover does not wait for the other clocks
 		g.catchUp(ctx)
 	}
 }
@@ -59,7 +59,7 @@ func (g *Group) catchUp(ctx context.Context) {
 	if g.replica.View().Level() < fsm.LevelClock {
 		return
 	}
-	now, ok := g.o.AgreedTime(ctx)
+	now, ok := g.agreedTime(ctx)
 	if !ok || !g.lags(now) {
 		return
 	}

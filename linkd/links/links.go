@@ -59,6 +59,8 @@ type Options struct {
 	Late func() time.Duration
 	// LogTime gives Late its reference. May be nil.
 	LogTime LogTime
+	// SteadyMS is the time by which facts are dated: see driver.Date. May be nil.
+	SteadyMS func() (ms int64, ok bool)
 	// Ended tells at once whether another node's process is known to have ended, so that
 	// its connections are closed.
 	Ended func(node string) bool

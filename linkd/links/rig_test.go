@@ -242,7 +242,7 @@ func (n *rigNode) start() {
 		Drivers:  drivers,
 		Dial:     func(ctx context.Context, a string) (net.Conn, error) { return n.dial(ctx, a) },
 		Password: func(string) (string, error) { return "secret", nil },
-		Logger:   n.log(), Applied: n.WatchFacts,
+		Logger:   n.log(), Applied: n.WatchFacts, SteadyMS: n.SteadyMS,
 		Ended:   func(id string) bool { n.mu.Lock(); defer n.mu.Unlock(); return n.nodes[id] != nil && n.nodes[id].dead },
 		Vital:   func(context.Context, string) crash.Vital { return crash.Alive },
 		Follows: func() bool { return true },

@@ -53,6 +53,7 @@ func newFactSink(m *Manager, link string, s Settings) *factSink {
 
 // Fact implements driver.Sink.
 func (s *factSink) Fact(f *fsmpb.Fact) {
+	driver.Received(time.Now(), f)
 	if s.keep(f) {
 		return
 	}
@@ -203,6 +204,7 @@ func (s *factSink) open(epoch uint64, before *fsm.State, first *fsmpb.Fact, unap
 
 // send numbers a fact and puts it on its way.
 func (s *factSink) send(f *fsmpb.Fact) {
+	driver.Date(f, s.m.o.SteadyMS)
 	err := s.stream.Send(s.ctx, func(ordinal uint64) *fsmpb.Command {
 		f.Link, f.Epoch, f.Ordinal = s.link, s.epoch, ordinal
 		return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}

@@ -14,7 +14,7 @@ func (s *Service) Alarms(context.Context, *connect.Request[apipb.AlarmsRequest])
 	r := &apipb.AlarmsResponse{Applied: s.applied(v)}
 	for a := range v.Alarms() {
 		r.Alarms = append(r.Alarms, &apipb.AlarmInfo{
-			Id: a.Id, Name: a.Name, Object: a.Object, Health: a.Health, Text: a.Text, Todo: stored.Text(a.Todo), RaisedMs: a.RaisedMs, ClearedMs: a.ClearedMs,
+			Id: a.Id, Name: a.Name, Object: a.Object, Health: a.Health, Text: a.Text, Todo: stored.Text(a.Todo), RaisedMs: v.WallMS(a.RaisedMs), ClearedMs: v.WallMS(a.ClearedMs),
 		})
 	}
 	if own := s.o.NoLeader(); own != nil {

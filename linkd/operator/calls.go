@@ -83,7 +83,7 @@ func hasPart(c *fsm.Call, device string) bool {
 
 func callInfo(v *fsm.State, c *fsm.Call) *apipb.CallInfo {
 	i := &apipb.CallInfo{
-		Id: c.Id, Switch: c.Switch, Linkage: c.Linkage, Calling: party(c.Calling), Called: party(c.Called), BeganMs: c.BeganMs, ChangedMs: c.ChangedMs,
+		Id: c.Id, Switch: c.Switch, Linkage: c.Linkage, Calling: party(c.Calling), Called: party(c.Called), BeganMs: fsm.BeganWallMS(c), ChangedMs: v.WallMS(c.ChangedMs),
 		LinkedTo: c.LinkedTo, Late: c.Late, Version: c.Version, Correlator: c.GetData().GetCorrelator(), UserData: c.GetData().GetUserData(),
 	}
 	if sw, ok := v.Switch(c.Switch); ok {
@@ -100,7 +100,7 @@ func callInfo(v *fsm.State, c *fsm.Call) *apipb.CallInfo {
 		i.Variables = append(i.Variables, &apipb.VariableInfo{Name: name, Value: x.Value})
 	}
 	for _, p := range c.Connections {
-		i.Parties = append(i.Parties, &apipb.PartyInfo{Device: p.Device, State: word(connectionStates, p.State), SinceMs: p.SinceMs})
+		i.Parties = append(i.Parties, &apipb.PartyInfo{Device: p.Device, State: word(connectionStates, p.State), SinceMs: v.WallMS(p.SinceMs)})
 	}
 	return i
 }

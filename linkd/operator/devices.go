@@ -86,7 +86,7 @@ func deviceInfo(v *fsm.State, d *fsm.Device) *apipb.DeviceInfo {
 		Monitors: d.Monitors, OwnerClients: d.OwnerClients, FurtherRoutes: d.FurtherRoutes, DialledAs: d.DialledAs,
 	}
 	for o := range v.SignOns(d) {
-		i.SignedOn = append(i.SignedOn, &apipb.SignOnInfo{By: o.By, Site: o.Site, EndsMs: o.DueMs})
+		i.SignedOn = append(i.SignedOn, &apipb.SignOnInfo{By: o.By, Site: o.Site, EndsMs: v.WallMS(o.DueMs)})
 	}
 	if sw, ok := v.Switch(d.Switch); ok && sw.Epoch != 0 {
 		i.Monitored, i.Verified = v.Reported(d), d.VerifiedEpoch == sw.Epoch

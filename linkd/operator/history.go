@@ -35,7 +35,7 @@ func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHi
 	}
 	since := int64(0)
 	if q.LastMs > 0 {
-		since = s.o.Replica.NowMS() - q.LastMs
+		since = v.WallMS(s.o.Replica.NowMS()) - q.LastMs
 	}
 	var ended []*endedCall
 	for id, c := range calls {
@@ -101,7 +101,7 @@ func historyPage(r *apipb.CallHistoryResponse, ended []*endedCall, most int, for
 func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest, r *apipb.CallHistoryResponse) (map[uint64]*endedCall, error) {
 	calls, agents, records := make(map[uint64]*endedCall), make(agentLog), fsm.NewCallHistory(v)
 	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
-		r.SinceMs = cmp.Or(r.SinceMs, x.TimeMs)
+		r.SinceMs = cmp.Or(r.SinceMs, fsm.RecordWallMS(x))
 		if q.Switch != "" && x.Switch != q.Switch {
 			return true
 		}
@@ -167,9 +167,9 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 	if c == nil {
 		return
 	}
-	e.EndedMs, e.last = x.TimeMs, fsm.PositionOf(x.Position)
+	e.EndedMs, e.last = fsm.RecordWallMS(x), fsm.PositionOf(x.Position)
 	if c.Named != nil && c.Call == e.Id {
-		e.BeganMs = x.TimeMs
+		e.BeganMs = fsm.RecordWallMS(x)
 		e.Names = append(e.Names, &apipb.CallName{Link: c.Named.Link, Call: c.Named.Call})
 	}
 	e.Calling, e.Called = cmp.Or(e.Calling, maskedParty(c.Calling, mask)), cmp.Or(e.Called, maskedParty(c.Called, mask))

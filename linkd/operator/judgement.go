@@ -372,7 +372,7 @@ func (j *judgement) spares() {
 
 // tokens finds those in the last tenth of their time, but 30 days before their end at most.
 func (j *judgement) tokens(r Replica, secrets access.Secrets) {
-	now := r.NowMS()
+	now := r.View().WallMS(r.NowMS())
 	for t := range r.View().Tokens() {
 		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
 			j.say("", TokenEnds.Finding(Degraded, t.Name, fmt.Sprintf("create a replacement for its users: linkctl token create --role %s NAME", word(roles, t.Role)), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))

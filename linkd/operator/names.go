@@ -32,7 +32,7 @@ func (n *callNames) learn(v *fsm.State, also func(*fsm.Record)) {
 		n.ours, n.theirs = make(map[linkName][]naming), make(map[uint64][]*fsmpb.CallName)
 		for c := range v.Calls() { // whose beginning the feed may have forgotten
 			for _, name := range c.Names {
-				n.add(c.Id, name, c.BeganMs)
+				n.add(c.Id, name, fsm.BeganWallMS(c))
 			}
 		}
 	}
@@ -42,9 +42,9 @@ func (n *callNames) learn(v *fsm.State, also func(*fsm.Record)) {
 	_ = v.Feed().After(n.at, func(r *fsm.Record) bool {
 		also(r)
 		if c := r.GetCall(); c.GetNamed() != nil {
-			n.add(c.Call, c.Named, r.TimeMs)
+			n.add(c.Call, c.Named, fsm.RecordWallMS(r))
 		} else if to := r.GetRenamed(); to != nil {
-			n.add(to.Call, &fsmpb.CallName{Link: to.Link, Call: to.To}, r.TimeMs)
+			n.add(to.Call, &fsmpb.CallName{Link: to.Link, Call: to.To}, fsm.RecordWallMS(r))
 		}
 		return true
 	})

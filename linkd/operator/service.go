@@ -179,7 +179,7 @@ func (s *Service) notLeader() error {
 
 func (s *Service) applied(v *fsm.State) *apipb.Applied {
 	return &apipb.Applied{
-		Node: s.o.NodeID, Index: v.Index(), Term: v.Term(), TimeMs: v.TimeMS(), Position: v.Feed().Last().String(),
-		ClusterId: v.ClusterID(), IsLeader: s.o.Raft().State() == raft.Leader, NowMs: s.o.Replica.NowMS(), Island: v.Island() != nil,
+		Node: s.o.NodeID, Index: v.Index(), Term: v.Term(), TimeMs: v.WallMS(v.TimeMS()), Position: v.Feed().Last().String(),
+		ClusterId: v.ClusterID(), IsLeader: s.o.Raft().State() == raft.Leader, NowMs: v.WallMS(s.o.Replica.NowMS()), Island: v.Island() != nil,
 	}
 }

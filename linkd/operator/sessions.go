@@ -30,7 +30,7 @@ func (s *Service) sessions(v *fsm.State, q *apipb.SessionsRequest) (*apipb.Sessi
 		}
 		r.Sessions = append(r.Sessions, &apipb.SessionInfo{
 			Id: c.Id, Switch: c.Switch, Identity: c.Identity, Name: c.Name, Seat: seat, Edition: c.Edition, Explicit: c.Explicit, Node: c.Node, Peer: c.Peer, Attached: c.Attachment != 0,
-			Delivered: fsm.PositionOf(c.Delivered).String(), Behind: uint64(v.Feed().Behind(fsm.PositionOf(c.Delivered))), Resumed: c.Resumed, Monitors: v.MonitorsOf(c.Id), OpenedMs: c.OpenedMs, EndsMs: c.DueMs,
+			Delivered: fsm.PositionOf(c.Delivered).String(), Behind: uint64(v.Feed().Behind(fsm.PositionOf(c.Delivered))), Resumed: c.Resumed, Monitors: v.MonitorsOf(c.Id), OpenedMs: v.WallMS(c.OpenedMs), EndsMs: v.WallMS(c.DueMs),
 		})
 	}
 	return r, nil
@@ -89,7 +89,7 @@ func (s *Service) intents(v *fsm.State, q *apipb.IntentsRequest) (*apipb.Intents
 	for i := range v.Intents() {
 		device := cmp.Or(i.GetRequest().GetDevice(), i.GetRequest().GetFirst().GetDevice())
 		r.Intents = append(r.Intents, &apipb.IntentInfo{
-			Id: i.Id, Session: i.Session, Switch: i.Switch, Service: standard(i.GetRequest().GetService()), Device: device, Term: i.Term, DueMs: i.DueMs, Sent: i.Sent, Overdue: i.Overdue,
+			Id: i.Id, Session: i.Session, Switch: i.Switch, Service: standard(i.GetRequest().GetService()), Device: device, Term: i.Term, DueMs: v.WallMS(i.DueMs), Sent: i.Sent, Overdue: i.Overdue,
 		})
 	}
 	return r, nil

@@ -178,13 +178,13 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 		m := &apipb.Member{Id: string(server.ID), Address: address(server), Voter: server.Suffrage == raft.Voter}
 		if n, ok := v.Node(m.Id); ok {
 			m.Edge = n.Edge
-			m.Site, m.ApiAddress, m.HttpAddress, m.Version, m.BootId, m.SinceMs = n.Site, n.ApiAddress, n.HttpAddress, n.Version, n.BootId, n.SinceMs
+			m.Site, m.ApiAddress, m.HttpAddress, m.Version, m.BootId, m.SinceMs = n.Site, n.ApiAddress, n.HttpAddress, n.Version, n.BootId, v.WallMS(n.SinceMs)
 		}
 		if m.Id == s.o.NodeID {
 			hash, index := v.Hash()
 			m.State, m.Leader, m.Term = raftStates[s.o.Raft().State()], r.Leader, s.o.Raft().CurrentTerm()
 			if n, _ := v.Node(m.Id); n.GetDrained() && s.o.Raft().State() == raft.Follower {
-				m.State, m.StateSinceMs = "drained", n.DrainedMs
+				m.State, m.StateSinceMs = "drained", v.WallMS(n.DrainedMs)
 			}
 			if m.State == "leader" {
 				m.StateSinceMs = s.electedMS(m.Term)
@@ -243,7 +243,7 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 func switches(v *fsm.State) []*apipb.SwitchStatus {
 	var out []*apipb.SwitchStatus
 	for sw := range v.Switches() {
-		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: stored.Text(sw.DownReason), SinceMs: sw.SinceMs, PeripheralId: sw.PeripheralId}
+		st := &apipb.SwitchStatus{Name: sw.Name, Protocol: sw.Protocol, Status: sw.Status, Link: sw.Link, Epoch: sw.Epoch, Reason: stored.Text(sw.DownReason), SinceMs: v.WallMS(sw.SinceMs), PeripheralId: sw.PeripheralId}
 		if l, ok := v.Link(sw.Link); ok {
 			st.Node = l.Node
 		}

@@ -177,7 +177,7 @@ func maskedParty(p *fsmpb.Party, mask trace.Mask) string {
 }
 
 func watchEvent(r *fsm.Record) *apipb.WatchEvent {
-	e := &apipb.WatchEvent{Position: fsm.PositionOf(r.Position).String(), TimeMs: r.TimeMs, Switch: r.Switch}
+	e := &apipb.WatchEvent{Position: fsm.PositionOf(r.Position).String(), TimeMs: fsm.RecordWallMS(r), Switch: r.Switch}
 	e.Kind, e.Device = about(r)
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Call:

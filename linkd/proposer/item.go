@@ -69,19 +69,27 @@ const (
 	entryTime        protowire.Number = 1
 	entryLevel       protowire.Number = 2
 	entryCommands    protowire.Number = 3
+	entryWall        protowire.Number = 4
 	proposalCommands protowire.Number = 1
 )
 
 // entryOf is an encoded fsmpb.Entry.
-func entryOf(timeMS int64, batch []*item) []byte {
+func entryOf(timeMS, wallMS int64, batch []*item) []byte {
 	level := uint32(1)
+	if wallMS != 0 {
+		level = fsm.LevelWallTime
+	}
 	for _, it := range batch {
 		level = max(level, it.level)
 	}
 	b := make([]byte, 0, sizeOf(batch)+32)
 	b = protowire.AppendVarint(protowire.AppendTag(b, entryTime, protowire.VarintType), uint64(timeMS))
 	b = protowire.AppendVarint(protowire.AppendTag(b, entryLevel, protowire.VarintType), uint64(level))
-	return appendCommands(b, entryCommands, batch)
+	b = appendCommands(b, entryCommands, batch)
+	if wallMS != 0 {
+		b = protowire.AppendVarint(protowire.AppendTag(b, entryWall, protowire.VarintType), uint64(wallMS))
+	}
+	return b
 }
 
 // proposalOf is an encoded fsmpb.Proposal.

@@ -32,14 +32,14 @@ func TestItems_MakeEntriesAndProposals(t *testing.T) {
 	}
 	check := func() {
 		t.Helper()
-		if want, err := proto.Marshal(entry); err != nil || !bytes.Equal(entryOf(entry.TimeMs, batch), want) {
-			t.Errorf("entry %x, want %x, %v", entryOf(entry.TimeMs, batch), want, err)
+		if want, err := proto.Marshal(entry); err != nil || !bytes.Equal(entryOf(entry.TimeMs, entry.WallMs, batch), want) {
+			t.Errorf("entry %x, want %x, %v", entryOf(entry.TimeMs, entry.WallMs, batch), want, err)
 		}
 		got, err := proposalOf(batch)
 		if want, werr := proto.Marshal(proposal); err != nil || werr != nil || !bytes.Equal(got, want) {
 			t.Errorf("proposal %x, %v, want %x, %v", got, err, want, werr)
 		}
-		if n := len(entryOf(entry.TimeMs, batch)); n > sizeOf(batch)+32 {
+		if n := len(entryOf(entry.TimeMs, entry.WallMs, batch)); n > sizeOf(batch)+32 {
 			t.Errorf("an entry of %d bytes, and not more than %d were expected", n, sizeOf(batch))
 		}
 	}

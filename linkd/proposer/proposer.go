@@ -28,6 +28,8 @@ type Options struct {
 	Raft Raft
 	// NowMS is the log time for the next entry.
 	NowMS func() int64
+	// WallMS is the wall time for the next entry, or 0 if it must carry none. May be nil.
+	WallMS func() int64
 	// Forward hands a marshalled fsmpb.Proposal to the leader at a Raft address
 	// and returns the marshalled fsmpb.ProposalResult; nil where no other node can lead.
 	Forward func(ctx context.Context, leader string, proposal []byte) ([]byte, error)
@@ -87,6 +89,9 @@ type Proposer struct {
 func New(o Options) *Proposer {
 	if o.EntryBytes == 0 {
 		o.EntryBytes = 256 << 10
+	}
+	if o.WallMS == nil {
+		o.WallMS = func() int64 { return 0 }
 	}
 	p := &Proposer{o: o, wake: make(chan struct{}, 1), timer: time.NewTimer(0)}
 	p.texts = textsOf(new(fsmpb.Command).ProtoReflect().Descriptor(), make(map[protoreflect.FullName]*texts))
@@ -288,7 +293,7 @@ func (p *Proposer) launch(ctx context.Context, batch []*item, leading bool, flig
 				p.secrets.Add(it.key, it.secret)
 			}
 		}
-		future := p.o.Raft.Apply(entryOf(p.o.NowMS(), batch), 0)
+		future := p.o.Raft.Apply(entryOf(p.o.NowMS(), p.o.WallMS(), batch), 0)
 		commit = func() ([]fsm.Result, error) { return resultsOf(future) }
 	}
 	flights.Go(func() {

@@ -28,6 +28,7 @@ type Replica struct {
 	fatal   func(error) // this node can't go on
 	spoil   bool
 	late    lateness
+	wall    wallClock
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -148,7 +149,7 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 		r.keepHash(l.Index)
 	}
 	if applied { // a membership has no time
-		r.clock.Observe(r.machine.TimeMS())
+		r.observeTime()
 	}
 	r.Wake()
 	return answers
@@ -229,7 +230,7 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 	if err := r.machine.Restore(rc); err != nil {
 		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
-	r.clock.Observe(r.machine.TimeMS())
+	r.observeTime()
 	r.mu.Lock()
 	for fn := range r.watchers {
 		(*fn)(nil)

@@ -65,7 +65,7 @@ func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
 	if t.Tokens.Len() >= maxTokens {
 		return state.Refuse("operation", "resourceLimitExceeded", "there are %d tokens: no more are kept", maxTokens)
 	}
-	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.TimeMS, EndsMs: in.EndsMs, Secrets: secrets, Application: application})
+	t.tokenTable.Put(&fsmpb.Token{Name: in.Name, Role: in.Role, Hash: slices.Clone(in.Hash), MadeMs: t.Now().WallMS, EndsMs: in.EndsMs, Secrets: secrets, Application: application})
 	return state.Result{}
 }
 
@@ -92,7 +92,7 @@ func (t *Operators) Note(in *fsmpb.Action) state.Result {
 		}
 	}
 	t.Counters.Action++
-	a := &fsmpb.Action{Id: t.Counters.Action, TimeMs: t.TimeMS, Key: in.GetKey()}
+	a := &fsmpb.Action{Id: t.Counters.Action, TimeMs: t.Now().WallMS, Key: in.GetKey()}
 	if in != nil {
 		a.TimeMs = cmp.Or(in.TimeMs, a.TimeMs) // the host's clock: log time stands still without a leader
 		a.Who, a.From, a.Node, a.What, a.Outcome = truncateAuditText(in.Who), truncateAuditText(in.From), truncateAuditText(in.Node), truncateAuditText(in.What), truncateAuditText(in.Outcome)

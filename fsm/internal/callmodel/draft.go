@@ -35,7 +35,7 @@ func (src *Source) newCall(name string) *draft {
 		id = src.Counters.Call
 	}
 	src.calls.AssignClientID(src.Switch, id, 0, name)
-	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, Epoch: src.Epoch}}
+	d := &draft{Source: src, c: &fsmpb.Call{Id: id, Switch: src.Switch, BeganMs: src.TimeMS, BeganOffsetMs: src.Now().WallMS - src.TimeMS, Epoch: src.Epoch}}
 	d.restoreAttached(name)
 	d.setCallID(name)
 	return d

@@ -291,7 +291,7 @@ func (j *merger) beginResult() {
 	}
 	base := j.old()[0]
 	j.d = j.newCall(name)
-	j.d.c.BeganMs = base.BeganMs
+	j.d.c.BeganMs, j.d.c.BeganOffsetMs = base.BeganMs, base.BeganOffsetMs
 	j.d.c.Epoch = base.Epoch
 }
 

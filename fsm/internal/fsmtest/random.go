@@ -53,6 +53,7 @@ func (h *History) Entry() *fsmpb.Entry {
 		h.Now += int64(h.N(300))
 	}
 	e := &fsmpb.Entry{TimeMs: h.Now, Level: uint32(h.N(fsm.MaxLevel + 1))}
+	e.WallMs = h.Now + h.Now/20_000%4*700 // the wall clock steps now and then
 	if h.N(50) == 0 {
 		e.TimeMs -= 5000
 	}
@@ -158,6 +159,7 @@ func (h *History) bend(c *fsmpb.Command) {
 			if h.N(5) > 0 { // else few are news: there are not many IDs
 				k.Fact.Event, k.Fact.Subscription = "", ""
 			}
+			k.Fact.ReceivedMs = h.Now - k.Fact.ReceivedMs%3000
 			h.bendFact(k.Fact, l)
 		}
 	case *fsmpb.Command_Client:
@@ -389,7 +391,7 @@ func (h *History) scalar(f protoreflect.FieldDescriptor) protoreflect.Value {
 		return protoreflect.ValueOfBytes([]byte(wildPool[h.N(len(wildPool))]))
 	case protoreflect.Int32Kind:
 		return protoreflect.ValueOfInt32(int32(h.N(5000) - 10))
-	case protoreflect.Int64Kind:
+	case protoreflect.Int64Kind, protoreflect.Sint64Kind:
 		return protoreflect.ValueOfInt64(int64(h.N(60_000) - 10))
 	case protoreflect.Uint32Kind:
 		return protoreflect.ValueOfUint32(uint32(h.N(8)))

@@ -23,7 +23,7 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 
 // append adds an event to a switch's journal.
 func (t *Journals) append(sw string, e *fsmpb.JournalEvent) {
-	e.TimeMs = t.TimeMS
+	e.TimeMs = t.Now().WallMS
 	j, encoded := t.Journals.At(sw), state.AppendEncoded(nil, e)
 	s := &fsmpb.Span{Floor: j.Events.Floor, Last: j.Events.Last + 1, Bytes: j.Events.Bytes + uint64(len(encoded))}
 	t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: j.Switch, Number: s.Last, Epoch: j.Epoch, Event: encoded})

@@ -22,11 +22,11 @@ type store interface {
 // fold applies a feed record to the records of its calls.
 func fold(s *state.Data, calls store, x *fsmpb.Record) {
 	open := func(id uint64) record {
-		c := calls.get(id)
+		c, at := calls.get(id), state.InstantOf(x)
 		if c == nil {
-			c = &fsmpb.CallRecord{Id: id, Switch: x.Switch, BeganMs: x.TimeMs, ChangedMs: x.TimeMs, Outcome: fsmpb.CallRecord_ABANDONED}
+			c = newRecord(id, x.Switch, at.WallMS, at)
 		}
-		return edit(s, c, x.TimeMs)
+		return edit(s, c, at)
 	}
 	switch k := x.Kind.(type) {
 	case *fsmpb.Record_Call:
@@ -54,7 +54,7 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 	case *fsmpb.Record_Status:
 		if k.Status.Status == state.StatusMessagesLost {
 			for _, c := range calls.at(x.Switch, k.Status.Device) {
-				r := edit(s, c, c.ChangedMs)
+				r := edit(s, c, lastChange(c))
 				r.Gap = true
 				calls.put(r)
 			}
@@ -112,7 +112,7 @@ func (p *Replay) Ended(id uint64) *fsmpb.CallRecord {
 	if kept := Ended(state.DataOf(p.s), c.Switch, id); kept != nil {
 		return kept
 	}
-	r := edit(state.DataOf(p.s), c, c.ChangedMs)
+	r := edit(state.DataOf(p.s), c, lastChange(c))
 	r.end()
 	return r.CallRecord
 }

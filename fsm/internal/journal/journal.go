@@ -114,7 +114,7 @@ func (t *Journals) mayBeOnIsland(sw string) bool {
 // if an island returns it.
 func (t *Journals) suspend(id uint64) {
 	if c := t.get(id); c != nil {
-		r := edit(t.Data, c, c.ChangedMs)
+		r := edit(t.Data, c, lastChange(c))
 		r.lost()
 		t.put(r)
 	}
@@ -169,7 +169,7 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 func (t *Journals) endTouched() {
 	for _, id := range t.touched {
 		if c := t.get(id); c != nil && t.Calls.At(id) == nil && !t.mayBeOnIsland(c.Switch) {
-			t.end(edit(t.Data, c, t.TimeMS))
+			t.end(edit(t.Data, c, t.Now()))
 		}
 	}
 	t.touched = t.touched[:0]
@@ -232,7 +232,7 @@ func (t *Journals) resync(sw string) {
 func (t *Journals) adoptCalls(sw string) {
 	for _, c := range t.at(sw, "") {
 		if t.Calls.At(c.Id) == nil {
-			r := edit(t.Data, c, t.TimeMS)
+			r := edit(t.Data, c, t.Now())
 			r.lost()
 			t.end(r)
 		}
@@ -243,9 +243,9 @@ func (t *Journals) adoptCalls(sw string) {
 		}
 		known := t.get(c.Id)
 		if known == nil {
-			known = &fsmpb.CallRecord{Id: c.Id, Switch: sw, BeganMs: c.BeganMs, ChangedMs: t.TimeMS, Outcome: fsmpb.CallRecord_ABANDONED}
+			known = newRecord(c.Id, sw, c.BeganMs+c.BeganOffsetMs, t.Now())
 		}
-		r := edit(t.Data, known, t.TimeMS)
+		r := edit(t.Data, known, t.Now())
 		r.adopt(c)
 		if r.Sequence == 0 {
 			t.publish(r, fsmpb.JournalEvent_STARTED, "")

@@ -22,22 +22,36 @@ type record struct {
 	s *state.Data // for the kinds and agents of devices
 }
 
-func edit(s *state.Data, c *fsmpb.CallRecord, timeMS int64) record {
+// newRecord returns the record of a call whose durations count from now.
+func newRecord(id uint64, sw string, beganMS int64, now state.Instant) *fsmpb.CallRecord {
+	return &fsmpb.CallRecord{Id: id, Switch: sw, BeganMs: beganMS, ChangedMs: now.WallMS, SteppedMs: now.SteppedMS, Outcome: fsmpb.CallRecord_ABANDONED}
+}
+
+// lastChange is the time up to which a record's durations count.
+func lastChange(c *fsmpb.CallRecord) state.Instant {
+	return state.Instant{WallMS: c.ChangedMs, SteppedMS: c.SteppedMs}
+}
+
+func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 	r := record{&fsmpb.CallRecord{
 		Id: c.Id, Switch: c.Switch, Sequence: c.Sequence, Direction: c.Direction, Calling: c.Calling, Called: c.Called,
 		CallingName: c.CallingName, CallingWithheld: c.CallingWithheld, Withheld: c.Withheld, Parties: c.Parties, Queue: c.Queue,
 		AnsweredBy: c.AnsweredBy, Agent: c.Agent, HungUpBy: c.HungUpBy, Outcome: c.Outcome, Cause: c.Cause, Gap: c.Gap, Into: c.Into,
-		BeganMs: c.BeganMs, AnsweredMs: c.AnsweredMs, ChangedMs: c.ChangedMs, Ended: c.Ended, WaitMs: c.WaitMs, TalkMs: c.TalkMs,
+		BeganMs: c.BeganMs, AnsweredMs: c.AnsweredMs, ChangedMs: c.ChangedMs, SteppedMs: c.SteppedMs, Ended: c.Ended, WaitMs: c.WaitMs, TalkMs: c.TalkMs,
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
 	}, s}
-	r.elapse(timeMS)
+	r.elapse(at)
 	return r
 }
 
-// elapse adds the time since the last change to the durations.
-func (r record) elapse(timeMS int64) {
-	ms := timeMS - r.ChangedMs
-	r.ChangedMs = timeMS
+// elapse adds the time since the last change to the durations. A fact that a standby buffered can
+// be older than that change, and then takes no time.
+func (r record) elapse(to state.Instant) {
+	ms := to.Since(lastChange(r.CallRecord))
+	if ms < 0 {
+		to.WallMS, ms = to.WallMS-ms, 0
+	}
+	r.ChangedMs, r.SteppedMs = to.WallMS, to.SteppedMS
 	switch {
 	case r.HungUpBy != "":
 	case r.Outcome == fsmpb.CallRecord_ANSWERED:

@@ -11,6 +11,7 @@ import (
 // Apply applies one command. An error means that this build cannot apply the log.
 func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 	before := t.Txn.Feed.Last()
+	t.Txn.ReceivedMS = c.GetFact().GetReceivedMs()
 	r, err := t.dispatch(c)
 	t.Journals.Follow(before)
 	if r.Err == nil && !r.Again {

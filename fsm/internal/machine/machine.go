@@ -34,6 +34,7 @@ func (m *Machine) Apply(index, term uint64, e *fsmpb.Entry, report func(state.Re
 	defer m.mu.Unlock()
 	t := m.Layers()
 	t.Begin(index, term, e.TimeMs)
+	t.Txn.FollowWallClock(e.WallMs)
 	for i, c := range e.Commands {
 		r, err := t.Apply(c)
 		if err != nil {
@@ -96,4 +97,11 @@ func (m *Machine) TimeMS() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.layers.Txn.TimeMS
+}
+
+// ClockOffset returns the present offset of log time, and whether the feature level has any.
+func (m *Machine) ClockOffset() (*fsmpb.ClockOffset, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.layers.Txn.ClockOffset(), m.layers.Txn.Level >= state.LevelWallTime
 }

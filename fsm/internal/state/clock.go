@@ -11,7 +11,7 @@ const maxTimeMS = 253_402_300_800_000
 
 // AdvanceClock moves log time forward, and everything that is due by the same amount: the
 // time in which the cluster was down counts against no session, linger period or request.
-// Tokens expire at a date, so they are not moved.
+// Tokens expire at a date, so they are not moved. Nor is wall time.
 func (t *Txn) AdvanceClock(c *fsmpb.AdvanceClock) Result {
 	if t.Level < LevelClock || c.ToMs > maxTimeMS {
 		return Refuse("operation", "invalidParameterValue", "advance log time: it needs feature level %d and a valid time", LevelClock)
@@ -20,6 +20,11 @@ func (t *Txn) AdvanceClock(c *fsmpb.AdvanceClock) Result {
 		return Result{} // proposed again
 	}
 	by := c.ToMs - t.TimeMS
+	var offsetBy int64
+	if t.Level >= LevelWallTime {
+		offsetBy = -by
+		t.shiftOffset(t.TimeMS+1, offsetBy, 0)
+	}
 	t.TimeMS = c.ToMs
 	postpone(&t.Deadlines, by, func(d *fsmpb.Deadline) *int64 { return &d.DueMs })
 	postpone(&t.Sessions, by, func(s *fsmpb.Session) *int64 { return &s.DueMs })
@@ -31,7 +36,7 @@ func (t *Txn) AdvanceClock(c *fsmpb.AdvanceClock) Result {
 	// The times that decide whether an event is another monitor's copy, or shows a request's effect.
 	for _, c := range slices.Collect(t.Calls.Values()) {
 		writerOf(&t.Calls).Edit(c, func(c *fsmpb.Call) {
-			c.BeganMs, c.ChangedMs = c.BeganMs+by, c.ChangedMs+by
+			c.BeganMs, c.BeganOffsetMs, c.ChangedMs = c.BeganMs+by, c.BeganOffsetMs+offsetBy, c.ChangedMs+by
 			for _, x := range slices.Concat(c.Connections, c.Gone) {
 				x.SinceMs += by
 			}

@@ -10,7 +10,7 @@ func CopyCall(c *fsmpb.Call) *fsmpb.Call {
 	return &fsmpb.Call{
 		Id: c.Id, Switch: c.Switch, Names: c.Names, Linkage: c.Linkage,
 		Connections: c.Connections, Calling: c.Calling, Called: c.Called, LastRedirection: c.LastRedirection,
-		Data: c.Data, BeganMs: c.BeganMs, ChangedMs: c.ChangedMs, Version: c.Version,
+		Data: c.Data, BeganMs: c.BeganMs, BeganOffsetMs: c.BeganOffsetMs, ChangedMs: c.ChangedMs, Version: c.Version,
 		Recent: c.Recent, Followers: c.Followers, LinkedTo: c.LinkedTo, Epoch: c.Epoch,
 		Late: c.Late, NoControl: c.NoControl, Gone: c.Gone, ConsultedFrom: c.ConsultedFrom,
 		Answered: c.Answered, Joined: c.Joined, Merged: c.Merged, Sites: c.Sites, Withheld: c.Withheld,

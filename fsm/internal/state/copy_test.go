@@ -36,7 +36,7 @@ func fillAll(m protoreflect.Message, depth int) {
 				return protoreflect.ValueOfEnum(1)
 			case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
 				return protoreflect.ValueOfUint64(uint64(f.Number()))
-			case protoreflect.Int64Kind:
+			case protoreflect.Int64Kind, protoreflect.Sint64Kind:
 				return protoreflect.ValueOfInt64(int64(f.Number()))
 			case protoreflect.Uint32Kind:
 				return protoreflect.ValueOfUint32(uint32(f.Number()))

@@ -24,8 +24,9 @@ type Data struct {
 	ClientsChanged uint64        // the entry that last changed a client, or 0
 	Island         *fsmpb.Island // nil in the cluster's state
 
-	Settings *fsmpb.Settings // immutable
-	Counters *fsmpb.Counters // the machine's own; a view holds a copy
+	WallClock *fsmpb.WallClock // immutable; may be nil
+	Settings  *fsmpb.Settings  // immutable
+	Counters  *fsmpb.Counters  // the machine's own; a view holds a copy
 
 	Switches      Table[string, *fsmpb.Switch]
 	Links         Table[string, *fsmpb.Link]

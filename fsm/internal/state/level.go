@@ -177,6 +177,9 @@ const (
 
 	// LevelPublicNumbers: after a gap, a snapshot's E.164 number is no name for a party with another one.
 	LevelPublicNumbers = 12
+
+	// LevelWallTime: entries carry the leader's wall time and facts their time of receipt, and users see those.
+	LevelWallTime = 13
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -76,9 +76,13 @@ func (st *Store) Begin(index, term uint64, timeMS int64) (newTerm bool) {
 	s := &st.data
 	newTerm = term > s.Term
 	s.Index, s.Term = index, term
+	previousMS := s.TimeMS
 	s.TimeMS = max(s.TimeMS, timeMS) // log time never goes back
+	if newTerm {
+		s.awaitWallTime(previousMS)
+	}
 	s.Entries++
-	st.txn.offset = 0
+	st.txn.offset, st.txn.ReceivedMS = 0, 0
 	return newTerm
 }
 

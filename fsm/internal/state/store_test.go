@@ -80,7 +80,7 @@ func TestFeedColdAndWarm(t *testing.T) {
 	var view *Feed
 	for i := range (feedWarm + 3) * feedChunk {
 		if i == 200 {
-			view = &st.View().Data().Feed
+			view = &DataOf(st.View()).Feed
 		}
 		entry(st, func(t *Txn) { t.Emit(&fsmpb.Record{Switch: strconv.Itoa(i)}) })
 	}

@@ -6,6 +6,9 @@ import "github.com/holdline/holdline/fsm/fsmpb"
 // deadlines. Changing any other table takes that table's Writer.
 type Txn struct {
 	*Data
+	// ReceivedMS is the Fact.ReceivedMs of the command that is being applied, or 0. See Now.
+	ReceivedMS int64
+
 	offset                uint32 // of the entry's last record
 	lastCall, lastBinding lookup
 }
@@ -24,7 +27,8 @@ func (t *Txn) EmitAt(r *fsmpb.Record, at *fsmpb.Position) {
 	t.offset++
 	at.Index, at.Offset = t.Index, t.offset
 	r.Position = at
-	r.TimeMs = t.TimeMS
+	now := t.Now()
+	r.TimeMs, r.WallOffsetMs, r.SteppedMs = t.TimeMS, now.WallMS-t.TimeMS, now.SteppedMS
 	t.Feed.append(r)
 }
 

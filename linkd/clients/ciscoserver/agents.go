@@ -146,7 +146,7 @@ func instrument(device string) []ged188.Field {
 }
 
 // service tells that a device can be used or not.
-func (s *scene) service(k *fsmpb.FeatureChange) {
+func (s *scene) service(k *fsmpb.FeatureChange, wallMS int64) {
 	event := uint32(ged188.InstrumentOutOfService)
 	switch k.Type {
 	case fsmpb.EventType_OUT_OF_SERVICE:
@@ -155,7 +155,7 @@ func (s *scene) service(k *fsmpb.FeatureChange) {
 	default:
 		return
 	}
-	s.c.tellSystem(event, s.c.peripheral, k.Device, deviceField(ged188.TagEventDevice, k.Device))
+	s.c.tellSystem(wallMS, event, s.c.peripheral, k.Device, deviceField(ged188.TagEventDevice, k.Device))
 }
 
 // queryAgent answers what an agent does.

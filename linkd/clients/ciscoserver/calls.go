@@ -39,7 +39,7 @@ func (c *conn) Tell(r *fsm.Record, to []clients.Hearer) (n int) {
 		case *fsmpb.Record_Agent:
 			s.agent(k.Agent)
 		case *fsmpb.Record_Feature:
-			s.service(k.Feature)
+			s.service(k.Feature, fsm.RecordWallMS(r))
 		}
 		if len(c.Out) > before {
 			n, before = n+1, len(c.Out)
@@ -298,7 +298,7 @@ func (c *conn) catchUp(v *fsm.State, xref uint64, wants *monitor) {
 		}
 		for d := range v.Devices(c.o.Switch) {
 			if m.Everything() && d.Service == fsmpb.ServiceState_SERVICE_OUT {
-				s.service(&fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: d.Id})
+				s.service(&fsmpb.FeatureChange{Type: fsmpb.EventType_OUT_OF_SERVICE, Device: d.Id}, c.WallMS())
 			}
 			if m.Everything() && !wants.replayed[d.Id] && c.HearsDevice(v, d) {
 				s.agentsAt(d)

@@ -233,7 +233,7 @@ func (c *conn) opened(r *ged188.OpenReq, monitor uint64) {
 		return
 	}
 	if c.View().Island() != nil {
-		c.tellSystem(ged188.CentralControllerOffline, 0, "this node is partitioned and serves its switches as an island")
+		c.tellSystem(c.WallMS(), ged188.CentralControllerOffline, 0, "this node is partitioned and serves its switches as an island")
 	}
 	if c.services&ged188.ServiceAllEvents != 0 {
 		c.tellPeripheral()
@@ -290,7 +290,7 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 	}
 	c.Switch.Told, c.online = told, online(told)
 	conf := &ged188.OpenConf{
-		InvokeID: r.InvokeID, ServiceGranted: c.services, MonitorID: number(monitor), PGStatus: c.pgStatus(), ICMTime: uint32(time.Now().Unix()),
+		InvokeID: r.InvokeID, ServiceGranted: c.services, MonitorID: number(monitor), PGStatus: c.pgStatus(), ICMTime: icmTime(c.WallMS()),
 		PeripheralType: peripheralType, AgentState: ged188.AgentUnknown, SessionType: session,
 	}
 	if c.services&ged188.ServiceAllEvents != 0 {
@@ -311,7 +311,7 @@ func (c *conn) confirm(r *ged188.OpenReq, monitor uint64, session uint16) {
 // Ping implements clients.Dialect: another client of this name and seat has come, and this one's
 // machine is to show that it is there.
 func (c *conn) Ping() {
-	c.tellSystem(ged188.TextFYI, 0, "another client is connecting with this client's ID")
+	c.tellSystem(c.WallMS(), ged188.TextFYI, 0, "another client is connecting with this client's ID")
 }
 
 // Status implements clients.Dialect. A client of a node that doesn't serve finds another one;
@@ -324,7 +324,7 @@ func (c *conn) Status(status string) {
 		c.End(clients.ErrOffline)
 	case c.phase != open && c.phase != standby:
 	case c.phase == open && status == fsm.StatusMessagesLost: // the next node would not repeat it
-		c.tellSystem(ged188.TextFYI, 0, "events were lost: take snapshots")
+		c.tellSystem(c.WallMS(), ged188.TextFYI, 0, "events were lost: take snapshots")
 	case !c.Switch.Serving():
 		c.End(clients.ErrOffline)
 	case c.phase == standby: // told when it is active
@@ -352,21 +352,23 @@ func (c *conn) pgStatus() (s uint32) {
 
 func (c *conn) tellPeripheral() {
 	if c.online {
-		c.tellSystem(ged188.PeripheralOnline, c.peripheral, "peripheral online")
+		c.tellSystem(c.WallMS(), ged188.PeripheralOnline, c.peripheral, "peripheral online")
 	} else {
-		c.tellSystem(ged188.PeripheralOffline, c.peripheral, "peripheral offline")
+		c.tellSystem(c.WallMS(), ged188.PeripheralOffline, c.peripheral, "peripheral offline")
 	}
 }
 
 // shortestText of a SYSTEM_EVENT, in octets: some clients hang up on a shorter one.
 const shortestText = 6
 
-func (c *conn) tellSystem(event, arg uint32, text string, more ...ged188.Field) {
+func icmTime(wallMS int64) uint32 { return uint32(wallMS / 1000) }
+
+func (c *conn) tellSystem(wallMS int64, event, arg uint32, text string, more ...ged188.Field) {
 	said := ged188.Text(ged188.TagText, text)
 	for len(said.Data) < shortestText {
 		said.Data = append(said.Data, 0)
 	}
-	e := &ged188.SystemEvent{PGStatus: c.pgStatus(), ICMTime: uint32(time.Now().Unix()), SystemEventID: event, SystemEventArg1: arg, EventDeviceType: ged188.None16}
+	e := &ged188.SystemEvent{PGStatus: c.pgStatus(), ICMTime: icmTime(wallMS), SystemEventID: event, SystemEventArg1: arg, EventDeviceType: ged188.None16}
 	if len(more) > 0 {
 		e.EventDeviceType = ged188.DeviceIdentifier
 	}

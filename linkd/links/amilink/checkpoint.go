@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -46,6 +47,7 @@ type checkpoint struct {
 type origin struct {
 	lists    lists
 	events   []*ami.Message // starting with the span of the lists
+	arrived  []time.Time    // of each event
 	withheld map[string]bool
 
 	mu    sync.Mutex     // for Overlapped, which reads index out of turn
@@ -64,7 +66,7 @@ func (o *origin) add(m *ami.Message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.index[eventID(m)] = len(o.events)
-	o.events = append(o.events, m)
+	o.events, o.arrived = append(o.events, m), append(o.arrived, time.Now())
 }
 
 func (o *origin) has(event string) bool {
@@ -157,11 +159,13 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 	}
 	p.tell, c.picture = c.told, p
 	c.kept.restart(exact)
-	for _, m := range o.events[len(l.span):] {
+	for i, m := range o.events[len(l.span):] {
 		if x := p.channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.id] {
 			x.withheld = true
 		}
-		c.kept.keep(c.factsOf(m), p.now, c.o.State)
+		facts := c.factsOf(m)
+		driver.Received(o.arrived[len(l.span)+i], facts...)
+		c.kept.keep(facts, p.now, c.o.State)
 	}
 	p.takeUnreplicated(own)
 	p.silently(func() { p.takeMembers(own) }) // they may have been listed again since

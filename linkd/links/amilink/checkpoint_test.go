@@ -224,6 +224,10 @@ func TestStandbyReplaysEventsAfterTheCheckpoint(t *testing.T) {
 		want = append(want, l.factsOf(m)...)
 	}
 	for _, k := range standby.kept.facts {
+		if k.fact.Arrived == 0 {
+			t.Errorf("kept %v without its time of arrival", k.fact)
+		}
+		k.fact.Arrived = 0
 		got = append(got, k.fact)
 	}
 	if len(want) < 5 || !slices.EqualFunc(got, want, func(a, b *fsmpb.Fact) bool { return proto.Equal(a, b) }) {

@@ -79,6 +79,7 @@ func (k *kept) keep(facts []*fsmpb.Fact, now time.Time, state driver.State) {
 	if len(facts) == 0 {
 		return
 	}
+	driver.Received(time.Now(), facts...)
 	for _, f := range facts {
 		k.facts = append(k.facts, keptFact{fact: f, at: now, claim: claim, came: time.Now()})
 	}

@@ -85,7 +85,7 @@ func (q *queue) fill(v *fsm.State) (lost uint64) {
 // so that the next leader finds the loss too.
 func (q *queue) overflow(v *fsm.State, j *fsmpb.Journal, number uint64) {
 	id := appevent.Cursor{Origin: appevent.Origin(v, q.o.Switch, j.Epoch), Number: number}.String() + "-lost"
-	q.push(v, laneKey{}, number, &appevent.Event{ID: id, Type: appevent.Reset, Time: appevent.Time(v.TimeMS()), Switch: q.o.Switch, Reason: appevent.ReasonOverflow})
+	q.push(v, laneKey{}, number, &appevent.Event{ID: id, Type: appevent.Reset, Time: appevent.Time(v.WallMS(v.TimeMS())), Switch: q.o.Switch, Reason: appevent.ReasonOverflow})
 }
 
 func (q *queue) add(v *fsm.State, x *fsmpb.JournalEntry) {

@@ -131,7 +131,7 @@ func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
 // delayed reports whether the first event that a webhook has not taken up has waited for maxDelay.
 func delayed(v *fsm.State, w *fsmpb.Webhook) bool {
 	for x := range v.JournalAfter(w.Switch, w.Position) {
-		return v.TimeMS()-fsm.EventOf(x).TimeMs > maxDelay.Milliseconds()
+		return v.WallMS(v.TimeMS())-fsm.EventOf(x).TimeMs > maxDelay.Milliseconds()
 	}
 	return false
 }

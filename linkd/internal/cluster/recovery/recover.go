@@ -46,7 +46,7 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	if err != nil {
 		return err
 	}
-	at := time.UnixMilli(has.State.TimeMS())
+	at := time.UnixMilli(has.State.WallMS(has.State.TimeMS()))
 	fmt.Fprintf(out, "%s has the cluster's state as of %s, %s ago: Raft log entry %d, %d calls, %d client sessions.\n",
 		c.Node.ID, at.UTC().Format("2006-01-02 15:04:05 MST"), time.Since(at).Round(time.Second), has.State.Index(), has.State.CallCount(), count(has.State.Sessions()))
 	for _, o := range others {

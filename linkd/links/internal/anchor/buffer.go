@@ -233,6 +233,7 @@ func (b *Buffer) pair(device string, s *stream) {
 func (e *event) parse() *fsmpb.Fact {
 	if e.fact == nil {
 		e.fact = e.Reader.Read(e.Device, e.Text)
+		driver.Received(e.At, e.fact)
 		if e.fact != nil && e.fact.Verbatim.GetSecret() == nil && e.fact.GetCall().GetType() != fsmpb.EventType_DIGITS_DIALED {
 			e.fact.TextSum = e.Sum // a checksum would give a short secret away
 		}
