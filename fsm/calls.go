@@ -119,3 +119,10 @@ func (s *State) CallOfClient(sw, id string) uint64 { return dataOf(s).CallOfClie
 
 // PartyID is the ID of the device that the switch means by a name; the name itself if there is none.
 func (s *State) PartyID(sw, name string) string { return dataOf(s).PartyID(sw, name) }
+
+// PublicCallID is the ID that applications have for a call. It does not repeat after a restore or a
+// recovery. 0 stays 0.
+func (s *State) PublicCallID(call uint64) uint64 { return dataOf(s).PublicCallID(call) }
+
+// CallOfPublicID is the inverse of PublicCallID; 0 if no call of this cluster can have the ID.
+func (s *State) CallOfPublicID(id uint64) uint64 { return dataOf(s).CallOfPublicID(id) }

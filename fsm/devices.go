@@ -42,6 +42,9 @@ func (s *State) DevicesAfter(sw, afterSwitch, after string) iter.Seq[*Device] {
 	}
 }
 
+// Queues lists the ACD devices of all switches.
+func (s *State) Queues() []*Device { return dataOf(s).Queues() }
+
 // AgentAt is the device at which an agent is logged on, or empty.
 func (s *State) AgentAt(sw, agent string) string { return dataOf(s).AgentAt(sw, agent) }
 

@@ -39,6 +39,9 @@ func (s *State) JournalAfter(sw string, n uint64) iter.Seq[*fsmpb.JournalEntry] 
 // EventOf decodes a journal entry.
 func EventOf(e *fsmpb.JournalEntry) *fsmpb.JournalEvent { return journal.EventOf(e) }
 
+// BeforeOf decodes the state that a journal entry has replaced, or returns nil if it is not kept.
+func BeforeOf(e *fsmpb.JournalEntry) *fsmpb.Before { return journal.BeforeOf(e) }
+
 // CallRecord finds the record of a live or ended call of a switch that has a journal.
 func (s *State) CallRecord(sw string, id uint64) (*fsmpb.CallRecord, bool) {
 	c := dataOf(s).CallRecords.At(id)

@@ -29,6 +29,8 @@ const (
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
+	LevelClientGroups      = state.LevelClientGroups      // clients have groups
+	LevelCallIDRanges      = state.LevelCallIDRanges      // applications' call IDs start from the time of forming or of a recovery
 	LevelEdges             = state.LevelEdges             // a node can be an edge
 	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
 	LevelWallTime          = state.LevelWallTime          // entries carry wall time, and facts their time of receipt
@@ -38,6 +40,9 @@ const (
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient:
+		if len(k.PutClient.GetClient().GetGroups()) > 0 {
+			return state.LevelClientGroups
+		}
 		if client := k.PutClient.GetClient(); len(client.GetTokens())+len(client.GetDestinations()) > 0 {
 			return state.LevelApplicationRights
 		}

@@ -2768,8 +2768,9 @@ type Bootstrap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Settings      *Settings              `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
-	Seeding       bool                   `protobuf:"varint,3,opt,name=seeding,proto3" json:"seeding,omitempty"` // a seed follows
-	Level         uint32                 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`     // feature level that the cluster begins with: the release's that forms it; 0 = 1, an older release
+	Seeding       bool                   `protobuf:"varint,3,opt,name=seeding,proto3" json:"seeding,omitempty"`             // a seed follows
+	Level         uint32                 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`                 // feature level that the cluster begins with: the release's that forms it; 0 = 1, an older release
+	WallMs        int64                  `protobuf:"varint,5,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"` // level 13: the time of forming, from which applications' call IDs start; 0: they start at 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2828,6 +2829,13 @@ func (x *Bootstrap) GetSeeding() bool {
 func (x *Bootstrap) GetLevel() uint32 {
 	if x != nil {
 		return x.Level
+	}
+	return 0
+}
+
+func (x *Bootstrap) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
 	}
 	return 0
 }
@@ -3421,6 +3429,7 @@ func (x *DeleteClient) GetName() string {
 type Recover struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	WallMs        int64                  `protobuf:"varint,2,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3460,6 +3469,13 @@ func (x *Recover) GetNode() string {
 		return x.Node
 	}
 	return ""
+}
+
+func (x *Recover) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
+	}
+	return 0
 }
 
 type PutToken struct {
@@ -4639,13 +4655,14 @@ const file_command_proto_rawDesc = "" +
 	"RaiseLevel\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level\"#\n" +
 	"\fAdvanceClock\x12\x13\n" +
-	"\x05to_ms\x18\x01 \x01(\x03R\x04toMs\"\x91\x01\n" +
+	"\x05to_ms\x18\x01 \x01(\x03R\x04toMs\"\xaa\x01\n" +
 	"\tBootstrap\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
 	"\bsettings\x18\x02 \x01(\v2\x19.holdline.fsm.v1.SettingsR\bsettings\x12\x18\n" +
 	"\aseeding\x18\x03 \x01(\bR\aseeding\x12\x14\n" +
-	"\x05level\x18\x04 \x01(\rR\x05level\"P\n" +
+	"\x05level\x18\x04 \x01(\rR\x05level\x12\x17\n" +
+	"\awall_ms\x18\x05 \x01(\x03R\x06wallMs\"P\n" +
 	"\tPutSwitch\x12/\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchR\x06switch\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\bR\x04seed\"\"\n" +
@@ -4679,9 +4696,10 @@ const file_command_proto_rawDesc = "" +
 	"\x06client\x18\x01 \x01(\v2\x17.holdline.fsm.v1.ClientR\x06client\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\bR\x04seed\"\"\n" +
 	"\fDeleteClient\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x1d\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"6\n" +
 	"\aRecover\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\"8\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
+	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\"8\n" +
 	"\bPutToken\x12,\n" +
 	"\x05token\x18\x01 \x01(\v2\x16.holdline.fsm.v1.TokenR\x05token\"!\n" +
 	"\vRevokeToken\x12\x12\n" +

@@ -257,9 +257,14 @@ type CallRecord struct {
 	HoldMs          int64                  `protobuf:"varint,25,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`
 	Offered         bool                   `protobuf:"varint,26,opt,name=offered,proto3" json:"offered,omitempty"` // it has rung or been queued
 	// Only in the journal.
-	Data          *CallData `protobuf:"bytes,27,opt,name=data,proto3" json:"data,omitempty"`                                      // attached data
-	DataSequence  uint32    `protobuf:"varint,28,opt,name=data_sequence,json=dataSequence,proto3" json:"data_sequence,omitempty"` // of the event that last changed it
-	FirstEvent    uint64    `protobuf:"varint,29,opt,name=first_event,json=firstEvent,proto3" json:"first_event,omitempty"`       // JournalEntry.number of its start
+	Data         *CallData `protobuf:"bytes,27,opt,name=data,proto3" json:"data,omitempty"`                                      // attached data
+	DataSequence uint32    `protobuf:"varint,28,opt,name=data_sequence,json=dataSequence,proto3" json:"data_sequence,omitempty"` // of the event that last changed it
+	FirstEvent   uint64    `protobuf:"varint,29,opt,name=first_event,json=firstEvent,proto3" json:"first_event,omitempty"`       // JournalEntry.number of its start
+	// Level 13, only while it is live.
+	Suspended     bool        `protobuf:"varint,30,opt,name=suspended,proto3" json:"suspended,omitempty"`            // its call was cleared while the switch had no link, and may still exist
+	Found         bool        `protobuf:"varint,31,opt,name=found,proto3" json:"found,omitempty"`                    // its call was found in progress, and may continue a suspended one
+	SeenGap       uint64      `protobuf:"varint,32,opt,name=seen_gap,json=seenGap,proto3" json:"seen_gap,omitempty"` // Journal.last_gap at its last change
+	AtGap         *CallRecord `protobuf:"bytes,33,opt,name=at_gap,json=atGap,proto3" json:"at_gap,omitempty"`        // the record at that gap, until its next event takes it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -504,6 +509,34 @@ func (x *CallRecord) GetFirstEvent() uint64 {
 	return 0
 }
 
+func (x *CallRecord) GetSuspended() bool {
+	if x != nil {
+		return x.Suspended
+	}
+	return false
+}
+
+func (x *CallRecord) GetFound() bool {
+	if x != nil {
+		return x.Found
+	}
+	return false
+}
+
+func (x *CallRecord) GetSeenGap() uint64 {
+	if x != nil {
+		return x.SeenGap
+	}
+	return 0
+}
+
+func (x *CallRecord) GetAtGap() *CallRecord {
+	if x != nil {
+		return x.AtGap
+	}
+	return nil
+}
+
 // CallParty is a device that is or was in a call.
 type CallParty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -681,7 +714,9 @@ type Journal struct {
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now
 	Events        *Span                  `protobuf:"bytes,3,opt,name=events,proto3" json:"events,omitempty"`
 	Ended         *Span                  `protobuf:"bytes,4,opt,name=ended,proto3" json:"ended,omitempty"`
-	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"` // the last event about the link was SWITCH_DOWN
+	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                      // the last event about the link was SWITCH_DOWN
+	LastGap       uint64                 `protobuf:"varint,6,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"` // level 13: the number of the last GAP event
+	Awaited       uint32                 `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`                // level 13: the resync's remaining steps when the wait for it was last extended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -749,6 +784,20 @@ func (x *Journal) GetDown() bool {
 		return x.Down
 	}
 	return false
+}
+
+func (x *Journal) GetLastGap() uint64 {
+	if x != nil {
+		return x.LastGap
+	}
+	return 0
+}
+
+func (x *Journal) GetAwaited() uint32 {
+	if x != nil {
+		return x.Awaited
+	}
+	return 0
 }
 
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
@@ -819,6 +868,7 @@ type JournalEntry struct {
 	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Event         []byte                 `protobuf:"bytes,4,opt,name=event,proto3" json:"event,omitempty"`
+	Before        []byte                 `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -881,6 +931,166 @@ func (x *JournalEntry) GetEvent() []byte {
 	return nil
 }
 
+func (x *JournalEntry) GetBefore() []byte {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+// Before is the state that a journal entry has replaced, from which a reader derives the state at an
+// earlier gap. Of a call, only the first entry after a gap has it. Level 13.
+type Before struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Kind:
+	//
+	//	*Before_Call
+	//	*Before_Agents
+	//	*Before_SwitchUp
+	Kind          isBefore_Kind `protobuf_oneof:"kind"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Before) Reset() {
+	*x = Before{}
+	mi := &file_journal_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Before) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Before) ProtoMessage() {}
+
+func (x *Before) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Before.ProtoReflect.Descriptor instead.
+func (*Before) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Before) GetKind() isBefore_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return nil
+}
+
+func (x *Before) GetCall() *CallRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Before_Call); ok {
+			return x.Call
+		}
+	}
+	return nil
+}
+
+func (x *Before) GetAgents() *DeviceAgents {
+	if x != nil {
+		if x, ok := x.Kind.(*Before_Agents); ok {
+			return x.Agents
+		}
+	}
+	return nil
+}
+
+func (x *Before) GetSwitchUp() bool {
+	if x != nil {
+		if x, ok := x.Kind.(*Before_SwitchUp); ok {
+			return x.SwitchUp
+		}
+	}
+	return false
+}
+
+type isBefore_Kind interface {
+	isBefore_Kind()
+}
+
+type Before_Call struct {
+	Call *CallRecord `protobuf:"bytes,1,opt,name=call,proto3,oneof"`
+}
+
+type Before_Agents struct {
+	Agents *DeviceAgents `protobuf:"bytes,2,opt,name=agents,proto3,oneof"`
+}
+
+type Before_SwitchUp struct {
+	SwitchUp bool `protobuf:"varint,3,opt,name=switch_up,json=switchUp,proto3,oneof"`
+}
+
+func (*Before_Call) isBefore_Kind() {}
+
+func (*Before_Agents) isBefore_Kind() {}
+
+func (*Before_SwitchUp) isBefore_Kind() {}
+
+// DeviceAgents are the agents that are logged on at a device. Level 13.
+type DeviceAgents struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	Agents        []*Agent               `protobuf:"bytes,2,rep,name=agents,proto3" json:"agents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeviceAgents) Reset() {
+	*x = DeviceAgents{}
+	mi := &file_journal_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeviceAgents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeviceAgents) ProtoMessage() {}
+
+func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
+func (*DeviceAgents) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *DeviceAgents) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *DeviceAgents) GetAgents() []*Agent {
+	if x != nil {
+		return x.Agents
+	}
+	return nil
+}
+
 // EndedCall keeps an encoded CallRecord for longer than its events.
 type EndedCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -894,7 +1104,7 @@ type EndedCall struct {
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +1116,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1129,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{6}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -961,7 +1171,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1183,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1196,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1016,7 +1226,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1238,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1251,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -1088,7 +1298,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1100,7 +1310,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1113,7 +1323,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Webhook) GetName() string {
@@ -1168,7 +1378,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1390,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1403,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -1222,7 +1432,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1444,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1457,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -1325,7 +1535,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xe7\b\n" +
+	"fact.proto\"\xea\t\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -1364,7 +1574,11 @@ const file_journal_proto_rawDesc = "" +
 	"\x04data\x18\x1b \x01(\v2\x19.holdline.fsm.v1.CallDataR\x04data\x12#\n" +
 	"\rdata_sequence\x18\x1c \x01(\rR\fdataSequence\x12\x1f\n" +
 	"\vfirst_event\x18\x1d \x01(\x04R\n" +
-	"firstEvent\"4\n" +
+	"firstEvent\x12\x1c\n" +
+	"\tsuspended\x18\x1e \x01(\bR\tsuspended\x12\x14\n" +
+	"\x05found\x18\x1f \x01(\bR\x05found\x12\x19\n" +
+	"\bseen_gap\x18  \x01(\x04R\aseenGap\x122\n" +
+	"\x06at_gap\x18! \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x05atGap\"4\n" +
 	"\tDirection\x12\v\n" +
 	"\aINBOUND\x10\x00\x12\f\n" +
 	"\bOUTBOUND\x10\x01\x12\f\n" +
@@ -1413,22 +1627,33 @@ const file_journal_proto_rawDesc = "" +
 	"\x05ENDED\x10\r\x12\t\n" +
 	"\x05AGENT\x10\x14\x12\x0f\n" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
-	"\tSWITCH_UP\x10\x16\"\xa7\x01\n" +
+	"\tSWITCH_UP\x10\x16\"\xdc\x01\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
 	"\x06events\x18\x03 \x01(\v2\x15.holdline.fsm.v1.SpanR\x06events\x12+\n" +
 	"\x05ended\x18\x04 \x01(\v2\x15.holdline.fsm.v1.SpanR\x05ended\x12\x12\n" +
-	"\x04down\x18\x05 \x01(\bR\x04down\"F\n" +
+	"\x04down\x18\x05 \x01(\bR\x04down\x12\x19\n" +
+	"\blast_gap\x18\x06 \x01(\x04R\alastGap\x12\x18\n" +
+	"\aawaited\x18\a \x01(\rR\aawaited\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"j\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x82\x01\n" +
 	"\fJournalEntry\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\fR\x05event\"g\n" +
+	"\x05event\x18\x04 \x01(\fR\x05event\x12\x16\n" +
+	"\x06before\x18\x05 \x01(\fR\x06before\"\x9b\x01\n" +
+	"\x06Before\x121\n" +
+	"\x04call\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordH\x00R\x04call\x127\n" +
+	"\x06agents\x18\x02 \x01(\v2\x1d.holdline.fsm.v1.DeviceAgentsH\x00R\x06agents\x12\x1d\n" +
+	"\tswitch_up\x18\x03 \x01(\bH\x00R\bswitchUpB\x06\n" +
+	"\x04kind\"V\n" +
+	"\fDeviceAgents\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
+	"\x06agents\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AgentR\x06agents\"g\n" +
 	"\tEndedCall\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -1477,7 +1702,7 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
@@ -1488,35 +1713,41 @@ var file_journal_proto_goTypes = []any{
 	(*Journal)(nil),           // 6: holdline.fsm.v1.Journal
 	(*Span)(nil),              // 7: holdline.fsm.v1.Span
 	(*JournalEntry)(nil),      // 8: holdline.fsm.v1.JournalEntry
-	(*EndedCall)(nil),         // 9: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 10: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 11: holdline.fsm.v1.Subscription
-	(*Webhook)(nil),           // 12: holdline.fsm.v1.Webhook
-	(*Voicemail)(nil),         // 13: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 14: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 15: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 16: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 17: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 18: holdline.fsm.v1.OutcomeResult
+	(*Before)(nil),            // 9: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 10: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 11: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 12: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 13: holdline.fsm.v1.Subscription
+	(*Webhook)(nil),           // 14: holdline.fsm.v1.Webhook
+	(*Voicemail)(nil),         // 15: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 16: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 17: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 18: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 19: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 20: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
 	4,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	15, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
-	16, // 4: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	2,  // 5: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
-	3,  // 6: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	17, // 7: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	7,  // 8: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	7,  // 9: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	11, // 10: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	18, // 11: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	17, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	3,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
+	18, // 5: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	2,  // 6: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
+	3,  // 7: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
+	19, // 8: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	7,  // 9: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	7,  // 10: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	3,  // 11: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	10, // 12: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	19, // 13: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	13, // 14: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	20, // 15: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -1525,13 +1756,18 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
+	file_journal_proto_msgTypes[6].OneofWrappers = []any{
+		(*Before_Call)(nil),
+		(*Before_Agents)(nil),
+		(*Before_SwitchUp)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -247,6 +247,7 @@ const (
 	DeadlineKind_RECHECK            DeadlineKind = 31
 	DeadlineKind_JOURNAL_GAP        DeadlineKind = 40
 	DeadlineKind_JOURNAL_SWEEP      DeadlineKind = 41
+	DeadlineKind_SUSPENDED_RECORD   DeadlineKind = 42
 )
 
 // Enum value maps for DeadlineKind.
@@ -270,6 +271,7 @@ var (
 		31: "RECHECK",
 		40: "JOURNAL_GAP",
 		41: "JOURNAL_SWEEP",
+		42: "SUSPENDED_RECORD",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -290,6 +292,7 @@ var (
 		"RECHECK":            31,
 		"JOURNAL_GAP":        40,
 		"JOURNAL_SWEEP":      41,
+		"SUSPENDED_RECORD":   42,
 	}
 )
 
@@ -553,7 +556,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59, 0}
+	return file_state_proto_rawDescGZIP(), []int{60, 0}
 }
 
 // Position is a place in the feed.
@@ -1923,6 +1926,7 @@ type Client struct {
 	// Level 12.
 	Tokens        []string `protobuf:"bytes,7,rep,name=tokens,proto3" json:"tokens,omitempty"`             // names of the application tokens that it presents
 	Destinations  []string `protobuf:"bytes,8,rep,name=destinations,proto3" json:"destinations,omitempty"` // where it may send calls, written like dns; empty: anywhere
+	Groups        []string `protobuf:"bytes,9,rep,name=groups,proto3" json:"groups,omitempty"`             // level 13: the queues that it may join, written like dns; empty: dns decides
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2009,6 +2013,13 @@ func (x *Client) GetTokens() []string {
 func (x *Client) GetDestinations() []string {
 	if x != nil {
 		return x.Destinations
+	}
+	return nil
+}
+
+func (x *Client) GetGroups() []string {
+	if x != nil {
+		return x.Groups
 	}
 	return nil
 }
@@ -5668,6 +5679,7 @@ type Header struct {
 	ClientsChanged uint64                 `protobuf:"varint,17,opt,name=clients_changed,json=clientsChanged,proto3" json:"clients_changed,omitempty"` // entry that last changed a client; 0: the cluster never had any
 	WallClock      *WallClock             `protobuf:"bytes,18,opt,name=wall_clock,json=wallClock,proto3" json:"wall_clock,omitempty"`
 	Island         *Island                `protobuf:"bytes,30,opt,name=island,proto3" json:"island,omitempty"`
+	CallIdRanges   []*CallIDRange         `protobuf:"bytes,40,rep,name=call_id_ranges,json=callIdRanges,proto3" json:"call_id_ranges,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5835,6 +5847,13 @@ func (x *Header) GetIsland() *Island {
 	return nil
 }
 
+func (x *Header) GetCallIdRanges() []*CallIDRange {
+	if x != nil {
+		return x.CallIdRanges
+	}
+	return nil
+}
+
 // WallClock relates log time to the leaders' wall clocks. Level 13.
 type WallClock struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5950,6 +5969,60 @@ func (x *ClockOffset) GetSteppedMs() int64 {
 	return 0
 }
 
+// CallIDRange gives applications' IDs to the calls with numbers above after, up to the next range: the
+// first is base + 1. Below the first range a call's ID is its number. Level 13.
+type CallIDRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	Base          uint64                 `protobuf:"varint,2,opt,name=base,proto3" json:"base,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallIDRange) Reset() {
+	*x = CallIDRange{}
+	mi := &file_state_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallIDRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallIDRange) ProtoMessage() {}
+
+func (x *CallIDRange) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
+func (*CallIDRange) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *CallIDRange) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *CallIDRange) GetBase() uint64 {
+	if x != nil {
+		return x.Base
+	}
+	return 0
+}
+
 // Item is one object of a snapshot, after the header.
 type Item struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5996,7 +6069,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6008,7 +6081,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6021,7 +6094,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -6556,7 +6629,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6568,7 +6641,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6581,7 +6654,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6607,6 +6680,7 @@ type Record struct {
 	ModelOnly    bool                   `protobuf:"varint,4,opt,name=model_only,json=modelOnly,proto3" json:"model_only,omitempty"`              // level 11: not for relayed streams, which carry the switch's own event
 	WallOffsetMs int64                  `protobuf:"zigzag64,5,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"` // level 13: time_ms plus this is the wall time of the change, or of its fact's receipt
 	SteppedMs    int64                  `protobuf:"zigzag64,6,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"`            // level 13: ClockOffset.stepped_ms at that time
+	AgentsBefore *DeviceAgents          `protobuf:"bytes,40,opt,name=agents_before,json=agentsBefore,proto3" json:"agents_before,omitempty"`     // level 13: with an agent change, if the switch's journal needs it
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Record_Call
@@ -6632,7 +6706,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6644,7 +6718,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6657,7 +6731,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -6700,6 +6774,13 @@ func (x *Record) GetSteppedMs() int64 {
 		return x.SteppedMs
 	}
 	return 0
+}
+
+func (x *Record) GetAgentsBefore() *DeviceAgents {
+	if x != nil {
+		return x.AgentsBefore
+	}
+	return nil
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -6969,7 +7050,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6981,7 +7062,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6994,7 +7075,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7058,7 +7139,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7070,7 +7151,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7083,7 +7164,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7154,7 +7235,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7166,7 +7247,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7179,7 +7260,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7451,7 +7532,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7463,7 +7544,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7476,7 +7557,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -7507,7 +7588,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7519,7 +7600,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7532,7 +7613,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7595,7 +7676,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7607,7 +7688,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7620,7 +7701,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7709,7 +7790,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7721,7 +7802,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7734,7 +7815,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7807,7 +7888,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7819,7 +7900,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7832,7 +7913,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -7885,7 +7966,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7897,7 +7978,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7910,7 +7991,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -7977,7 +8058,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7989,7 +8070,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8002,7 +8083,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8136,7 +8217,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8148,7 +8229,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8161,7 +8242,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8245,7 +8326,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8257,7 +8338,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8270,7 +8351,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8310,7 +8391,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8322,7 +8403,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8335,7 +8416,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8403,7 +8484,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8415,7 +8496,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8428,7 +8509,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8450,7 +8531,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8462,7 +8543,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8475,7 +8556,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8520,7 +8601,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8532,7 +8613,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8545,7 +8626,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8600,7 +8681,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8612,7 +8693,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8625,7 +8706,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8659,7 +8740,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8671,7 +8752,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8684,7 +8765,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8766,7 +8847,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8778,7 +8859,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8791,7 +8872,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -8855,7 +8936,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8867,7 +8948,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8880,7 +8961,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9058,7 +9139,7 @@ const file_state_proto_rawDesc = "" +
 	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\x129\n" +
 	"\boutcomes\x18\n" +
 	" \x03(\v2\x1d.holdline.fsm.v1.KeyedOutcomeR\boutcomes\x12E\n" +
-	"\x0fclient_call_ids\x18\v \x03(\v2\x1d.holdline.fsm.v1.ClientCallIDR\rclientCallIds\"\xe2\x01\n" +
+	"\x0fclient_call_ids\x18\v \x03(\v2\x1d.holdline.fsm.v1.ClientCallIDR\rclientCallIds\"\xfa\x01\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -9067,7 +9148,8 @@ const file_state_proto_rawDesc = "" +
 	"\x03may\x18\x05 \x03(\tR\x03may\x12\x10\n" +
 	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
-	"\fdestinations\x18\b \x03(\tR\fdestinations\"\x9a\x0e\n" +
+	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
+	"\x06groups\x18\t \x03(\tR\x06groups\"\x9a\x0e\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9474,7 +9556,7 @@ const file_state_proto_rawDesc = "" +
 	"\asign_on\x18F \x01(\x04R\x06signOn\x12\x16\n" +
 	"\x06island\x18P \x01(\x04R\x06island\x12\x18\n" +
 	"\arepairs\x18Z \x01(\x04R\arepairs\x12\x14\n" +
-	"\x05keyed\x18d \x01(\x04R\x05keyed\"\x86\x05\n" +
+	"\x05keyed\x18d \x01(\x04R\x05keyed\"\xca\x05\n" +
 	"\x06Header\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x12\x1d\n" +
@@ -9500,7 +9582,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0fclients_changed\x18\x11 \x01(\x04R\x0eclientsChanged\x129\n" +
 	"\n" +
 	"wall_clock\x18\x12 \x01(\v2\x1a.holdline.fsm.v1.WallClockR\twallClock\x12/\n" +
-	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\"k\n" +
+	"\x06island\x18\x1e \x01(\v2\x17.holdline.fsm.v1.IslandR\x06island\x12B\n" +
+	"\x0ecall_id_ranges\x18( \x03(\v2\x1c.holdline.fsm.v1.CallIDRangeR\fcallIdRanges\"k\n" +
 	"\tWallClock\x126\n" +
 	"\aoffsets\x18\x01 \x03(\v2\x1c.holdline.fsm.v1.ClockOffsetR\aoffsets\x12&\n" +
 	"\x0fundated_from_ms\x18\x02 \x01(\x03R\rundatedFromMs\"b\n" +
@@ -9508,7 +9591,10 @@ const file_state_proto_rawDesc = "" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x1b\n" +
 	"\tpaused_ms\x18\x02 \x01(\x12R\bpausedMs\x12\x1d\n" +
 	"\n" +
-	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"\xf6\x0e\n" +
+	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"7\n" +
+	"\vCallIDRange\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
+	"\x04base\x18\x02 \x01(\x04R\x04base\"\xf6\x0e\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -9551,7 +9637,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xfb\b\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xbf\t\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
@@ -9560,7 +9646,8 @@ const file_state_proto_rawDesc = "" +
 	"model_only\x18\x04 \x01(\bR\tmodelOnly\x12$\n" +
 	"\x0ewall_offset_ms\x18\x05 \x01(\x12R\fwallOffsetMs\x12\x1d\n" +
 	"\n" +
-	"stepped_ms\x18\x06 \x01(\x12R\tsteppedMs\x121\n" +
+	"stepped_ms\x18\x06 \x01(\x12R\tsteppedMs\x12B\n" +
+	"\ragents_before\x18( \x01(\v2\x1d.holdline.fsm.v1.DeviceAgentsR\fagentsBefore\x121\n" +
 	"\x04call\x18\n" +
 	" \x01(\v2\x1b.holdline.fsm.v1.CallChangeH\x00R\x04call\x124\n" +
 	"\x05agent\x18\v \x01(\v2\x1c.holdline.fsm.v1.AgentChangeH\x00R\x05agent\x12:\n" +
@@ -9795,7 +9882,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xa4\x02\n" +
+	"EVERYTHING\x10\x02*\xba\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -9820,7 +9907,8 @@ const file_state_proto_rawDesc = "" +
 	"\x10DEFERRED_RECORDS\x10\x1e\x12\v\n" +
 	"\aRECHECK\x10\x1f\x12\x0f\n" +
 	"\vJOURNAL_GAP\x10(\x12\x11\n" +
-	"\rJOURNAL_SWEEP\x10)*7\n" +
+	"\rJOURNAL_SWEEP\x10)\x12\x14\n" +
+	"\x10SUSPENDED_RECORD\x10**7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -9877,7 +9965,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -9928,53 +10016,55 @@ var file_state_proto_goTypes = []any{
 	(*Header)(nil),            // 46: holdline.fsm.v1.Header
 	(*WallClock)(nil),         // 47: holdline.fsm.v1.WallClock
 	(*ClockOffset)(nil),       // 48: holdline.fsm.v1.ClockOffset
-	(*Item)(nil),              // 49: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 50: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 51: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 52: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 53: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 54: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 55: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 56: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 57: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 58: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 59: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 60: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 61: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 62: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 63: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 64: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 65: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 66: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 67: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 68: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 69: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 70: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 71: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 72: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 73: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 74: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 75: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 76: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 77: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 78: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 79: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 80: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 81: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 82: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 83: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 84: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 85: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 86: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 87: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 88: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 89: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 90: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 91: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 92: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 93: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 94: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 95: holdline.fsm.v1.OutcomeResult
+	(*CallIDRange)(nil),       // 49: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 50: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 51: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 52: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 53: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 54: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 55: holdline.fsm.v1.CallChange
+	(*Hearer)(nil),            // 56: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 57: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 58: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 59: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 60: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 61: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 62: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 63: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 64: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 65: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 66: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 67: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 68: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 69: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 70: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 71: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 72: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 73: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 74: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 75: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 76: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 77: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 78: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 79: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 80: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 81: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 82: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 83: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 84: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 85: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 86: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 87: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 88: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 89: holdline.fsm.v1.Webhook
+	(*DeviceAgents)(nil),      // 90: holdline.fsm.v1.DeviceAgents
+	(*PrivateEvent)(nil),      // 91: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 92: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 93: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 94: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 95: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 96: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 97: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -9985,41 +10075,41 @@ var file_state_proto_depIdxs = []int32{
 	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	72,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	73,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	28,  // 9: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
 	0,   // 10: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 11: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 12: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	73,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	74,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	74,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	75,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	24,  // 15: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	24,  // 16: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	24,  // 17: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	24,  // 18: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	75,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	57,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	76,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	58,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	22,  // 21: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	29,  // 22: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 23: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	76,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	76,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	76,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	77,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	77,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	77,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	77,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	78,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	31,  // 28: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	30,  // 29: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	54,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	78,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	55,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	79,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	29,  // 32: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	27,  // 33: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	54,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	79,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	55,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	80,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	80,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	55,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	80,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	56,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	81,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	81,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	29,  // 40: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 41: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	77,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	78,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	8,   // 43: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 44: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 45: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -10030,13 +10120,13 @@ var file_state_proto_depIdxs = []int32{
 	6,   // 50: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
 	36,  // 51: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
 	36,  // 52: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	77,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	78,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
 	38,  // 54: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
 	37,  // 55: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	76,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	76,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	77,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	81,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	77,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	77,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	78,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	82,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	37,  // 60: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 61: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
 	9,   // 62: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
@@ -10044,110 +10134,112 @@ var file_state_proto_depIdxs = []int32{
 	8,   // 64: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
 	47,  // 65: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
 	18,  // 66: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	48,  // 67: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	14,  // 68: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 69: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 70: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 71: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 72: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	32,  // 73: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	33,  // 74: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	34,  // 75: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 76: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	40,  // 77: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	41,  // 78: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	43,  // 79: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	51,  // 80: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	50,  // 81: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	42,  // 82: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 83: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 84: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 85: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 86: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 87: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	44,  // 88: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 89: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 90: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 91: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	35,  // 92: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	82,  // 93: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	28,  // 94: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	83,  // 95: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	84,  // 96: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	85,  // 97: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	86,  // 98: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	87,  // 99: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	88,  // 100: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	72,  // 101: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 102: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	54,  // 103: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	57,  // 104: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	58,  // 105: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	89,  // 106: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	59,  // 107: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	61,  // 108: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	66,  // 109: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	67,  // 110: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	68,  // 111: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	69,  // 112: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	70,  // 113: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	71,  // 114: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	60,  // 115: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	52,  // 116: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	53,  // 117: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	90,  // 118: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	80,  // 119: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 120: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	54,  // 121: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	57,  // 122: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	91,  // 123: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	81,  // 124: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	80,  // 125: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 126: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	55,  // 127: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	76,  // 128: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	76,  // 129: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	76,  // 130: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	76,  // 131: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	76,  // 132: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	76,  // 133: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	56,  // 134: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	77,  // 135: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	76,  // 136: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	76,  // 137: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	76,  // 138: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	92,  // 139: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	29,  // 140: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	93,  // 141: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	79,  // 142: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	76,  // 143: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	79,  // 144: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	80,  // 145: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	94,  // 146: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	80,  // 147: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	74,  // 148: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	62,  // 149: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	64,  // 150: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	65,  // 151: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	63,  // 152: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 153: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 154: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 155: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	95,  // 156: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 157: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	56,  // 158: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	81,  // 159: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 160: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 161: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	76,  // 162: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	81,  // 163: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	79,  // 164: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	79,  // 165: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	166, // [166:166] is the sub-list for method output_type
-	166, // [166:166] is the sub-list for method input_type
-	166, // [166:166] is the sub-list for extension type_name
-	166, // [166:166] is the sub-list for extension extendee
-	0,   // [0:166] is the sub-list for field type_name
+	49,  // 67: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	48,  // 68: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	14,  // 69: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	16,  // 70: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	17,  // 71: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	21,  // 72: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	25,  // 73: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	32,  // 74: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	33,  // 75: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	34,  // 76: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 77: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	40,  // 78: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	41,  // 79: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	43,  // 80: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	52,  // 81: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	51,  // 82: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	42,  // 83: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 84: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	11,  // 85: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	12,  // 86: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	13,  // 87: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	20,  // 88: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	44,  // 89: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	23,  // 90: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	19,  // 91: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	26,  // 92: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	35,  // 93: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	83,  // 94: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	28,  // 95: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	84,  // 96: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	85,  // 97: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	86,  // 98: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	87,  // 99: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	88,  // 100: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	89,  // 101: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	73,  // 102: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 103: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	90,  // 104: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
+	55,  // 105: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	58,  // 106: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	59,  // 107: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	91,  // 108: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	60,  // 109: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	62,  // 110: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	67,  // 111: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	68,  // 112: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	69,  // 113: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	70,  // 114: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	71,  // 115: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	72,  // 116: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	61,  // 117: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	53,  // 118: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	54,  // 119: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	92,  // 120: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	81,  // 121: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 122: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	55,  // 123: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	58,  // 124: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	93,  // 125: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	82,  // 126: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	81,  // 127: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 128: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	56,  // 129: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	77,  // 130: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	77,  // 131: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	77,  // 132: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	77,  // 133: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	77,  // 134: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	77,  // 135: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	57,  // 136: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	78,  // 137: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	77,  // 138: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	77,  // 139: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	77,  // 140: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	94,  // 141: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	29,  // 142: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	95,  // 143: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	80,  // 144: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	77,  // 145: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	80,  // 146: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	81,  // 147: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	96,  // 148: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	81,  // 149: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	75,  // 150: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	63,  // 151: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	65,  // 152: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	66,  // 153: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	64,  // 154: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 155: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 156: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 157: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	97,  // 158: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 159: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	57,  // 160: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	82,  // 161: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 162: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 163: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	77,  // 164: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	82,  // 165: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	80,  // 166: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	80,  // 167: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	168, // [168:168] is the sub-list for method output_type
+	168, // [168:168] is the sub-list for method input_type
+	168, // [168:168] is the sub-list for extension type_name
+	168, // [168:168] is the sub-list for extension extendee
+	0,   // [0:168] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10157,7 +10249,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[41].OneofWrappers = []any{
+	file_state_proto_msgTypes[42].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -10193,7 +10285,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[43].OneofWrappers = []any{
+	file_state_proto_msgTypes[44].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -10211,8 +10303,8 @@ func file_state_proto_init() {
 		(*Record_FromSwitch)(nil),
 		(*Record_Voicemail)(nil),
 	}
-	file_state_proto_msgTypes[46].OneofWrappers = []any{}
-	file_state_proto_msgTypes[53].OneofWrappers = []any{
+	file_state_proto_msgTypes[47].OneofWrappers = []any{}
+	file_state_proto_msgTypes[54].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10224,7 +10316,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   64,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -20,6 +20,7 @@ func (t *Provisioning) Recover(c *fsmpb.Recover) state.Result {
 	for _, id := range []*uint64{&n.Call, &n.Xref, &n.Session, &n.Attachment, &n.Epoch, &n.Intent, &n.Registration, &n.Route} {
 		*id += RecoveryIDStep
 	}
+	t.StartCallIDs(c.WallMs, RecoveryIDStep)
 	for _, node := range slices.Collect(t.Nodes.Values()) {
 		if node.Id != c.Node {
 			t.DeleteNode(node.Id)

@@ -30,6 +30,7 @@ func (t *Provisioning) Bootstrap(c *fsmpb.Bootstrap) (state.Result, error) {
 		t.Level, t.Formed = c.Level, c.Level
 	}
 	t.ClusterID, t.Seeding = c.ClusterId, c.Seeding
+	t.StartCallIDs(c.WallMs, 0)
 	t.setSettings(full)
 	return state.Result{}, nil
 }

@@ -82,6 +82,7 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 		i, _ := slices.BinarySearchFunc(agents, a, byGroup)
 		agents = slices.Insert(agents, i, a)
 	}
+	before := d
 	d = touchFeatures(src, d)
 	d.Agents = agents
 	src.devices.Put(d)
@@ -90,14 +91,20 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 		src.Counters.Twins++
 		return
 	}
-	src.devices.emitAgent(src.Switch, &fsmpb.AgentChange{Type: e.Type, Device: d.Id, AgentId: e.AgentId, Group: e.Group,
+	src.devices.emitAgent(before, &fsmpb.AgentChange{Type: e.Type, Device: d.Id, AgentId: e.AgentId, Group: e.Group,
 		Cause: e.Cause, Pending: e.Pending, Private: e.Private, Reason: reason})
 }
 
-func (t *Devices) emitAgent(sw string, ch *fsmpb.AgentChange) {
+// emitAgent emits a change of an agent. before is its device without the change.
+func (t *Devices) emitAgent(before *fsmpb.Device, ch *fsmpb.AgentChange) {
+	sw := before.Switch
 	ch.Site = t.SiteAt(sw, ch.Device)
 	t.notify.Streams.AgentChanged(sw, ch)
-	t.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}})
+	x := &fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}}
+	if state.KeepsGap(t.Journals.At(sw)) {
+		x.AgentsBefore = &fsmpb.DeviceAgents{Device: before.Id, Agents: before.Agents}
+	}
+	t.EmitDeviceRecord(x)
 }
 
 // touchFeatures copies a device and stamps it with the fact, so that an earlier snapshot cannot undo
@@ -131,7 +138,7 @@ func (r *resync) agents(reported []*fsmpb.Agent) {
 	}
 	for _, ch := range changes {
 		ch.Reconstructed = true
-		r.devices.emitAgent(r.Switch, ch)
+		r.devices.emitAgent(d, ch)
 	}
 }
 
@@ -229,7 +236,7 @@ func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
 		t.Edit(d, func(d *fsmpb.Device) { d.Agents = want })
 	}
 	for _, ch := range changes {
-		t.emitAgent(d.Switch, ch)
+		t.emitAgent(d, ch)
 	}
 }
 
@@ -276,8 +283,8 @@ func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb
 	default:
 		return d
 	}
-	d = src.devices.Edit(d, func(d *fsmpb.Device) { d.Agents = agents })
-	src.devices.emitAgent(src.Switch, ch)
+	src.devices.Edit(d, func(d *fsmpb.Device) { d.Agents = agents })
+	src.devices.emitAgent(d, ch)
 	d, _ = src.DeviceByID(src.Switch, d.Id) // the relay has noted the event
 	return d
 }

@@ -21,19 +21,30 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 	return s.Last-s.Floor > items || s.Bytes > items*bytesPerItem
 }
 
-// append adds an event to a switch's journal.
-func (t *Journals) append(sw string, e *fsmpb.JournalEvent) {
+// append adds an event to a switch's journal. before is the state that the event replaces, or nil.
+func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before) {
 	e.TimeMs = t.Now().WallMS
-	j, encoded := t.Journals.At(sw), state.AppendEncoded(nil, e)
-	s := &fsmpb.Span{Floor: j.Events.Floor, Last: j.Events.Last + 1, Bytes: j.Events.Bytes + uint64(len(encoded))}
-	t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: j.Switch, Number: s.Last, Epoch: j.Epoch, Event: encoded})
+	j := t.Journals.At(sw)
+	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e)}
+	if before != nil && state.KeepsGap(j) {
+		x.Before = state.AppendEncoded(nil, before)
+	}
+	s := &fsmpb.Span{Floor: j.Events.Floor, Last: x.Number, Bytes: j.Events.Bytes + sizeOf(x)}
+	t.tables.Entries.Put(x)
 	for n := 0; n < trimBatch && exceeds(s, keptEvents) && !t.oldestNeeded(sw, s); n++ {
 		s.Floor++
 		key := state.JournalKey(sw, s.Floor)
-		s.Bytes -= uint64(len(t.JournalEntries.At(key).GetEvent()))
+		s.Bytes -= sizeOf(t.JournalEntries.At(key))
 		t.tables.Entries.Delete(key)
 	}
-	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: s, Ended: j.Ended, Down: j.Down})
+	t.putSpans(j, s, j.Ended)
+}
+
+func sizeOf(x *fsmpb.JournalEntry) uint64 { return uint64(len(x.GetEvent()) + len(x.GetBefore())) }
+
+// putSpans stores a journal with new spans. It avoids the deep copy of an Edit, because each event calls it.
+func (t *Journals) putSpans(j *fsmpb.Journal, events, ended *fsmpb.Span) {
+	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: events, Ended: ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited})
 }
 
 // oldestNeeded reports whether a journal's oldest event is within the backlog of a webhook that has
@@ -63,7 +74,7 @@ func (t *Journals) keep(c *fsmpb.CallRecord) {
 		s.Bytes -= uint64(len(t.EndedCalls.At(key).GetRecord()))
 		t.tables.EndedCalls.Delete(key)
 	}
-	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: s, Down: j.Down})
+	t.putSpans(j, j.Events, s)
 }
 
 // Ended returns the record of an ended call, or nil if it is not kept.
@@ -86,4 +97,14 @@ func EventOf(x *fsmpb.JournalEntry) *fsmpb.JournalEvent {
 	e := new(fsmpb.JournalEvent)
 	_ = proto.Unmarshal(x.Event, e) // append encoded it
 	return e
+}
+
+// BeforeOf decodes the state that an entry has replaced, or returns nil if it is not kept.
+func BeforeOf(x *fsmpb.JournalEntry) *fsmpb.Before {
+	if len(x.Before) == 0 {
+		return nil
+	}
+	b := new(fsmpb.Before)
+	_ = proto.Unmarshal(x.Before, b) // append encoded it
+	return b
 }

@@ -32,10 +32,6 @@ func New(txn *state.Txn, w Tables, devices *callmodel.Devices) *Journals {
 	return &Journals{Txn: txn, tables: w, devices: devices}
 }
 
-// gapDelay is how long a gap's event waits, so that one covers the reports of many devices and
-// follows the resync.
-const gapDelay = state.Second
-
 // Follow applies the feed's records after a position, which are those of one command.
 func (t *Journals) Follow(before state.Position) {
 	if t.Journals.Len() == 0 {
@@ -47,6 +43,7 @@ func (t *Journals) Follow(before state.Position) {
 		}
 		return true
 	})
+	t.linkSuccessors()
 	t.endTouched()
 }
 
@@ -57,8 +54,11 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 	}
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_Fact:
-		if sw := t.Links.At(k.Fact.Link).GetSwitch(); k.Fact.GetLost() != nil && t.HasJournal(sw) {
+		switch sw := t.Links.At(k.Fact.Link).GetSwitch(); {
+		case k.Fact.GetLost() != nil && t.HasJournal(sw):
 			t.noteGap(sw)
+		case k.Fact.GetMonitor() != nil, k.Fact.GetDeviceSnapshot() != nil:
+			t.checkResync(sw)
 		}
 	case *fsmpb.Command_Expire:
 		if node := k.Expire.Key; k.Expire.Kind == fsmpb.DeadlineKind_ISLAND && !t.IslandArriving(node) {
@@ -78,45 +78,48 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 }
 
 func (t *Journals) add(x *fsmpb.Record) {
-	if ch := x.GetCall(); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.mayBeOnIsland(x.Switch) {
+	if ch := x.GetCall(); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.suspends(x.Switch) {
 		t.suspend(ch.Call)
 		return
 	}
+	id := callFoundBy(x)
+	found := id != 0 && t.get(id) == nil && t.hasSuspended(x.Switch)
 	fold(t.Data, t, x)
+	if found && t.get(id) != nil {
+		t.tables.CallRecords.Edit(t.get(id), func(c *fsmpb.CallRecord) { c.Found = true })
+	}
 	switch k := x.Kind.(type) {
 	case *fsmpb.Record_Agent:
-		t.append(x.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: k.Agent.Device, Agent: callmodel.AgentAfter(k.Agent)})
+		var before *fsmpb.Before
+		if x.AgentsBefore != nil {
+			before = &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: x.AgentsBefore}}
+		}
+		t.append(x.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: k.Agent.Device, Agent: callmodel.AgentAfter(k.Agent)}, before)
 	case *fsmpb.Record_Status:
 		if k.Status.Status == state.StatusMessagesLost {
 			t.noteGap(x.Switch)
 		}
 	case *fsmpb.Record_Link:
-		for _, c := range t.at(x.Switch, "") {
-			t.touched = append(t.touched, c.Id) // a suspended record ends once the link is up
-		}
-		if j := t.Journals.At(x.Switch); j.Down == k.Link.Up {
-			t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Down = !k.Link.Up })
-			event := fsmpb.JournalEvent_SWITCH_DOWN
-			if k.Link.Up {
-				event = fsmpb.JournalEvent_SWITCH_UP
-			}
-			t.append(x.Switch, &fsmpb.JournalEvent{Type: event})
-		}
+		t.linkChanged(x.Switch, k.Link.Up)
 	}
 }
 
-// mayBeOnIsland reports whether an island may be serving a switch, and may return its calls.
-func (t *Journals) mayBeOnIsland(sw string) bool {
-	return t.Island == nil && t.Switches.At(sw).GetIsland() != "" && !t.LinkUp(sw)
-}
-
-// suspend keeps the record of a call that linger has cleared, so that the call does not start again
-// if an island returns it.
-func (t *Journals) suspend(id uint64) {
-	if c := t.get(id); c != nil {
-		r := edit(t.Data, c, lastChange(c))
-		r.lost()
-		t.put(r)
+// linkChanged handles the claim or the loss of a switch's link.
+func (t *Journals) linkChanged(sw string, up bool) {
+	for _, c := range t.at(sw, "") {
+		t.touched = append(t.touched, c.Id) // below LevelSuspendedRecords, one without a call ends now
+	}
+	if j := t.Journals.At(sw); j.Down == up {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Down = !up })
+		event := fsmpb.JournalEvent_SWITCH_DOWN
+		if up {
+			event = fsmpb.JournalEvent_SWITCH_UP
+		}
+		t.append(sw, &fsmpb.JournalEvent{Type: event}, &fsmpb.Before{Kind: &fsmpb.Before_SwitchUp{SwitchUp: !up}})
+	}
+	if up && t.Level >= state.LevelOneReset && (t.owesGap(sw) || t.hasSuspended(sw)) {
+		t.awaitResync(sw)
+		t.checkResync(sw)
 	}
 }
 
@@ -137,6 +140,7 @@ func (t *Journals) at(sw, device string) (list []*fsmpb.CallRecord) {
 
 // put stores a record. A call starts once its destination is known, so that dial tone alone starts none.
 func (t *Journals) put(r record) {
+	t.keepStateAtGap(r)
 	if r.Sequence == 0 && r.Called != "" {
 		r = t.emit(r, fsmpb.JournalEvent_STARTED, "")
 	}
@@ -161,21 +165,31 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 			r.Data, r.DataSequence = data, r.Sequence
 		}
 	}
-	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord})
+	var before *fsmpb.Before
+	if t.keepStateAtGap(r); r.AtGap != nil {
+		before, r.AtGap = &fsmpb.Before{Kind: &fsmpb.Before_Call{Call: r.AtGap}}, nil
+	}
+	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord}, before)
 	return r
 }
 
 // endTouched ends the records of the calls that the command has ended.
 func (t *Journals) endTouched() {
 	for _, id := range t.touched {
-		if c := t.get(id); c != nil && t.Calls.At(id) == nil && !t.mayBeOnIsland(c.Switch) {
+		switch c := t.get(id); {
+		case c == nil || c.Suspended || t.Calls.At(id) != nil:
+		case !t.suspends(c.Switch):
 			t.end(edit(t.Data, c, t.Now()))
+		case t.Level >= state.LevelSuspendedRecords:
+			t.suspend(id)
 		}
 	}
 	t.touched = t.touched[:0]
 }
 
 func (t *Journals) end(r record) {
+	t.keepStateAtGap(r)
+	t.unsuspend(r)
 	t.tables.CallRecords.Delete(r.Id)
 	if len(r.Parties) == 0 {
 		return // a call that only record 37205 has named
@@ -185,19 +199,6 @@ func (t *Journals) end(r record) {
 	}
 	r.end()
 	t.keep(t.emit(r, fsmpb.JournalEvent_ENDED, "").CallRecord)
-}
-
-func (t *Journals) noteGap(sw string) {
-	if !t.HasDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw) {
-		t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapDelay)
-	}
-}
-
-// ReportGap appends the event of a gap.
-func (t *Journals) ReportGap(sw string) {
-	if t.HasJournal(sw) {
-		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_GAP})
-	}
 }
 
 // recoveryStep is how far a live call's sequence jumps in a recovery.
@@ -222,16 +223,20 @@ func (t *Journals) restart() {
 
 // resync follows a change of a switch's calls that the feed does not show.
 func (t *Journals) resync(sw string) {
-	if t.HasJournal(sw) {
-		t.adoptCalls(sw)
+	if !t.HasJournal(sw) {
+		return
+	}
+	if t.adoptCalls(sw); t.Level < state.LevelOneReset {
 		t.ReportGap(sw)
+	} else {
+		t.awaitResync(sw) // of the link that is claimed next
 	}
 }
 
 // adoptCalls ends the records of a switch that have no call, and starts those that are missing.
 func (t *Journals) adoptCalls(sw string) {
 	for _, c := range t.at(sw, "") {
-		if t.Calls.At(c.Id) == nil {
+		if t.Calls.At(c.Id) == nil && !c.Suspended {
 			r := edit(t.Data, c, t.Now())
 			r.lost()
 			t.end(r)
@@ -246,6 +251,7 @@ func (t *Journals) adoptCalls(sw string) {
 			known = newRecord(c.Id, sw, c.BeganMs+c.BeganOffsetMs, t.Now())
 		}
 		r := edit(t.Data, known, t.Now())
+		t.unsuspend(r)
 		r.adopt(c)
 		if r.Sequence == 0 {
 			t.publish(r, fsmpb.JournalEvent_STARTED, "")

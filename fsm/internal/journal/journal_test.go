@@ -286,7 +286,13 @@ func TestCallOnAnIslandStartsAndEndsOnce(t *testing.T) {
 			r.Wait(fsm.DefaultLinger)
 		}
 		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "l1", Node: "n-west", Term: r.Term}}})
-		want("with a link", 1)
+		want("with a link", 0)
+		for d := range r.M.View().Devices("pbx") {
+			r.Monitored(d.Id)
+			r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_DeviceSnapshot{DeviceSnapshot: &fsmpb.DeviceSnapshot{Device: d.Id, CallsKnown: true}}})
+		}
+		r.Wait(state.Second)
+		want("after the resync", 1)
 	}
 }
 

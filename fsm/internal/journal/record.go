@@ -39,6 +39,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		AnsweredBy: c.AnsweredBy, Agent: c.Agent, HungUpBy: c.HungUpBy, Outcome: c.Outcome, Cause: c.Cause, Gap: c.Gap, Into: c.Into,
 		BeganMs: c.BeganMs, AnsweredMs: c.AnsweredMs, ChangedMs: c.ChangedMs, SteppedMs: c.SteppedMs, Ended: c.Ended, WaitMs: c.WaitMs, TalkMs: c.TalkMs,
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
+		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap,
 	}, s}
 	r.elapse(at)
 	return r

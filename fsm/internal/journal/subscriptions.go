@@ -128,6 +128,7 @@ func (t *Journals) match() {
 func (t *Journals) close(j *fsmpb.Journal) {
 	for _, c := range t.at(j.Switch, "") {
 		t.tables.CallRecords.Delete(c.Id)
+		t.ClearDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(c.Id))
 	}
 	t.tables.Journals.Delete(j.Switch)
 	t.devices.EditEach(j.Switch, func(d *fsmpb.Device) bool { return d.JournalStart != 0 }, func(d *fsmpb.Device) { d.JournalStart = 0 })

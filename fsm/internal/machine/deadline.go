@@ -44,7 +44,9 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 	case fsmpb.DeadlineKind_RECHECK:
 		t.Devices.Recheck(c.Key)
 	case fsmpb.DeadlineKind_JOURNAL_GAP:
-		t.Journals.ReportGap(c.Key)
+		t.Journals.GapDue(c.Key)
+	case fsmpb.DeadlineKind_SUSPENDED_RECORD:
+		t.Journals.SuspensionExpired(id)
 	case fsmpb.DeadlineKind_JOURNAL_SWEEP:
 		t.Journals.Sweep(c.Key)
 	case fsmpb.DeadlineKind_STREAM:

@@ -24,6 +24,8 @@ type Data struct {
 	ClientsChanged uint64        // the entry that last changed a client, or 0
 	Island         *fsmpb.Island // nil in the cluster's state
 
+	callIDRanges []*fsmpb.CallIDRange // oldest first; immutable
+
 	WallClock *fsmpb.WallClock // immutable; may be nil
 	Settings  *fsmpb.Settings  // immutable
 	Counters  *fsmpb.Counters  // the machine's own; a view holds a copy
@@ -88,6 +90,8 @@ type Data struct {
 	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
+	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
+	queues          Tree[string, string]   // DeviceKey of an ACD device → the same
 	keyedByName     Tree[string, uint64]   // client and key → KeyedOutcome.Number
 	keyedOrder      Tree[string, uint64]   // client and number → KeyedOutcome.Number
 	KeyCounts       Tree[string, int]      // client → number of its KeyedOutcomes
@@ -137,7 +141,7 @@ func (s *Data) init() {
 		Subscriptions:  newTable((*fsmpb.Subscriptions).GetNode, nil),
 		Journals:       newTable((*fsmpb.Journal).GetSwitch, nil),
 		JournalEntries: newTable(func(e *fsmpb.JournalEntry) string { return JournalKey(e.Switch, e.Number) }, nil),
-		CallRecords:    newTable((*fsmpb.CallRecord).GetId, nil),
+		CallRecords:    newTable((*fsmpb.CallRecord).GetId, s.callRecordChanged),
 		EndedCalls:     newTable(func(c *fsmpb.EndedCall) string { return JournalKey(c.Switch, c.Number) }, s.endedCallChanged),
 		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
 		KeyedOutcomes:  newTable((*fsmpb.KeyedOutcome).GetNumber, s.keyedOutcomeChanged),
@@ -176,10 +180,10 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [25]index {
+func (s *Data) indexes() [27]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
 }
 
 // Plan returns the configuration plan, if there is one.

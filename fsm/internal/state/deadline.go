@@ -75,6 +75,10 @@ func (s *Data) workOf(d *fsmpb.Deadline) int {
 		return 1 + int(s.MonitorCounts.At(id))
 	case fsmpb.DeadlineKind_LINGER, fsmpb.DeadlineKind_CLIENT_GONE, fsmpb.DeadlineKind_SITE, fsmpb.DeadlineKind_ISLAND, fsmpb.DeadlineKind_JOURNAL_SWEEP:
 		return BatchLimit
+	case fsmpb.DeadlineKind_JOURNAL_GAP:
+		for range s.SuspendedAt(d.Key, "") {
+			return BatchLimit
+		}
 	case fsmpb.DeadlineKind_MONITOR_RELEASE:
 		if s.Switches.At(d.Key) != nil { // all its devices
 			return BatchLimit

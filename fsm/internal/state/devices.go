@@ -58,6 +58,14 @@ func (s *Data) DevicesOf(sw string) iter.Seq[*fsmpb.Device] {
 	return Values(RowsUnder(&s.Devices, sw+Sep))
 }
 
+// Queues lists the ACD devices of all switches.
+func (s *Data) Queues() (all []*fsmpb.Device) {
+	for _, key := range s.queues.All() {
+		all = append(all, s.Devices.At(key))
+	}
+	return all
+}
+
 // deviceChanged maintains the indexes of devices.
 func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	for _, a := range old.GetAliases() {
@@ -78,6 +86,11 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	}
 	if !slices.Equal(old.GetAgents(), d.GetAgents()) {
 		s.agentsChanged(old, d)
+	}
+	if d.GetKind() == fsmpb.DeviceKind_ACD && old.GetKind() != fsmpb.DeviceKind_ACD {
+		s.queues.put(DeviceKey(d.Switch, d.Id), DeviceKey(d.Switch, d.Id))
+	} else if old.GetKind() == fsmpb.DeviceKind_ACD && d.GetKind() != fsmpb.DeviceKind_ACD {
+		s.queues.delete(DeviceKey(old.Switch, old.Id))
 	}
 	s.ownerChanged(old, d)
 	s.countProvisioned(old, d)

@@ -1,6 +1,10 @@
 package state
 
-import "github.com/holdline/holdline/fsm/fsmpb"
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
 
 // JournalKey is the key of a switch's numbered journal entry or ended call.
 func JournalKey(sw string, number uint64) string {
@@ -10,6 +14,10 @@ func JournalKey(sw string, number uint64) string {
 
 // HasJournal reports whether a switch's events are kept for applications.
 func (s *Data) HasJournal(sw string) bool { return s.Journals.At(sw) != nil }
+
+// KeepsGap reports whether a reader of a journal, which may be nil, can still reach a gap, and so needs
+// the state that later entries replace.
+func KeepsGap(j *fsmpb.Journal) bool { return j.GetLastGap() > j.GetEvents().GetFloor() }
 
 // EndedCall finds an ended call by its ID; nil if it is not kept.
 func (s *Data) EndedCall(sw string, id uint64) *fsmpb.EndedCall {
@@ -25,6 +33,34 @@ func (s *Data) endedCallChanged(old, c *fsmpb.EndedCall) {
 	} else if s.endedByID.At(old.Call) == old.Number {
 		s.endedByID.delete(old.Call)
 	}
+}
+
+// SuspendedAt lists the calls whose suspended records have a device as a present party, by ID. With an
+// empty device it lists all of a switch's.
+func (s *Data) SuspendedAt(sw, device string) iter.Seq[uint64] {
+	return Values(Under(&s.suspended, DeviceKey(sw, device)+Sep))
+}
+
+func (s *Data) callRecordChanged(old, c *fsmpb.CallRecord) {
+	for _, key := range suspendedKeys(old) {
+		s.suspended.delete(key)
+	}
+	for _, key := range suspendedKeys(c) {
+		s.suspended.put(key, c.Id)
+	}
+}
+
+func suspendedKeys(c *fsmpb.CallRecord) []string {
+	if !c.GetSuspended() {
+		return nil
+	}
+	keys := []string{DeviceKey(c.Switch, "") + Sep + IDKey(c.Id)}
+	for _, p := range c.Parties {
+		if p.Left == 0 {
+			keys = append(keys, DeviceKey(c.Switch, p.Device)+Sep+IDKey(c.Id))
+		}
+	}
+	return keys
 }
 
 // KeyedOutcome finds the outcome of a client's request by its idempotency key; nil if there is none.

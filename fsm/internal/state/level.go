@@ -142,6 +142,18 @@ const (
 	// LevelAddedMonitorData: private data that only adds events can replace a monitor without any.
 	LevelAddedMonitorData = 12
 
+	// LevelSuspendedRecords: the record of a call that linger has cleared stays open until the resync.
+	LevelSuspendedRecords = 13
+
+	// LevelOneReset: a journal reports a gap once, after the resync, and keeps the state at that place.
+	LevelOneReset = 13
+
+	// LevelCallIDRanges: applications' call IDs start from the time of forming or of a recovery.
+	LevelCallIDRanges = 13
+
+	// LevelClientGroups: clients have groups.
+	LevelClientGroups = 13
+
 	// LevelJournal: a switch to which a node subscribes has a journal of call records and webhook queues.
 	LevelJournal = 12
 

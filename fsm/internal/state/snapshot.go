@@ -45,7 +45,7 @@ func (s *Data) header() *fsmpb.Header {
 		Format: snapshotFormat, Level: s.Level, ClusterId: s.ClusterID, Generation: s.Generation,
 		Index: s.Index, Term: s.Term, TimeMs: s.TimeMS, Settings: s.Settings, Counters: s.Counters,
 		Hash: s.Hash, HashIndex: s.HashIndex, Floor: s.Feed.floor.Proto(), FeedSeq: s.Feed.seq, Entries: s.Entries, Seeding: s.Seeding,
-		Formed: s.Formed, ClientsChanged: s.ClientsChanged, Island: s.Island, WallClock: s.WallClock,
+		Formed: s.Formed, ClientsChanged: s.ClientsChanged, Island: s.Island, WallClock: s.WallClock, CallIdRanges: s.callIDRanges,
 	}
 }
 
@@ -160,7 +160,7 @@ func (s *Data) loadHeader(h *fsmpb.Header) error {
 	s.Index, s.Term, s.TimeMS, s.Entries = h.Index, h.Term, h.TimeMs, h.Entries
 	s.Hash, s.HashIndex = h.Hash, h.HashIndex
 	s.Formed, s.ClientsChanged, s.Island, s.WallClock = h.Formed, h.ClientsChanged, h.Island, h.WallClock
-	s.Settings = full
+	s.Settings, s.callIDRanges = full, h.CallIdRanges
 	if h.Counters != nil {
 		s.Counters = h.Counters
 	}

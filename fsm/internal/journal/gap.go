@@ -1,0 +1,116 @@
+package journal
+
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// The feed reports a gap device by device, for as long as the resync takes. A journal has one GAP event
+// for all of them, after the resync. The deadline JOURNAL_GAP exists while that event is owed.
+
+const (
+	// gapDelay follows the resync, so that single devices' losses cause at most one event per second.
+	gapDelay = state.Second
+	// gapStall is how long a resync may go without progress before its gap is reported anyway.
+	gapStall = 30 * state.Second
+)
+
+func (t *Journals) owesGap(sw string) bool { return t.HasDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw) }
+
+// noteGap handles a report that events of a switch are missing.
+func (t *Journals) noteGap(sw string) {
+	switch {
+	case t.owesGap(sw):
+	case t.Level < state.LevelOneReset:
+		t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapDelay)
+	default:
+		t.awaitResync(sw)
+	}
+	t.checkResync(sw)
+}
+
+// awaitResync postpones a gap's event, and notes how much of the resync remains.
+func (t *Journals) awaitResync(sw string) {
+	t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.Awaited = t.countResyncSteps(sw) })
+	t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapStall)
+}
+
+// checkResync schedules an owed event once the resync is complete.
+func (t *Journals) checkResync(sw string) {
+	due := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_JOURNAL_GAP, sw)).GetDueMs()
+	if t.Level < state.LevelOneReset || due <= t.TimeMS+gapDelay || !t.LinkUp(sw) {
+		return
+	}
+	for range t.resyncSteps(sw) {
+		return
+	}
+	t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS+gapDelay)
+}
+
+// resyncSteps yields the remaining steps of each device: a monitor and a snapshot, or only a snapshot.
+// A device whose MonitorStart the switch ignores has none, because no repair is in sight.
+func (t *Journals) resyncSteps(sw string) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		for range t.Unverified(sw) {
+			if !yield(1) {
+				return
+			}
+		}
+		for d := range t.Unwatched(sw) {
+			if t.Wanted(d) && d.Silent == 0 && !yield(2) {
+				return
+			}
+		}
+	}
+}
+
+func (t *Journals) countResyncSteps(sw string) (n uint32) {
+	for steps := range t.resyncSteps(sw) {
+		n += steps
+	}
+	return n
+}
+
+// GapDue handles the deadline of an owed event. The wait is extended only while the switch has no link,
+// or while fewer steps remain each time, so constant losses cannot hide a gap.
+func (t *Journals) GapDue(sw string) {
+	j, ok := t.Journals.Get(sw)
+	if ok && t.Level >= state.LevelOneReset {
+		if steps := t.countResyncSteps(sw); !t.LinkUp(sw) || steps > 0 && steps < j.Awaited {
+			t.awaitResync(sw)
+			return
+		}
+		if more := t.endUnmatched(sw); more {
+			t.SetDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw, t.TimeMS)
+			return
+		}
+	}
+	t.ReportGap(sw)
+}
+
+// ReportGap appends the event of a gap.
+func (t *Journals) ReportGap(sw string) {
+	if !t.HasJournal(sw) {
+		return
+	}
+	t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_GAP}, nil)
+	if t.Level >= state.LevelOneReset {
+		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.LastGap = j.Events.Last })
+	}
+}
+
+// keepStateAtGap makes the first change of a record after a gap keep the stored one. A reader that
+// reaches the gap later needs it, and the call's earlier events may be gone by then.
+func (t *Journals) keepStateAtGap(r record) {
+	gap := t.Journals.At(r.Switch).LastGap
+	if r.SeenGap == gap {
+		return
+	}
+	r.SeenGap, r.AtGap = gap, nil
+	if stored := t.get(r.Id); stored.GetSequence() > 0 {
+		r.AtGap = edit(t.Data, stored, lastChange(stored)).CallRecord
+		r.AtGap.AtGap = nil
+	}
+}

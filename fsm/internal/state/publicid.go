@@ -1,0 +1,54 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// A call's number starts at 1 in a new cluster, and stays small enough for CSTA and Cisco clients.
+// Applications store IDs for longer than a cluster lasts, so they get a public ID instead: the number
+// plus an offset. Public IDs count on from the time of forming, or of the last recovery, in
+// microseconds. No cluster makes a call per microsecond, so a later one starts above all earlier IDs.
+
+const (
+	publicIDsPerMS = 1000
+	// maxPublicBase is reached in the year 2112, and leaves room below an island's IDs.
+	maxPublicBase   = FirstIslandID - 1<<42
+	maxCallIDRanges = 1024
+)
+
+// StartCallIDs makes the public IDs of later calls count from a wall time. skipped is how many of the
+// last numbers a recovery has left out. A time of 0, or of a clock that is behind the IDs, changes nothing.
+func (t *Txn) StartCallIDs(wallMS int64, skipped uint64) {
+	base := uint64(min(max(wallMS, 0), maxPublicBase/publicIDsPerMS)) * publicIDsPerMS
+	if t.Level < LevelCallIDRanges || base <= t.PublicCallID(t.Counters.Call-skipped) {
+		return
+	}
+	kept := t.callIDRanges[max(0, len(t.callIDRanges)+1-maxCallIDRanges):]
+	t.callIDRanges = append(slices.Clone(kept), &fsmpb.CallIDRange{After: t.Counters.Call, Base: base})
+}
+
+// PublicCallID is the ID that applications have for a call. An island's numbers are unique already.
+func (s *Data) PublicCallID(call uint64) uint64 {
+	for _, r := range slices.Backward(s.callIDRanges) {
+		if call > r.After && !OfIsland(call) {
+			return r.Base + call - r.After
+		}
+	}
+	return call
+}
+
+// CallOfPublicID is the inverse of PublicCallID; 0 if no call of this cluster can have the ID.
+func (s *Data) CallOfPublicID(id uint64) uint64 {
+	call := id
+	for _, r := range s.callIDRanges {
+		if id > r.Base && !OfIsland(id) {
+			call = r.After + id - r.Base
+		}
+	}
+	if s.PublicCallID(call) != id {
+		return 0
+	}
+	return call
+}
