@@ -48,7 +48,7 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 	}
 	deps := appserver.Deps{
 		Node: d.c.Node.ID, Replica: served{d}, Log: served{d}, Live: roleServed{d}.Live, Hold: s.Hold, Known: d.c.Clients,
-		Secrets: d.secrets, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,
+		Secrets: d.secrets, Shares: &d.checks.AppShares, Notices: crowd.NewNotices(4096), Metrics: d.registry, Logger: logger,
 	}
 	for i, l := range d.c.Apps {
 		running.Go(func() {

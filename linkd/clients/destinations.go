@@ -27,7 +27,7 @@ func (c Client) MayCall(v *fsm.State, sw, destination string) *fsm.Refusal {
 // MayDial returns the refusal if a request makes the switch call a number that is not among the
 // client's destinations, or nil. A switch also calls the device that makes a call or joins a queue.
 func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
-	callsDevice := r.Service == fsmpb.Service_MAKE_CALL || r.Service == fsmpb.Service_SET_AGENT_STATE
+	callsDevice := r.Service == fsmpb.Service_MAKE_CALL || r.Service == fsmpb.Service_SET_AGENT_STATE && !logsOff(r)
 	if callsDevice && !c.isDN(v, sw, r.Device) && c.MayCall(v, sw, r.Device) != nil {
 		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationCallingDevice", Text: fmt.Sprintf("the device is not in the destinations list of %s: provision it if it is a DN", c.Name)}
 	}

@@ -37,6 +37,9 @@ func (c *Conn) allowRequest(r *fsmpb.Request) error {
 	if err := c.allowCall(r); err != nil {
 		return err
 	}
+	if err := c.AllowGroup(r); err != nil {
+		return err
+	}
 	if r.Audited = right == MayRecord || right == MayListen; !r.Audited {
 		return c.allow(right, all...)
 	}

@@ -58,7 +58,7 @@ func (c *Config) Warnings() (all []string) {
 	for _, w := range d.allWarnings() {
 		all = append(all, w.Text)
 	}
-	return all
+	return append(all, c.Shared().GroupWarnings()...)
 }
 
 // checkDN checks the settings of one DN against each other.

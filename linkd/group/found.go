@@ -19,7 +19,11 @@ func (g *Group) found(ctx context.Context) error {
 		return nil
 	}
 	if g.replica.View().ClusterID() == "" {
-		if err := bootstrap(&fsmpb.Bootstrap{ClusterId: rand.Text(), Settings: g.o.Settings, Seeding: true, Level: g.o.Level}); err != nil {
+		b := &fsmpb.Bootstrap{ClusterId: rand.Text(), Settings: g.o.Settings, Seeding: true, Level: g.o.Level}
+		if b.Level >= fsm.LevelCallIDRanges {
+			b.WallMs = g.o.Clock.Now().UnixMilli()
+		}
+		if err := bootstrap(b); err != nil {
 			return err
 		}
 	}

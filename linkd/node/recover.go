@@ -87,8 +87,12 @@ func (n *Node) Recover(r *Remains) error {
 	if err != nil {
 		return err
 	}
+	recovery := &fsmpb.Recover{Node: n.o.ID}
+	if r.State.Level() >= fsm.LevelCallIDRanges {
+		recovery.WallMs = n.o.Clock.Now().UnixMilli()
+	}
 	entry := &fsmpb.Entry{TimeMs: r.State.TimeMS(), Level: fsm.LevelMembers, Commands: []*fsmpb.Command{
-		{Kind: &fsmpb.Command_Recover{Recover: &fsmpb.Recover{Node: n.o.ID}}},
+		{Kind: &fsmpb.Command_Recover{Recover: recovery}},
 	}}
 	data, err := entry.MarshalVT()
 	if err != nil {

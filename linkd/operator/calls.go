@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -39,10 +40,10 @@ func (s *Service) Calls(ctx context.Context, req *connect.Request[apipb.CallsReq
 
 func (s *Service) calls(v *fsm.State, q *apipb.CallsRequest) (*apipb.CallsResponse, error) {
 	r := &apipb.CallsResponse{Applied: s.applied(v)}
-	if id := q.Id; id != 0 {
+	if id := callNumber(v, q.Id); id != 0 {
 		c, ok := v.Call(id)
 		if !ok {
-			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("call %d: %s", id, gone(v, id)))
+			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("call %d: %s", q.Id, gone(v, id)))
 		}
 		r.Calls = append(r.Calls, callInfo(v, c))
 		return r, nil
@@ -64,6 +65,9 @@ func (s *Service) calls(v *fsm.State, q *apipb.CallsRequest) (*apipb.CallsRespon
 	}
 	return r, nil
 }
+
+// callNumber reads a call as an operator names it: by the ID that applications have, or by its number.
+func callNumber(v *fsm.State, id uint64) uint64 { return cmp.Or(v.CallOfPublicID(id), id) }
 
 func gone(v *fsm.State, id uint64) string {
 	t, ok := v.Tombstone(id)

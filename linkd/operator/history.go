@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+	"google.golang.org/protobuf/proto"
 )
 
 // CallHistory implements the call of this name: what the feed still has of calls that are over.
@@ -24,6 +25,8 @@ func (s *Service) CallHistory(ctx context.Context, req *connect.Request[apipb.Ca
 }
 
 func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHistoryRequest) (*apipb.CallHistoryResponse, error) {
+	q = proto.CloneOf(q)
+	q.Id = callNumber(v, q.Id)
 	after, before, err := historyCursors(q)
 	if err != nil {
 		return nil, connect.NewError(connect.CodeInvalidArgument, err)
@@ -226,6 +229,9 @@ func (e *endedCall) summarise(c *fsmpb.CallRecord, mask trace.Mask) {
 	cause := ""
 	if c.Cause != "" {
 		cause = " (" + c.Cause + ")"
+	}
+	if e.Into == 0 && c.Into != 0 {
+		e.Into, e.How = c.Into, fmt.Sprintf("cleared by linger: continued as call %d", c.Into)
 	}
 	switch c.Outcome {
 	case fsmpb.CallRecord_ANSWERED:

@@ -41,6 +41,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica, s.o.Secrets) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
+	j.groups(s.o.Replica.View())
 	j.preferredSite(s.o.Replica.View(), s.o.PreferredSite)
 	if r.Leader == "" {
 		j.say("", NoLeader.Finding(Unhealthy, "", "start the nodes that are down, or restore the network between them", "no leader: changes are blocked until a quorum of voters is up"))

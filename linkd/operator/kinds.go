@@ -56,6 +56,7 @@ const (
 	WebhookFailing
 	EdgeUnreachable
 	EdgeOutdated
+	GroupsOpen
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -104,6 +105,7 @@ var kinds = [...]struct{ name, cause string }{
 	WebhookFailing:     {"webhook_failing", "communicationsSubsystemFailure"},
 	EdgeUnreachable:    {"edge_unreachable", "unavailable"},
 	EdgeOutdated:       {"edge_outdated", "versionMismatch"},
+	GroupsOpen:         {"groups_open", "configurationOrCustomizationError"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 

@@ -74,9 +74,9 @@ func (n *callNames) call(link, name string, ms int64) (id uint64) {
 }
 
 // find reads a call's ID as people give it: ours, else the newest call that a link named so.
-func (n *callNames) find(text string) (id uint64) {
-	if ours, err := strconv.ParseUint(text, 10, 64); err == nil && n.theirs[ours] != nil {
-		return ours
+func (n *callNames) find(v *fsm.State, text string) (id uint64) {
+	if ours, err := strconv.ParseUint(text, 10, 64); err == nil && n.theirs[callNumber(v, ours)] != nil {
+		return callNumber(v, ours)
 	}
 	for key, calls := range n.ours {
 		if key.call == text {

@@ -83,6 +83,9 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	}
 	now := provision.Of(v)
 	to = to.Over(now)
+	for _, text := range to.GroupWarnings() {
+		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
+	}
 	changes, err := now.ChangesContext(ctx, to)
 	if err != nil || len(changes) == 0 {
 		return to, err

@@ -84,7 +84,7 @@ func (t *tracer) look() {
 		}
 	})
 	if t.q.Call != "" {
-		t.call = t.names.find(t.q.Call)
+		t.call = t.names.find(t.v, t.q.Call)
 		for _, at := range of[t.call] {
 			t.events[at] = t.call != 0
 		}

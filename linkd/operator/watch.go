@@ -39,6 +39,7 @@ func (s *Service) watch(ctx context.Context, q *apipb.WatchRequest, tell func(*a
 	}
 	defer leave()
 	v := s.o.Replica.View()
+	q.Call = callNumber(v, q.Call)
 	at := v.Feed().Last()
 	switch {
 	case q.FromStart:

@@ -73,6 +73,9 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if err := c.Allow(right, objects...); err != nil {
 		return errorCode(err)
 	}
+	if err := c.allowGroups(r, what); err != nil {
+		return errorCode(err)
+	}
 	if (admitted != nil || c.Leaderless() || c.Session.Backlogged() && c.idle(r.Device)) && c.lastReported(asked) {
 		return nil
 	}
@@ -85,6 +88,22 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	c.noteTransmission(&asked, r, body)
 	c.Session.Relay(clients.Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: r}}}, body)
 	return nil
+}
+
+// allowGroups checks each queue that a relayed request names. If it repeats an element, the switch may
+// read another one than the decoder did, so it counts as a log-on to all.
+func (c *conn) allowGroups(r *fsmpb.Request, what relay.Request) error {
+	option := r.Option
+	if len(what.AgentStates) > 1 {
+		option = string(csta.RequestLoggedOn)
+	}
+	for _, group := range what.Groups {
+		join := &fsmpb.Request{Service: fsmpb.Service_SET_AGENT_STATE, Device: r.Device, AgentId: r.AgentId, Option: option, Group: cstamap.Number(csta.DeviceID{Value: group})}
+		if err := c.AllowGroup(join); err != nil {
+			return err
+		}
+	}
+	return c.AllowGroup(r)
 }
 
 // keepsDevice confirms the release of a session device ID that has a monitor at the switch, and reports

@@ -6,6 +6,7 @@ import (
 	"github.com/holdline/holdline/linkd/alarms"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/internal/apps/appserver"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/linkd/internal/cluster/names"
 	"github.com/holdline/holdline/linkd/links"
@@ -25,6 +26,8 @@ type Checks struct {
 	Names    *names.Cache
 	Alarms   *alarms.Alarms
 	Webhooks *webhook.Webhooks
+
+	AppShares appserver.Shares // the node's app_listeners report to it
 
 	Waiting   func() []string   // why the node is not ready
 	Served    func() *fsm.State // the cluster's state, or the island's

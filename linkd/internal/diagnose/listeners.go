@@ -89,6 +89,9 @@ func (d *Checks) appFindings() (out []*apipb.Finding) {
 				"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, l.Switch))
 		}
 	}
+	for _, r := range d.AppShares.Reached() {
+		out = append(out, operator.LimitReached.Finding(operator.Degraded, r.Client, r.Remedy, "%s", r.Condition))
+	}
 	for _, t := range d.Webhooks.Troubles(d.Node.Role().Leading()) {
 		out = append(out, operator.WebhookFailing.Finding(operator.Degraded, t.Webhook, t.Remedy, "%s", t.Condition))
 	}

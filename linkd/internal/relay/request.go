@@ -26,6 +26,8 @@ type Request struct {
 	Standard bool // it is one of the services listed here
 	// Subjects are the devices and connections that it acts on. None: it cannot be attributed.
 	Subjects []Subject
+	// AgentStates and Groups are those that a SetAgentState names.
+	AgentStates, Groups []string
 }
 
 // Subject is a device, a call, or a device's connection to a call.
@@ -127,6 +129,13 @@ func Inspect(body []byte, namespace string) Request {
 		if slices.Contains(subjects, n.name) {
 			r.Subjects = append(r.Subjects, n.subjects()...)
 		}
+		switch {
+		case root.name != "SetAgentState":
+		case n.name == "requestedAgentState" && !slices.Contains(r.AgentStates, n.text):
+			r.AgentStates = append(r.AgentStates, n.text)
+		case n.name == "group":
+			r.Groups = append(r.Groups, n.texts()...)
+		}
 	}
 	return r
 }
@@ -146,6 +155,17 @@ func parse(s *markup.Scanner) node {
 	n := node{name: s.LocalName()}
 	n.text = s.MixedText(func(bool) { n.children = append(n.children, parse(s)) })
 	return n
+}
+
+// texts lists the texts in an element, at any depth.
+func (n node) texts() (all []string) {
+	if n.text != "" {
+		all = append(all, n.text)
+	}
+	for _, child := range n.children {
+		all = append(all, child.texts()...)
+	}
+	return all
 }
 
 // maxSubjects bounds the subjects of one element. A valid request has one.

@@ -312,7 +312,7 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 	}
 	if q.Option == "loggedOn" {
 		switch {
-		case q.Group == "":
+		case q.Group == "" || !p.mayJoin(q.Group):
 			return nil, refuse("operation", "invalidAgentGroup")
 		case len(members) > 0: // under another interface Asterisk would add it again, and call the phone twice
 			return nil, refuse("operation", "invalidAgentState")

@@ -100,7 +100,7 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 	}
 	name := w.names(v, c, last)
 	out := &Call{
-		ID: CallID(c.Id), Sequence: c.Sequence, State: stateOf(c), Direction: strings.ToLower(c.Direction.String()),
+		ID: CallID(v.PublicCallID(c.Id)), Sequence: c.Sequence, State: stateOf(c), Direction: strings.ToLower(c.Direction.String()),
 		CallingWithheld: c.CallingWithheld || slices.Contains(c.Withheld, c.Calling), Called: name(c.Called), Queue: name(c.Queue),
 		Parties: []Party{}, AnsweredBy: name(c.AnsweredBy), Began: Time(c.BeganMs), Answered: Time(c.AnsweredMs),
 		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap,
@@ -122,7 +122,7 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 	}
 	if c.Ended {
 		out.Outcome, out.HungUpBy, out.Cause = strings.ToLower(c.Outcome.String()), name(c.HungUpBy), c.Cause
-		out.Into, out.Ended = CallID(c.Into), Time(c.ChangedMs)
+		out.Into, out.Ended = CallID(v.PublicCallID(c.Into)), Time(c.ChangedMs)
 	}
 	if c.DataSequence <= last {
 		out.Data, out.UserData = dataOf(c.Data), c.Data.GetUserData()
@@ -214,7 +214,7 @@ func dataOf(d *fsmpb.CallData) map[string]string {
 	return out
 }
 
-// CallID writes a call ID as a string, because an island's exceed the integers of JavaScript. 0 is "".
+// CallID writes a call's public ID as a string. 0 is "".
 func CallID(id uint64) string {
 	if id == 0 {
 		return ""

@@ -69,13 +69,6 @@ type Agent struct {
 	Reason  string `json:"reason,omitempty"`
 }
 
-// State is everything that a viewer sees now.
-type State struct {
-	SwitchUp bool     `json:"switch_up"`
-	Calls    []*Call  `json:"calls"`
-	Agents   []*Agent `json:"agents"`
-}
-
 // Events returns a viewer's events for the journal entry at a cursor: none, one, or two if the call
 // starts for the viewer with this entry. A reset has no State yet.
 func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event {
@@ -103,49 +96,6 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 	start.ID, start.Type = Cursor{Origin: at.Origin, Number: at.Number - 1, Started: true}.String(), Started
 	start.Sequence, start.Device = first-1, ""
 	return []*Event{&start, e}
-}
-
-// Calls returns the viewer's live calls that have started up to a journal entry.
-func (w Viewer) Calls(v *fsm.State, upTo uint64) []*Call {
-	calls := []*Call{}
-	for c := range v.CallRecords() {
-		if c.FirstEvent > upTo {
-			continue
-		}
-		if call := w.Live(v, c); call != nil {
-			calls = append(calls, call)
-		}
-	}
-	return calls
-}
-
-// LoggedOn returns the viewer's agents that are logged on.
-func (w Viewer) LoggedOn(v *fsm.State) []*Agent {
-	agents := []*Agent{}
-	add := func(d *fsm.Device) {
-		for _, a := range d.GetAgents() {
-			if a.LoggedOn && w.has(v, d.Id, a.AgentId) {
-				agents = append(agents, agentOf(d.Id, a))
-			}
-		}
-	}
-	if len(w.Devices) > 0 && len(w.Agents) == 0 { // the usual desktop, on a switch that may be large
-		for _, id := range w.Devices {
-			d, _ := v.Device(w.Switch, id)
-			add(d)
-		}
-		return agents
-	}
-	for d := range v.Devices(w.Switch) {
-		add(d)
-	}
-	return agents
-}
-
-// State returns the state for a reset at a journal entry.
-func (w Viewer) State(v *fsm.State, upTo uint64) *State {
-	sw, _ := v.Switch(w.Switch)
-	return &State{SwitchUp: sw.GetLinkUp(), Calls: w.Calls(v, upTo), Agents: w.LoggedOn(v)}
 }
 
 var agentStates = map[fsmpb.AgentState]string{

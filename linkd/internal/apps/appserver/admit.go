@@ -15,7 +15,6 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/crowd"
 	"github.com/holdline/holdline/transport/tlsfiles"
-	"golang.org/x/time/rate"
 )
 
 // request is an admitted request.
@@ -41,6 +40,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	credential := credentialOf(r)
 	if credential != "" {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
+		w.Header().Set("Access-Control-Expose-Headers", "Retry-After")
 	}
 	if p := s.serving(q.v); p != nil { // an old state may not know the client
 		return nil, p
@@ -50,6 +50,14 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 			s.log.Warn("application rejected; repeats are only counted", "peer", r.RemoteAddr, "reason", p.Detail)
 		}
 		return nil, p
+	}
+	c, _ := q.Context().Value(connKey{}).(net.Conn)
+	if !s.connections.assign(c, q.share()) {
+		w.Header().Set("Connection", "close")
+		return nil, fail(http.StatusTooManyRequests, "too_many_requests", "too many connections: a client may have %d on this listener", s.connections.each)
+	}
+	if !q.client.Stranger {
+		crowd.Keep(c)
 	}
 	q.journal, _ = q.v.Journal(q.sw)
 	return q, nil
@@ -114,9 +122,6 @@ func (s *Server) authorise(q *request, credential string) *problem {
 	if refusal := q.client.May(q.v, q.sw, right); refusal != nil {
 		return forbidden("%s", refusal.Text)
 	}
-	if c, ok := q.Context().Value(connKey{}).(net.Conn); ok && !q.client.Stranger {
-		crowd.Keep(c)
-	}
 	return nil
 }
 
@@ -172,26 +177,4 @@ func (q *request) share() string {
 		return crowd.Host(q.RemoteAddr)
 	}
 	return q.client.Identity
-}
-
-// rated is a client's requests, or its openings of streams, all of which may move here at once.
-type rated struct {
-	share   string
-	streams bool
-}
-
-func (s *Server) limitRate(q *request, stream bool) *problem {
-	key, burst := rated{q.share(), stream}, 2*s.o.RequestsPerSecond
-	if stream {
-		burst += s.o.MaxStreamsPerClient
-	}
-	limiter, ok := s.rates.Get(key)
-	if !ok {
-		limiter = rate.NewLimiter(rate.Limit(s.o.RequestsPerSecond), burst)
-		s.rates.Add(key, limiter)
-	}
-	if !limiter.(*rate.Limiter).Allow() {
-		return fail(http.StatusTooManyRequests, "too_many_requests", "rate limit exceeded: a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)
-	}
-	return nil
 }

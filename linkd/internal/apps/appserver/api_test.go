@@ -217,7 +217,9 @@ func TestDescriptionMatchesTheCode(t *testing.T) {
 	} {
 		var fields []string
 		for f := range reflect.TypeOf(value).Fields() {
-			fields = append(fields, strings.TrimSuffix(f.Tag.Get("json"), ",omitempty"))
+			if f.IsExported() {
+				fields = append(fields, strings.TrimSuffix(f.Tag.Get("json"), ",omitempty"))
+			}
 		}
 		same(name, slices.Collect(maps.Keys(doc.Components.Schemas[name].Properties)), fields)
 	}

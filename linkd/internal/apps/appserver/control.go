@@ -2,6 +2,7 @@ package appserver
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
@@ -32,6 +32,16 @@ const (
 // builder turns a request with its body into a command without switch, client and key.
 type builder func(q *request, body []byte) (*fsmpb.KeyedRequest, *problem)
 
+// plan is a builder for a request that may take several commands, each on a connection of its own.
+type plan func(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem)
+
+func single(build builder) plan {
+	return func(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem) {
+		c, p := build(q, body)
+		return []*fsmpb.KeyedRequest{c}, p
+	}
+}
+
 // done is the response to a request that took effect.
 type done struct {
 	Result string `json:"result"`
@@ -39,7 +49,7 @@ type done struct {
 }
 
 // control returns the handler that runs a request once per idempotency key.
-func (s *Server) control(build builder) handler {
+func (s *Server) control(build plan) handler {
 	return func(q *request) (any, *problem) {
 		key, body, p := readControl(q)
 		if p != nil {
@@ -47,7 +57,7 @@ func (s *Server) control(build builder) handler {
 		}
 		ctx, cancel := context.WithTimeout(q.Context(), time.Duration(q.v.Settings().IntentMs)*time.Millisecond+outcomeSlack)
 		defer cancel()
-		id, _ := strconv.ParseUint(q.PathValue("id"), 10, 64)
+		id := q.callOf(q.PathValue("id"))
 		s.awaitCall(q, id, func() bool {
 			c, _ := q.v.Call(id)
 			return len(c.GetConnections()) > 0
@@ -56,15 +66,11 @@ func (s *Server) control(build builder) handler {
 		// A retry gets the first outcome, whatever has become of the call since.
 		o, ok := q.v.KeyedOutcome(q.client.Identity, key)
 		if !ok || fsm.Retryable(o) && bytes.Equal(o.Fingerprint, sum) {
-			c, p := build(q, body)
+			steps, p := build(q, body)
 			if p == nil {
-				p = q.allow(c)
+				o, p = s.execute(ctx, q, steps, key, sum)
 			}
 			if p != nil {
-				return nil, p
-			}
-			c.Switch, c.Client, c.Key, c.Fingerprint, c.AskedMs = q.sw, q.client.Identity, key, sum, o.GetAskedMs()
-			if o, p = s.run(ctx, c); p != nil {
 				return nil, p
 			}
 		} else if bytes.Equal(o.Fingerprint, sum) {
@@ -73,8 +79,33 @@ func (s *Server) control(build builder) handler {
 		if o != nil && !bytes.Equal(o.Fingerprint, sum) {
 			return nil, fail(http.StatusUnprocessableEntity, "key_reused", "this Idempotency-Key was used for another request")
 		}
-		return responseTo(o)
+		return s.responseTo(o)
 	}
+}
+
+// execute runs a request's commands in order, and returns the outcome of the last, or of the first that
+// fails. Only the last has the request's key, so a retry continues with the commands that remain.
+func (s *Server) execute(ctx context.Context, q *request, steps []*fsmpb.KeyedRequest, key string, sum []byte) (o *fsmpb.KeyedOutcome, p *problem) {
+	for _, c := range steps {
+		if p = q.allow(c); p == nil {
+			p = s.limitData(q, c)
+		}
+		if p != nil {
+			return nil, p
+		}
+	}
+	for i, c := range steps {
+		c.Switch, c.Client, c.Key, c.Fingerprint = q.sw, q.client.Identity, key, sum
+		if i < len(steps)-1 {
+			c.Key = fmt.Sprintf("\t%x", sha256.Sum256([]byte(key+"\t"+c.GetRequest().GetFirst().GetDevice())))
+		}
+		earlier, _ := q.v.KeyedOutcome(c.Client, c.Key)
+		c.AskedMs = earlier.GetAskedMs()
+		if o, p = s.run(ctx, c); o.GetResult() != fsmpb.OutcomeResult_DONE || !bytes.Equal(o.Fingerprint, sum) {
+			break
+		}
+	}
+	return o, p
 }
 
 // readControl returns a request's idempotency key, or a new one, and its body.
@@ -123,12 +154,12 @@ func (s *Server) awaitCall(q *request, id uint64, ready func() bool) {
 	})
 }
 
-// allow checks a command against the client's DNs and destinations.
+// allow checks a command against the client's DNs, destinations and groups.
 func (q *request) allow(c *fsmpb.KeyedRequest) *problem {
 	refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Call: c.GetSetCallData().GetConnection().GetCall()})
 	if r := c.GetRequest(); r != nil {
 		if refusal = q.client.May(q.v, q.sw, clients.MayControl, clients.ObjectsOn(q.v, q.sw, r)...); refusal == nil {
-			refusal = q.client.MayDial(q.v, q.sw, r)
+			refusal = cmp.Or(q.client.MayDial(q.v, q.sw, r), q.client.MayJoin(q.v, q.sw, r))
 		}
 	}
 	switch {
@@ -175,13 +206,13 @@ func (s *Server) awaitOutcome(ctx context.Context, client, key string, number ui
 	return o
 }
 
-func responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
+func (s *Server) responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
 	var p *problem
 	switch {
 	case o == nil:
 		return nil, fail(http.StatusGatewayTimeout, "outcome_pending", "the outcome is not known on this node yet: repeat the request with the same Idempotency-Key, on any node")
 	case o.Result == fsmpb.OutcomeResult_DONE:
-		return done{"done", appevent.CallID(o.Call)}, nil
+		return done{"done", appevent.CallID(s.d.Replica.View().PublicCallID(o.Call))}, nil
 	case fsm.Retryable(o):
 		p = unavailable("the request was not executed (%s): repeat it", o.Value)
 	case o.Result == fsmpb.OutcomeResult_NOT_DONE, o.Result == fsmpb.OutcomeResult_REFUSED:

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
+	"time"
 )
 
 // problem is an error response (RFC 9457).
@@ -13,6 +15,8 @@ type problem struct {
 	Detail    string `json:"detail"`
 	Code      string `json:"code"`
 	CSTAError string `json:"csta_error,omitempty"`
+
+	retryAfter time.Duration // if it is more than a second
 }
 
 func fail(status int, code, detail string, args ...any) *problem {
@@ -42,7 +46,7 @@ func (p *problem) passes() bool {
 
 func (s *Server) reject(w http.ResponseWriter, p *problem) {
 	if p.passes() {
-		w.Header().Set("Retry-After", "1")
+		w.Header().Set("Retry-After", strconv.Itoa(int(p.retryAfter/time.Second)+1))
 	}
 	if p.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")

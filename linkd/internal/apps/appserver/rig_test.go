@@ -52,15 +52,18 @@ func inBubble(t *testing.T, test func(*rig)) {
 	})
 }
 
-func newRig(t testing.TB, l net.Listener) *rig {
+func newRig(t testing.TB, l net.Listener, changes ...func(*Options)) *rig {
 	r := &rig{PBX: instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001", "1002", "1003"), t: t}
 	o := setting.Of[Options](nil)
 	o.Place, o.Strangers, o.HostNames = clients.Place{Name: "apps", Switch: instant.Switch}, clients.ServeStrangers, []string{"cti.example"}
+	for _, change := range changes {
+		change(&o)
+	}
 	subscriptions := subscriber.New("n1", []*fsmpb.Subscription{{Switch: o.Switch}}, r.Member, r.Member, hclog.NewNullLogger())
 	var err error
 	if r.s, err = New(o, Deps{
 		Node: "n1", Replica: r.Member, Log: r.Member, Live: func() bool { return !r.cutOff.Load() }, Hold: subscriptions.Hold,
-		Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
+		Shares: new(Shares), Notices: crowd.NewNotices(16), Metrics: prometheus.NewRegistry(), Logger: hclog.NewNullLogger(),
 	}); err != nil {
 		t.Fatal(err)
 	}

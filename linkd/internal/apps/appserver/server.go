@@ -35,7 +35,8 @@ type Options struct {
 	HostNames           []string      `hcl:"host_names" form:"text"`
 	MaxStreams          int           `hcl:"max_streams" range:"1..20000" default:"4000"`
 	MaxStreamsPerClient int           `hcl:"max_streams_per_client" range:"1..20000" default:"2000"`
-	RequestsPerSecond   int           `hcl:"requests_per_second" range:"1..10000" default:"100"` // of one client
+	RequestsPerSecond   int           `hcl:"requests_per_second" range:"1..10000" default:"100"`     // of one client
+	DataPerSecond       int           `hcl:"data_per_second" range:"1024..16777216" default:"16384"` // bytes, of one client
 	WriteTimeout        time.Duration `hcl:"write_timeout" range:"100ms..5m" default:"10s"`
 	TLS                 *clients.TLS  `hcl:"tls,block"`
 }
@@ -65,6 +66,7 @@ type Deps struct {
 	Hold    func(client, sw, device string) (release func(), ok bool)
 	Known   []clients.Known // the clients of this node's file
 	Secrets access.Secrets
+	Shares  *Shares
 	Notices *crowd.Notices
 	Metrics prometheus.Registerer
 	Logger  hclog.Logger
@@ -79,6 +81,8 @@ type Server struct {
 	tls   *tlsfiles.Latest[*tls.Config] // nil: plain HTTP
 	hub   *hub
 	rates *lru.Cache // rated → *rate.Limiter
+
+	connections *connections
 
 	mu      sync.Mutex
 	streams map[string]int // open ones, by client
@@ -110,6 +114,7 @@ func New(o Options, d Deps) (*Server, error) {
 		defer s.mu.Unlock()
 		return float64(s.open)
 	})
+	s.connections = newConnections(o, func(share string) { s.reached(share, connectionLimit) })
 	s.rates, _ = lru.New(ratedClients) // fails only for a size of 0
 	for _, k := range d.Known {
 		s.known = append(s.known, k.Setup())
@@ -149,6 +154,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		Handler:           s.routes(),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
 		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
+		ConnState:         s.connections.track,
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		IdleTimeout:       time.Minute,
@@ -177,12 +183,12 @@ type handler func(*request) (any, *problem)
 func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 	get := func(h handler) map[string]http.HandlerFunc { return map[string]http.HandlerFunc{"GET": s.handle(h)} }
 	post := func(b builder) map[string]http.HandlerFunc {
-		return map[string]http.HandlerFunc{"POST": s.handle(s.control(b))}
+		return map[string]http.HandlerFunc{"POST": s.handle(s.control(single(b)))}
 	}
 	return map[string]map[string]http.HandlerFunc{
 		"/v1/openapi.json":          {"GET": s.describe},
 		"/v1/events":                {"GET": s.events},
-		"/v1/calls":                 {"GET": s.handle(s.calls), "POST": s.handle(s.control(makeCall))},
+		"/v1/calls":                 {"GET": s.handle(s.calls), "POST": s.handle(s.control(single(makeCall)))},
 		"/v1/calls/{id}":            get(s.call),
 		"/v1/calls/{id}/answer":     post(answer),
 		"/v1/calls/{id}/hold":       post(hold),
@@ -190,11 +196,11 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 		"/v1/calls/{id}/consult":    post(consult),
 		"/v1/calls/{id}/transfer":   post(transfer),
 		"/v1/calls/{id}/conference": post(conference),
-		"/v1/calls/{id}/end":        post(end),
-		"/v1/calls/{id}/data":       {"PATCH": s.handle(s.control(setData))},
+		"/v1/calls/{id}/end":        {"POST": s.handle(s.control(end))},
+		"/v1/calls/{id}/data":       {"PATCH": s.handle(s.control(single(setData)))},
 		"/v1/ended-calls":           get(s.endedCalls),
 		"/v1/agents":                get(s.agents),
-		"/v1/agents/{dn}":           {"PUT": s.handle(s.control(setAgent))},
+		"/v1/agents/{dn}":           {"PUT": s.handle(s.control(single(setAgent)))},
 	}
 }
 
@@ -228,7 +234,7 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		q, p := s.admit(w, r)
 		if p == nil {
-			p = s.limitRate(q, false)
+			p = s.limitRate(q, requests)
 		}
 		var body any
 		if p == nil {

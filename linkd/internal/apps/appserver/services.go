@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -88,13 +87,17 @@ func makeCall(_ *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	return sendTo(r, b.To, b.Data)
 }
 
+func (q *request) isDN(x *fsmpb.Connection) bool {
+	d, ok := q.v.Device(q.sw, x.Device)
+	return ok && d.Kind != fsmpb.DeviceKind_TRUNK
+}
+
 // connections returns those of a live call whose DNs the client may control.
 func (q *request) connections(call string) (id uint64, own []*fsmpb.Connection) {
-	id, _ = strconv.ParseUint(call, 10, 64)
+	id = q.callOf(call)
 	c, _ := q.v.Call(id)
 	for _, x := range c.GetConnections() {
-		d, isDN := q.v.Device(q.sw, x.Device)
-		if c.Switch == q.sw && isDN && d.Kind != fsmpb.DeviceKind_TRUNK && q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: x.Device}) == nil {
+		if c.Switch == q.sw && q.isDN(x) && q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: x.Device}) == nil {
 			own = append(own, x)
 		}
 	}
@@ -106,7 +109,7 @@ func (q *request) connections(call string) (id uint64, own []*fsmpb.Connection) 
 func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (*fsmpb.Conn, fsmpb.ConnectionState, *problem) {
 	id, own := q.connections(call)
 	if len(own) == 0 {
-		return nil, 0, noCall(call)
+		return nil, 0, q.noControl(call)
 	}
 	if dn != "" {
 		if refusal := q.client.May(q.v, q.sw, clients.MayControl, clients.Object{Device: dn}); refusal != nil {
@@ -122,11 +125,11 @@ func (q *request) connection(call, dn string, states ...fsmpb.ConnectionState) (
 	}
 	switch len(own) {
 	case 0:
-		return nil, 0, fail(http.StatusConflict, "rejected", "DN %.70q is not in call %d", dn, id)
+		return nil, 0, fail(http.StatusConflict, "rejected", "DN %.70q is not in call %s", dn, call)
 	case 1:
 		return &fsmpb.Conn{Call: id, Device: own[0].Device}, own[0].State, nil
 	}
-	return nil, 0, invalid("call %d has several of the client's DNs: name one as dn", id)
+	return nil, 0, invalid("call %s has several of the client's DNs: name one as dn", call)
 }
 
 // onConnection builds a request that needs nothing but a connection.
@@ -136,11 +139,6 @@ func (q *request) onConnection(body []byte, service fsmpb.Service, states ...fsm
 	}
 	if p := decode(body, &b); p != nil {
 		return nil, p
-	}
-	if id, own := q.connections(q.PathValue("id")); service == fsmpb.Service_CLEAR_CONNECTION && b.DN == "" && len(own) > 0 {
-		if c, _ := q.v.Call(id); len(own) > 1 || len(c.Connections) > 2 || own[0].State == fsmpb.ConnectionState_QUEUED_STATE {
-			return command(&fsmpb.Request{Service: fsmpb.Service_CLEAR_CALL, First: &fsmpb.Conn{Call: id, Device: own[0].Device}}), nil
-		}
 	}
 	x, _, p := q.connection(q.PathValue("id"), b.DN, states...)
 	return command(&fsmpb.Request{Service: service, First: x}), p
@@ -158,10 +156,32 @@ func retrieve(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	return q.onConnection(body, fsmpb.Service_RETRIEVE_CALL, fsmpb.ConnectionState_HOLD)
 }
 
-// end clears a DN's connection, or without a DN the whole call. Not every switch has ClearCall, so
-// it is used only where one ClearConnection would not end the call.
-func end(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
-	return q.onConnection(body, fsmpb.Service_CLEAR_CONNECTION)
+// end clears a DN's connection. Without a DN it clears the whole call if all of its DNs are the client's,
+// and else the client's connections. Not every switch has ClearCall, so that is used only where one
+// ClearConnection would not end the call.
+func end(q *request, body []byte) ([]*fsmpb.KeyedRequest, *problem) {
+	var b struct {
+		DN string `json:"dn"`
+	}
+	if p := decode(body, &b); p != nil {
+		return nil, p
+	}
+	id, own := q.connections(q.PathValue("id"))
+	if b.DN != "" || len(own) == 0 {
+		x, _, p := q.connection(q.PathValue("id"), b.DN)
+		return []*fsmpb.KeyedRequest{command(&fsmpb.Request{Service: fsmpb.Service_CLEAR_CONNECTION, First: x})}, p
+	}
+	c, _ := q.v.Call(id)
+	service := fsmpb.Service_CLEAR_CONNECTION
+	hasOthers := slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return q.isDN(x) && !slices.Contains(own, x) })
+	if !hasOthers && (len(own) > 1 || len(c.Connections) > 2 || own[0].State == fsmpb.ConnectionState_QUEUED_STATE) {
+		service, own = fsmpb.Service_CLEAR_CALL, own[:1]
+	}
+	var steps []*fsmpb.KeyedRequest
+	for _, x := range own {
+		steps = append(steps, command(&fsmpb.Request{Service: service, First: &fsmpb.Conn{Call: id, Device: x.Device}}))
+	}
+	return steps, nil
 }
 
 func consult(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
@@ -244,7 +264,7 @@ func setData(q *request, body []byte) (*fsmpb.KeyedRequest, *problem) {
 	case data == nil:
 		return nil, invalid("at least one variable is required")
 	case len(own) == 0:
-		return nil, noCall(q.PathValue("id"))
+		return nil, q.noControl(q.PathValue("id"))
 	}
 	return &fsmpb.KeyedRequest{Body: &fsmpb.KeyedRequest_SetCallData{SetCallData: &fsmpb.SetCallData{Connection: &fsmpb.Conn{Call: id}, Data: data}}}, nil
 }

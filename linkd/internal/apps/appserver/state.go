@@ -73,7 +73,7 @@ func (s *Server) calls(q *request) (any, *problem) {
 	if p != nil {
 		return nil, p
 	}
-	return map[string]any{"calls": w.Calls(q.v, q.journal.Events.Last), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+	return map[string]any{"calls": w.Calls(q.v), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
 }
 
 func (s *Server) agents(q *request) (any, *problem) {
@@ -89,7 +89,7 @@ func (s *Server) call(q *request) (any, *problem) {
 	if p != nil {
 		return nil, p
 	}
-	id, _ := strconv.ParseUint(q.PathValue("id"), 10, 64)
+	id := q.callOf(q.PathValue("id"))
 	s.awaitCall(q, id, func() bool {
 		c, _ := q.v.CallRecord(q.sw, id)
 		return c.GetSequence() > 0
@@ -100,6 +100,21 @@ func (s *Server) call(q *request) (any, *problem) {
 		}
 	}
 	return nil, noCall(q.PathValue("id"))
+}
+
+// callOf returns the number of the call with a public ID, or 0.
+func (q *request) callOf(text string) uint64 {
+	id, _ := strconv.ParseUint(text, 10, 64)
+	return q.v.CallOfPublicID(id)
+}
+
+// noControl is the problem of a request for a call in which the client has no connection.
+func (q *request) noControl(id string) *problem {
+	w := appevent.Viewer{Switch: q.sw, Rights: q.client.Setup.GetDns()}
+	if c, _ := q.v.CallRecord(q.sw, q.callOf(id)); c.GetSuspended() && w.Live(q.v, c) != nil {
+		return unavailable("the switch has not confirmed call %.40q since its link was lost: wait for its call.ended, which names a successor in into", id)
+	}
+	return noCall(id)
 }
 
 func noCall(id string) *problem {

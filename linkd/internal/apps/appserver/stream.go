@@ -46,7 +46,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, p := s.admit(w, r)
 	t := &stream{s: s, q: q, w: w}
 	if p == nil {
-		p = s.limitRate(q, true)
+		p = s.limitRate(q, openings)
 	}
 	var reset string
 	if p == nil {
@@ -130,6 +130,9 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 	share := t.q.share()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.streams[share] >= min(s.o.MaxStreamsPerClient, s.o.MaxStreams) {
+		s.reached(share, streamLimit)
+	}
 	if s.open >= s.o.MaxStreams || s.streams[share] >= s.o.MaxStreamsPerClient {
 		return nil, fail(http.StatusTooManyRequests, "too_many_streams", "too many event streams: this listener allows %d in total and %d per client", s.o.MaxStreams, s.o.MaxStreamsPerClient)
 	}
@@ -244,7 +247,7 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 	}
 	if reset != "" {
 		e := &appevent.Event{ID: end.String(), Type: appevent.Reset, Time: appevent.Time(v.WallMS(t.s.d.Replica.NowMS())), Switch: t.q.sw, Reason: reset}
-		e.State, t.at, t.sent = t.viewer.State(v, end.Number), end, end
+		e.State, t.at, t.sent = t.viewer.State(v), end, end
 		t.write(frame(nil, e))
 		return true
 	}
@@ -309,7 +312,7 @@ func (t *stream) send(v *fsm.State, e *entry) {
 		}
 		for _, x := range events {
 			if x.Type == appevent.Reset {
-				x.State = t.viewer.State(v, e.at.Number)
+				x.State = t.viewer.StateAtGap(v, e.at.Number)
 			}
 			text = frame(text, x)
 		}

@@ -59,11 +59,7 @@ func TestResetsAreExplicit(t *testing.T) {
 		}
 		r.want(r.do("GET /v1/events?after=nonsense"), "400")
 
-		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{}}})
-		pass(2 * time.Second)
-		for d, ok := r.View().NextDeadline(); ok && d.DueMs <= r.NowMS(); d, ok = r.View().NextDeadline() {
-			r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs}}})
-		}
+		r.gap()
 		r.wantEvents(first, "reset:start started:1 ringing:1 reset:outage")
 		if s := first.events[len(first.events)-1].State; s == nil || len(s.Calls) != 1 || s.Calls[0].State != "ringing" {
 			t.Errorf("state: %+v", s)

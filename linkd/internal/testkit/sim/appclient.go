@@ -233,7 +233,7 @@ func (a *appClient) liveCallsDiffer() string {
 	for _, m := range a.w.machines {
 		if n := m.running(); n != nil && n.Role().Leading() {
 			for c := range n.Replica().View().Calls() {
-				id := appevent.CallID(c.Id)
+				id := appevent.CallID(n.Replica().View().PublicCallID(c.Id))
 				if c.Switch == firstSwitch && c.Answered && a.calls[id] == nil {
 					return fmt.Sprintf("the stream lacks call %v", c)
 				}

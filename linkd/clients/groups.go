@@ -1,0 +1,109 @@
+package clients
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/csta"
+)
+
+// An agent answers the callers of each queue that it joins. A client may join the queues in its groups.
+// Without that setting, it may join those in its dns, or any if dns names none.
+
+// MayJoin returns the refusal if a request would log an agent on to a queue that is not the client's, or nil.
+func (c Client) MayJoin(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal {
+	if !joins(v, sw, r) {
+		return nil
+	}
+	queue := v.DeviceID(sw, r.Group)
+	refuse := func(format string, args ...any) *fsm.Refusal {
+		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: fmt.Sprintf(format, args...)}
+	}
+	if d, _ := v.Device(sw, queue); d.GetKind() != fsmpb.DeviceKind_ACD && sharesAsterisk(v, sw) {
+		return refuse("queue %.70q is not a queue of switch %s, which shares its Asterisk with another switch: provision it with kind = \"acd\" if it is", r.Group, sw)
+	}
+	allowed := c.Setup.GetGroups()
+	if len(allowed) == 0 && len(c.Setup.GetDns()) > 0 && namesQueue(c.Setup.Dns, v.Queues()) {
+		allowed = c.Setup.Dns
+	}
+	if len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
+		return refuse("%s may not join queue %.70q: add it to the groups of its client block", c.Name, r.Group)
+	}
+	return nil
+}
+
+// joins reports whether a request can make an agent a member of the group that it names. A CSTA switch
+// may log an agent on for any state, whereas the drivers of other switches need loggedOn.
+func joins(v *fsm.State, sw string, r *fsmpb.Request) bool {
+	switch {
+	case r.Service != fsmpb.Service_SET_AGENT_STATE, r.Group == "", logsOff(r):
+		return false
+	case r.Option == string(csta.RequestLoggedOn):
+		return true
+	}
+	d, _ := v.Device(sw, r.Device)
+	isMember := func(a *fsmpb.Agent) bool { return a.Group == r.Group && (r.AgentId == "" || r.AgentId == a.AgentId) }
+	return !v.Emulates(sw) && !slices.ContainsFunc(d.GetAgents(), isMember)
+}
+
+func logsOff(r *fsmpb.Request) bool {
+	return r.Service == fsmpb.Service_SET_AGENT_STATE && r.Option == string(csta.RequestLoggedOff)
+}
+
+// sharesAsterisk reports whether a switch is one of several tenants that are configured for one Asterisk.
+// The driver recognises tenants that are not configured.
+func sharesAsterisk(v *fsm.State, sw string) bool {
+	if s, _ := v.Switch(sw); s.GetProtocol() != "asterisk" {
+		return false
+	}
+	for own := range v.Links() {
+		for other := range v.Links() {
+			if own.Switch == sw && other.Switch != sw && strings.EqualFold(other.Address, own.Address) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func namesQueue(dns []string, queues []*fsm.Device) bool {
+	return slices.ContainsFunc(queues, func(q *fsm.Device) bool {
+		return slices.ContainsFunc(dns, func(numbers string) bool { return hasNumber(numbers, q.Id) || slices.Contains(q.Aliases, numbers) })
+	})
+}
+
+// OpenGroups describes the clients that are limited to some DNs and can yet join any queue, and the
+// remedy. queues are those of all switches. Both texts are empty if there is no such client.
+func OpenGroups(all []*fsm.Client, queues []*fsm.Device) (condition, remedy string) {
+	const listed = 5
+	var names []string
+	for _, c := range all {
+		controls := len(c.May) == 0 || slices.Contains(c.May, string(MayControl))
+		if controls && len(c.Dns) > 0 && len(c.Groups) == 0 && !namesQueue(c.Dns, queues) {
+			names = append(names, fmt.Sprintf("%q", c.Name))
+		}
+	}
+	remedy = `list the queues that it may join in groups, or set groups = ["*"]`
+	switch {
+	case len(names) == 0:
+		return "", ""
+	case len(names) == 1:
+		return "client " + names[0] + " is limited by dns, but can join any queue and answer its callers", remedy
+	case len(names) > listed:
+		names = append(names[:listed], fmt.Sprintf("and %d more", len(names)-listed))
+	}
+	return "each of the clients " + strings.Join(names, ", ") + " is limited by dns, but can join any queue and answer its callers", remedy
+}
+
+// AllowGroup returns the reason why the client may not join the queue that a request names, or nil.
+func (c *Conn) AllowGroup(r *fsmpb.Request) error {
+	refusal := c.client.MayJoin(c.View(), c.l.place.Switch, r)
+	if refusal == nil {
+		return nil
+	}
+	c.l.refuse(c, "groups", refusal.Text)
+	return refusal
+}

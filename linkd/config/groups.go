@@ -1,0 +1,41 @@
+package config
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients"
+)
+
+// GroupWarnings warns of clients that are limited by dns and can yet join any queue. It needs the
+// switches, because a queue in dns limits a client too.
+func (s *Shared) GroupWarnings() []string {
+	var all []*fsm.Client
+	for _, k := range s.Clients {
+		all = append(all, k.Setup())
+	}
+	condition, remedy := clients.OpenGroups(all, s.queues())
+	if condition == "" || len(s.Switches) == 0 {
+		return nil
+	}
+	return []string{condition + ": " + remedy}
+}
+
+// queues lists the IDs and aliases of the switches' ACD devices.
+func (s *Shared) queues() (all []*fsm.Device) {
+	for _, sw := range s.Switches {
+		for _, dn := range sw.DNs {
+			if dn.Kind == "acd" {
+				all = append(all, &fsm.Device{Id: dn.Number, Aliases: dn.Aliases})
+			}
+		}
+		for _, r := range sw.Ranges {
+			from, _ := strconv.Atoi(r.From)
+			for i := 0; r.Kind == "acd" && i < r.Size(); i++ {
+				all = append(all, &fsm.Device{Id: fmt.Sprintf("%0*d", len(r.From), from+i)})
+			}
+		}
+	}
+	return all
+}
