@@ -67,6 +67,7 @@ build: $(BIN)/linkd ## build linkd, linkctl and switchsim into bin/
 dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dist/: minutes
 	rm -rf dist && mkdir -p dist/completion
 	for shell in bash zsh fish; do CGO_ENABLED=0 go run -trimpath ./cmd/linkctl completion $$shell > dist/completion/$$shell || exit 1; done
+	docs/deploy/package/stage.sh
 	set -e; for arch in $(ARCHS); do \
 	  GOOS=linux GOARCH=$$arch $(MAKE) build BIN=dist/$$arch; \
 	  export ARCH=$$arch VERSION=$(VERSION); \

@@ -303,6 +303,7 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	}
 	// Operators are answered before the cluster is formed: it may wait for somebody.
 	running.Go(func() { failed("operator API", d.serveAPI(work, p)) })
+	running.Go(func() { d.notifyService(work) })
 	running.Go(func() { d.reread(work, d.reload) })
 	running.Go(func() { d.service.CountRates(work) })
 	if err := n.Start(ctx); err != nil {

@@ -21,23 +21,23 @@ contents:
     expand: true
   - src: docs/deploy/package/holdline.service
     dst: /usr/lib/systemd/system/holdline.service
+  - src: dist/holdline@.service
+    dst: /usr/lib/systemd/system/holdline@.service
+  - src: dist/man/linkd.8.gz
+    dst: /usr/share/man/man8/linkd.8.gz
+  - src: dist/man/linkctl.1.gz
+    dst: /usr/share/man/man1/linkctl.1.gz
   - dst: /etc/holdline # for linkd.hcl and the cluster's secret
     type: dir
     file_info:
       mode: 0750
-  - dst: /usr/share/doc/holdline # an rpm removes only the folders that it names
-    type: dir
-  - dst: /usr/share/doc/holdline/examples
+  - src: dist/doc # messages cite its pages as docs/...
+    dst: /usr/share/doc/holdline
+    type: tree
+  - dst: /usr/share/doc/holdline/examples # an rpm removes only the folders that it names
     type: dir
   - dst: /usr/share/doc/holdline/monitoring
     type: dir
-  - src: docs # messages cite its pages as docs/...
-    dst: /usr/share/doc/holdline/docs
-    type: tree
-  - src: "*.md"
-    dst: /usr/share/doc/holdline/
-  - src: LICENSE
-    dst: /usr/share/doc/holdline/LICENSE
   - src: docs/example/
     dst: /usr/share/doc/holdline/examples
   - src: docs/deploy/asterisk/holdline.conf

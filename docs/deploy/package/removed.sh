@@ -6,5 +6,5 @@ if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 fi
 if [ "$1" = purge ]; then
-	rm -rf /etc/holdline /var/lib/holdline
+	rm -rf /etc/holdline /var/lib/holdline /var/lib/holdline-nodes
 fi

@@ -5,7 +5,8 @@ set -e
 case $1 in
 remove | 0)
 	if [ -d /run/systemd/system ]; then
-		systemctl disable --now holdline
+		systemctl stop holdline 'holdline@*'
+		systemctl disable holdline holdline@.service
 	fi
 	;;
 esac

@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Does what docs/getting-started/install.md says on three clean Debian hosts: systemd-nspawn containers with
-# addresses of their own, behind a switch of which nobody else hears. Installs the package,
-# forms a cluster, upgrades it, recovers it from faults, removes it, and looks at what is left.
+# Follows the manual on clean Debian hosts: systemd-nspawn containers on a private network. Installs
+# the package, forms a cluster, changes, upgrades and recovers it, removes it, and checks what is left.
 #
-# Needs root, mmdebstrap, systemd-container and iproute2, and dist/ as make dist leaves it.
+# Needs root, mmdebstrap, systemd-container, iproute2 and curl, and dist/ as make dist leaves it.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
-for tool in mmdebstrap systemd-nspawn ip; do
-	command -v "$tool" >/dev/null || { echo "there is no $tool here: apt-get install mmdebstrap systemd-container iproute2" >&2; exit 1; }
+for tool in mmdebstrap systemd-nspawn ip curl; do
+	command -v "$tool" >/dev/null || { echo "there is no $tool here: apt-get install mmdebstrap systemd-container iproute2 curl" >&2; exit 1; }
 done
 dir=$(mktemp -d /tmp/holdline-hosts.XXXXXX) hosts=(n1 n2 n3)
 arch=$(go env GOARCH) package=$(echo dist/holdline_*_"$arch".deb)
@@ -20,8 +19,8 @@ tidy() {
 	cat "$dir"/*/pid 2>/dev/null | xargs --no-run-if-empty kill -KILL # each host's init, and all with it
 	kill $(jobs -p) 2>/dev/null || true
 	wait || true
-	for host in "${hosts[@]}"; do umount "$dir/$host/root" || true; done
-	for host in lan pbx "${hosts[@]}"; do ip netns delete "holdline-$host" || true; done
+	for host in "${hosts[@]}" n4; do umount "$dir/$host/root" || true; done
+	for host in lan pbx "${hosts[@]}" n4; do ip netns delete "holdline-$host" || true; done
 	rm -rf "$dir"
 }
 trap tidy EXIT
@@ -43,27 +42,51 @@ on() { nsenter --target "$(cat "$dir/$1/pid")" --all -- /bin/bash -euo pipefail 
 # documented prints the shell commands under a heading of the manual: all, or those of one block.
 documented() {
 	awk -v h="## $1" -v block="${2:-0}" '/^## /{in_it = $0 == h} /^ *```/{typed = in_it && /```sh$/ && (++n == block || !block); next} typed' \
-		docs/getting-started/install.md docs/guides/{upgrade,backup-restore}.md | grep . || fail "the manual has no commands under $1"
+		docs/getting-started/install.md docs/guides/{changes,upgrade,backup-restore}.md | grep . || fail "the manual has no commands under $1"
 }
 
 boot() {
 	local host=$1
 	mkdir -p "$dir/$host"/{changed,work,root}
-	mount -t overlay overlay -o "lowerdir=$dir/clean,upperdir=$dir/$host/changed,workdir=$dir/$host/work" "$dir/$host/root"
+	mountpoint --quiet "$dir/$host/root" || mount -t overlay overlay -o "lowerdir=$dir/clean,upperdir=$dir/$host/changed,workdir=$dir/$host/work" "$dir/$host/root"
 	systemd-nspawn --quiet --boot --register=no --keep-unit --link-journal=no --machine="$host" \
 		--network-namespace-path="/run/netns/holdline-$host" --directory="$dir/$host/root" </dev/null >"$dir/$host/console" 2>&1 &
 	until pgrep --parent $! >"$dir/$host/pid"; do sleep 0.1; done
 	until on "$host" <<<'systemctl is-active --quiet multi-user.target' 2>/dev/null; do sleep 0.5; done
 }
 
-# until_ok waits until the cluster says that all is well.
+reboot() {
+	local init
+	init=$(cat "$dir/$1/pid")
+	kill -RTMIN+4 "$init" # power off
+	while pgrep --full -- "--directory=$dir/$1/root" >/dev/null; do sleep 0.2; done
+	boot "$1"
+}
+
+install_package() {
+	cp "$package" "$dir/$1/root/root/"
+	documented "Install the package" | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$1"
+}
+
+# The commands that linkd init prints reach host 10.0.0.N through these.
+scp() { cp -rp "$2" "$dir/n${3:7:1}/root/root/${3#*:}"; }
+ssh() { on "n${2##*.}" <<<"cd; $3"; }
+
+# add_host runs a linkd init of the manual on n1, and then the command that installs the new node.
+add_host() {
+	{ echo 'cd; rm -rf holdline'; documented "$1" 1; } | on n1 | tee "$dir/init"
+	eval "$(sed -n "s|^  scp -rp |scp -rp $dir/n1/root|p" "$dir/init")"
+}
+
+# until_ok waits until a host, by default n1, reports a healthy cluster.
 until_ok() {
+	local host=${1:-n1}
 	for _ in {1..60}; do
-		if on n1 <<<'linkctl status' >"$dir/status" 2>&1; then return; fi
+		if on "$host" <<<'linkctl status' >"$dir/status" 2>&1; then return; fi
 		sleep 1
 	done
 	cat "$dir/status"
-	on n1 <<<'journalctl --unit holdline --no-pager | tail -20'
+	on "$host" <<<'journalctl --unit holdline --no-pager | tail -20'
 	fail "the cluster isn't well after a minute"
 }
 
@@ -82,28 +105,39 @@ cluster() { on n1 <<<'linkctl status --json' | sed -n 's/.*"cluster_id": *"\([^"
 files() { on "$1" <<<'find / -xdev -path /var/log -prune -o -path /var/lib/systemd -prune -o -path /var/cache -prune -o -print | sort'; }
 
 say "A clean Debian"
-mmdebstrap --quiet --variant=minbase --include=systemd,systemd-sysv bookworm "$dir/clean"
+mmdebstrap --quiet --variant=minbase --include=systemd,systemd-sysv,sudo,libnss-myhostname bookworm "$dir/clean"
 ip netns add holdline-lan
 ip -n holdline-lan link add lan type bridge
 ip -n holdline-lan link set lan up
-for i in 1 2 3; do plug "n$i" "10.0.0.$i"; boot "n$i"; done
+for i in 1 2 3 4; do plug "n$i" "10.0.0.$i"; boot "n$i"; done
 plug pbx 10.0.2.1 10.0.2.2
 ip netns exec holdline-pbx "dist/$arch/switchsim" --listen 10.0.2.1:1040 --listen 10.0.2.2:1040 >"$dir/switch" 2>&1 &
 
 say "Install $package"
 files n3 >"$dir/before"
-for host in "${hosts[@]}"; do
-	cp "$package" "$dir/$host/root/root/"
-	documented "Install the package" | sed 's/apt-get install/dpkg --install/' | { echo cd; cat; } | on "$host"
-done
+for host in "${hosts[@]}" n4; do install_package "$host"; done
+on n4 <<'END' || fail "the package is incomplete"
+cd /usr/share/doc/holdline
+test -f docs/guides/operations.md -a -f /usr/share/man/man8/linkd.8.gz -a -f /usr/share/man/man1/linkctl.1.gz
+test -z "$(find . -name '*.sh' -o -name nfpm.yaml)"
+END
+on n4 <<<'systemd-analyze security --threshold=30 holdline holdline@n2 | grep Overall' || fail "a unit is rated above 3"
+on n4 <<<'! systemctl start holdline && [ "$(systemctl is-active holdline)" = inactive ]' || fail "a node without a configuration keeps starting"
+
+say "One node, then three on its host, through a reboot"
+on n4 <<<'linkd init --csta 10.0.2.1:1040 --dns 1000-1009; systemctl enable --now holdline; linkctl calls'
+on n4 <<<'linkd init --from /etc/holdline/linkd.hcl --nodes 3' | tee "$dir/init"
+sed -n 's/^  //p' "$dir/init" | on n4
+until_ok n4
+reboot n4
+until_ok n4
+[ "$(on n4 <<<'linkctl members --json' | grep -c '"voter": true')" = 3 ] || fail "a node did not return"
+on n4 <<<'dpkg --purge holdline && ! grep --silent --no-messages linkd /proc/[0-9]*/comm' || fail "a node outlives its package"
+on n4 <<<'test -z "$(find /etc/systemd /var/lib -name "holdline*")"' || fail "the further nodes left something behind"
 
 say "Form a cluster"
-# The commands that linkd init prints reach host 10.0.0.N through these.
-scp() { cp -rp "$2" "$dir/n${3:7:1}/root/root/${3#*:}"; }
-ssh() { on "n${2##*.}" <<<"cd; $3"; }
 documented "Set up the nodes" | (PATH=$PWD/dist/$arch:$PATH && cd "$dir" && env -u SUDO_UID bash) | tee "$dir/init"
 eval "$(grep '^  scp ' "$dir/init")"
-on n1 <<<'test -f /usr/share/doc/holdline/docs/guides/operations.md' || fail "the package lacks the manual"
 until_ok
 cat "$dir/status"
 id=$(cluster)
@@ -150,6 +184,31 @@ for host in "${hosts[@]}"; do on "$host" <<<'systemctl start holdline'; done
 until_ok
 documented Restore | sed 's/linkctl apply/& --yes/' | on n1
 recovered
+
+say "Add an application"
+for host in "${hosts[@]}"; do
+	documented "Add an application" 1 | on "$host"
+	until_ok
+done
+token=$(documented "Add an application" 2 | on n1)
+ip netns exec holdline-pbx curl --fail --silent --noproxy '*' -H "Authorization: Bearer $token" http://10.0.0.3:8480/v1/agents >/dev/null || fail "the application is not served"
+
+say "Add an edge"
+install_package n4
+add_host "Add an edge"
+grep '^  linkctl client add --addresses' "$dir/init" | on n1
+until_ok n4
+ip netns exec holdline-n4 curl --fail --silent --noproxy '*' http://10.0.0.4:8480/v1/agents >/dev/null || fail "the edge does not serve its host"
+on n4 <<<'dpkg --purge holdline'
+on n1 <<<'linkctl members remove edge-10.0.0.4'
+
+say "Replace a host"
+on n2 <<<'systemctl disable --now holdline'
+install_package n4
+add_host "Replace a host"
+for host in n1 n3; do grep '^  linkd edit' "$dir/init" | on "$host"; done
+recovered
+on n1 <<<'linkctl members' | grep -q '^n2 .* 10.0.0.4:7400' || fail "n2 has not moved"
 
 say "Remove and purge"
 on n3 <<<'dpkg --remove holdline'

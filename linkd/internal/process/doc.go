@@ -1,5 +1,6 @@
 // Package process has the daemon's dealings with the operating system's process: garbage
-// collection pacing, huge pages, resetting all sockets before a fatal exit, and dropping root.
+// collection pacing, huge pages, resetting all sockets before a fatal exit, dropping root, and
+// reporting the start to systemd.
 //
 // It never knows about the cluster. Its effects are process-wide, so simulated nodes do not use it.
 package process
