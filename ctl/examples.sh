@@ -12,10 +12,9 @@ until grep -q 'export LINKCTL_ENDPOINTS' "$dir/demo"; do
 	sleep 1
 done
 eval "$(grep 'export LINKCTL_ENDPOINTS' "$dir/demo")"
-linkctl dn delete 8000 >/dev/null # the switch does not know this DN, which would be a finding
-sleep 50                          # calls end, and the state is hashed
+sleep 50 # calls end, and the state is hashed
 curl --fail --silent --noproxy '*' --request POST http://localhost:7700/demo/kill
-sleep 20                          # the killed leader returns
+sleep 20 # the killed leader returns
 
 output=
 while IFS= read -r line; do

@@ -9,8 +9,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdline/holdline/transport/switchsim"
 )
 
 // DevOptions say what to run and show.
@@ -72,6 +75,13 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
 		o.Edge = !o.Sites
+		tune := o.Tune
+		o.Tune = func(s *switchsim.Options) {
+			s.IVRPort, _ = strconv.Atoi(AgentsDN) // or the switch would refuse its monitor
+			if tune != nil {
+				tune(s)
+			}
+		}
 	}
 	scene, err := NewScene(o.SceneOptions)
 	if err != nil {

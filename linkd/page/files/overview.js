@@ -2,14 +2,22 @@
 import {ask, hear, know, mayAct, seldom} from "./api.js";
 import {$, ago, count, el, nodeLink, number, table, time} from "./page.js";
 
-const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected", no_leader: "No leader"};
+const verdicts = {ok: "Healthy", degraded: "Degraded: in service, needs attention", unhealthy: "Unhealthy: service is affected",
+  no_leader: "No leader", leader_lost: "The leader does not respond"};
+
+/** healthOf corrects a status that was taken while the other nodes still followed a lost leader. */
+function healthOf({health, leader, members}) {
+  const leads = members.some(m => m.id == leader && !m.error && /^(leader|drained)$/.test(m.state));
+  return leads || health == "no_leader" ? health : "leader_lost";
+}
 
 export async function overview() {
   const [status, {failover}, rates, {sites = []}] = await Promise.all([ask("Status"), seldom("Failover"), seldom("Rates"), seldom("Sites")]), may = mayAct();
   know(status.members.map(m => m.apiAddress));
+  const health = healthOf(status);
   return [
-    el("section", {class: "verdict " + status.health},
-      el("h1", {}, verdicts[status.health] ?? status.health),
+    el("section", {class: "verdict " + health},
+      el("h1", {}, verdicts[health] ?? health),
       el("p", {}, `${count(status.calls, "active call")}, ${count(status.sessions, "client session")}`)),
     (status.findings ?? []).map(finding),
     (status.switches ?? []).map(s => aSwitch(s, status, rates, may)),

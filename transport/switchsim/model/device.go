@@ -94,6 +94,7 @@ func (m *Model) makeDevices() {
 		{m.opt.Manual, firstManual, Station, true},
 		{m.opt.RoutePoints, firstRoutePoint, RoutePoint, false},
 		{m.opt.Queues, firstQueue, Queue, false},
+		{min(m.opt.IVRPort, 1), m.opt.IVRPort, Station, true},
 	} {
 		for i := range max(0, s.count) {
 			d := &Device{ID: strconv.Itoa(s.first + i), Kind: s.kind, Manual: s.manual, Service: InService}
@@ -103,7 +104,7 @@ func (m *Model) makeDevices() {
 	}
 	m.people.stations = m.Devices[:m.opt.Agents]
 	rest := m.Devices[m.opt.Agents+m.opt.Manual:]
-	m.ways.routePoints, m.ways.queues = rest[:m.opt.RoutePoints], rest[m.opt.RoutePoints:]
+	m.ways.routePoints, m.ways.queues = rest[:m.opt.RoutePoints], rest[m.opt.RoutePoints:][:m.opt.Queues]
 }
 
 // Own returns a device of the switch, nil if it has none of that number; with a kind, only one of that.

@@ -25,6 +25,8 @@ type Options struct {
 	RoutePoints int
 	// Manual is the number of stations that never act on their own, 1900, 1901, … Default 20, at most 100.
 	Manual int
+	// IVRPort is the number of one more such station, outside the other ranges. Default 0: none.
+	IVRPort int
 	// Rate is the traffic in calls per second; 0 means no traffic. SetRate changes it.
 	Rate float64
 	// Speed divides the length of everything that people do (ringing, talking, wrapping up). Default: 1, or more if the
