@@ -134,7 +134,7 @@ func showEvent(s *screen, e *apipb.WatchEvent) {
 	if e.Reconstructed {
 		said = append(said, "[reconstructed]")
 	}
-	if e.Text != "" {
+	if e.Text != "" && e.Text != "null" { // the state of a connection that has ended
 		said = append(said, e.Text)
 	}
 	clock := when(e.TimeMs).local()

@@ -37,7 +37,7 @@ func checkCommand() *cli.Command {
 				verdict = "valid, with warnings"
 			}
 			fmt.Fprintf(c.App.Writer, "%s: node %s of %s, %s, %s: %s\n", path, file.Node.ID, counted(len(file.Cluster.Peers), "peer", "peers"),
-				counted(len(file.ClientPorts()), "listener", "listeners"), counted(len(file.Switches), "switch", "switches"), verdict)
+				counted(len(file.ClientPorts())+len(file.Apps)+len(file.IVRs)+len(file.SIP), "listener", "listeners"), counted(len(file.Switches), "switch", "switches"), verdict)
 			for _, warning := range warnings {
 				fmt.Fprintf(c.App.ErrWriter, "%s: warning: %s\n", path, warning)
 			}

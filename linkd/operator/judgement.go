@@ -324,17 +324,18 @@ func (j *judgement) links() {
 		if open(l) || l.State == "idle" || l.State == "disabled" || l.State == "unreachable node" /* said of the member */ || slices.IndexFunc(links, same) != i {
 			continue
 		}
-		var nodes []string
+		var nodes, retries []string
 		for _, o := range links[i:] {
 			if same(o) {
 				nodes = append(nodes, o.Node)
+				retries = append(retries, "linkctl links restart --node "+o.Node+" "+l.Name)
 			}
 		}
 		state := l.State
 		if state == "" {
 			state = "in an unknown state"
 		}
-		f := LinkLost.Finding(Degraded, l.Name, "linkctl links", "link %s of switch %s on %s is %s%s", l.Name, l.Switch, strings.Join(nodes, " and "), state, because(l.LastError))
+		f := LinkLost.Finding(Degraded, l.Name, "correct the cause, then retry at once: "+strings.Join(retries, "; "), "link %s of switch %s on %s is %s%s", l.Name, l.Switch, strings.Join(nodes, " and "), state, because(l.LastError))
 		if len(nodes) == 1 {
 			f.Node = l.Node
 		}
@@ -376,7 +377,7 @@ func (j *judgement) tokens(r Replica, secrets access.Secrets) {
 	now := r.View().WallMS(r.NowMS())
 	for t := range r.View().Tokens() {
 		if left := t.EndsMs - now; fsm.Counts(t, now) && !secrets.Rotated(t) && left < min((t.EndsMs-t.MadeMs)/10, (30*24*time.Hour).Milliseconds()) {
-			j.say("", TokenEnds.Finding(Degraded, t.Name, fmt.Sprintf("create a replacement for its users: linkctl token create --role %s NAME", word(roles, t.Role)), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
+			j.say("", TokenEnds.Finding(Degraded, t.Name, renewal(t), "token %s expires on %s", t.Name, time.UnixMilli(t.EndsMs).UTC().Format(time.DateOnly)))
 		}
 	}
 }

@@ -46,6 +46,14 @@ func (s *Service) tokenInfo(t *fsm.Token) *apipb.TokenInfo {
 	return i
 }
 
+// renewal is the remedy for a token that expires.
+func renewal(t *fsm.Token) string {
+	if t.Application {
+		return "create a replacement with linkctl token create --role " + applicationRole + " NAME, and add NAME to its client's tokens with linkctl apply"
+	}
+	return "create a replacement for its users: linkctl token create --role " + word(roles, t.Role) + " NAME"
+}
+
 // atLevel gives the state once the cluster has a feature level: a new one rises when all nodes have
 // said what they know, and one that has just started reads its log first.
 func (s *Service) atLevel(ctx context.Context, level uint32, which string) (*fsm.State, error) {

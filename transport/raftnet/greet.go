@@ -155,7 +155,7 @@ func (p *Port) trust(nodeID string, names []string, kind byte) error {
 }
 
 func (p *Port) notPeer(nodeID string) error {
-	return fmt.Errorf("node %q is not a peer of %q: add it to the cluster first", nodeID, p.cfg.NodeID)
+	return fmt.Errorf("node %q is not a peer of %q: start it with this cluster's peer blocks, so that it joins; if it has old data, run linkd rejoin on its host", nodeID, p.cfg.NodeID)
 }
 
 // errTLS: the other end doesn't speak TLS, or nobody there is believed.

@@ -63,7 +63,7 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 	}
 	if are, wanted := d.Node.Votes(); are < wanted {
 		say(operator.VotesMissing, operator.Degraded, "check in linkctl members whether a non-voter is catching up; if not, start another node, or remove permanently lost peers from the leader's configuration file",
-			"leads a cluster of %d voters instead of %d: the next failure may cause an outage", are, wanted)
+			"leads a cluster with only %d of its %d voters: the next failure may cause an outage", are, wanted)
 	}
 	if why := d.Node.Outside(); why != "" {
 		say(operator.NodeOutside, operator.Degraded, "docs/guides/troubleshooting.md explains each reason", "is excluded from the cluster: %s", why)

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -23,12 +24,27 @@ func Endpoint(encoding string, framing cstaber.Framing, deviceIDs string) *cstab
 	return &cstaber.Endpoint{Framing: framing, DeviceNumbers: deviceIDs == "number", TypedNumbers: deviceIDs == "mixed"}
 }
 
-// ExplainFrame adds the remedy to an error of csta.ReadFrame if the peer speaks BER.
+// otherProtocols are the first bytes of peers that do not speak plain CSTA, and their remedies.
+var otherProtocols = []struct{ start, problem string }{
+	{"Asterisk", `the peer is Asterisk's Manager Interface, not CSTA: set protocol = "asterisk"`},
+	{"HTTP/", "the peer is an HTTP server, not CSTA: check the port and protocol"},
+	{"SSH-", "the peer speaks SSH, not CSTA: check the port"},
+	{"\x15\x03", "the peer expects TLS: set tls = true"},
+}
+
+// ExplainFrame adds the remedy to an error of csta.ReadFrame if the peer speaks BER or another known protocol.
 func ExplainFrame(err error) error {
-	if bad, ok := errors.AsType[*csta.FrameError](err); ok {
-		if framing, ok := cstaber.Detect(bad.Header[:]); ok {
-			return fmt.Errorf("%w; the peer sends CSTA in BER: set encoding = %q and framing = %q", err, BER, framing)
+	bad, ok := errors.AsType[*csta.FrameError](err)
+	if !ok {
+		return err
+	}
+	for _, p := range otherProtocols {
+		if bytes.HasPrefix(bad.Header[:], []byte(p.start)) {
+			return fmt.Errorf("%s (%w)", p.problem, err)
 		}
+	}
+	if framing, ok := cstaber.Detect(bad.Header[:]); ok {
+		return fmt.Errorf("%w; the peer sends CSTA in BER: set encoding = %q and framing = %q", err, BER, framing)
 	}
 	return err
 }

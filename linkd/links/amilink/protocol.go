@@ -70,7 +70,7 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	if err != nil {
 		_ = nc.Close()
 		if errors.Is(err, ami.ErrDenied) {
-			err = fmt.Errorf("%w: %w", driver.ErrDenied, err)
+			return nil, fmt.Errorf("%w of user %s (Authentication failed)", driver.ErrDenied, own.User)
 		}
 		return nil, fmt.Errorf("link %s: %w", l.Name, err)
 	}

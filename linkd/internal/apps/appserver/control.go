@@ -216,7 +216,7 @@ func (s *Server) responseTo(o *fsmpb.KeyedOutcome) (any, *problem) {
 	case fsm.Retryable(o):
 		p = unavailable("the request was not executed (%s): repeat it", o.Value)
 	case o.Result == fsmpb.OutcomeResult_NOT_DONE, o.Result == fsmpb.OutcomeResult_REFUSED:
-		p = fail(http.StatusConflict, "rejected", "the request was rejected: %s", o.Value)
+		p = fail(http.StatusConflict, "rejected", "the request was rejected: %s%s", o.Value, remedies[o.Value])
 	default:
 		return nil, fail(http.StatusGatewayTimeout, "outcome_unknown", "the switch may or may not have executed the request: check the call before you send a new one")
 	}

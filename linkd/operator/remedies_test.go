@@ -1,0 +1,24 @@
+package operator
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+)
+
+func TestExpiringApplicationTokenNamesItsRole(t *testing.T) {
+	if todo := renewal(&fsm.Token{Application: true}); !strings.Contains(todo, "--role application NAME") {
+		t.Error(todo)
+	}
+}
+
+func TestDownLinkNamesTheCommandThatRetries(t *testing.T) {
+	j := &judgement{well()}
+	down(j.StatusResponse, "b")
+	j.links()
+	const want = "correct the cause, then retry at once: linkctl links restart --node n1 b; linkctl links restart --node n2 b"
+	if len(j.Findings) != 1 || j.Findings[0].Todo != want {
+		t.Errorf("findings: %v", j.Findings)
+	}
+}
