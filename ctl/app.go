@@ -64,6 +64,7 @@ func newApp(std Std) *cli.App {
 			logCommand(),
 			debugCommand(),
 			auditCommand(),
+			clientCommand(),
 			tokenCommand(),
 			secretCommand(),
 			completionCommand(),

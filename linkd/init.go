@@ -18,3 +18,12 @@ var ErrInitInput = setup.ErrInput
 func Init(ctx context.Context, o InitOptions, in io.Reader, out io.Writer) error {
 	return setup.Run(ctx, o, setup.NewSystem(in, out))
 }
+
+// EditOptions are the flags of linkd edit.
+type EditOptions = setup.Changes
+
+// Edit changes a node's configuration file, and prints the next commands. A mistake in the options
+// is an ErrInitInput.
+func Edit(ctx context.Context, o EditOptions, out io.Writer) error {
+	return setup.Edit(ctx, o, setup.NewSystem(nil, out))
+}

@@ -19,13 +19,18 @@ func initCommand() *cli.Command {
 		Description: "At a terminal it prompts for settings that the flags omit. It prints the next steps, and overwrites no file.\n" +
 			"The default is one node on this host. Lists are separated by commas.\n\nExamples:\n" +
 			"  linkd init --asterisk 127.0.0.1 --user admin --password-file ami.secret --probe\n" +
-			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11",
+			"  linkd init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --csta 10.0.2.1:1040 --dns 1000-1999 --clients 10.0.1.11\n" +
+			"  linkd init --from /etc/holdline/linkd.hcl --edges 10.0.1.12 --listeners csta,app\n" +
+			"  linkd init --from /etc/holdline/linkd.hcl --replace n2=10.0.0.9",
 		Flags: []cli.Flag{
 			list(&o.Hosts, "hosts", "run one voting node on each of these `HOSTS`"),
 			&cli.IntFlag{Name: "nodes", Usage: "run `N` voting nodes on this host", DefaultText: "1", Destination: &o.Nodes},
 			list(&o.Edges, "edges", "run one edge node (non-voting, serves local clients) on each of these `HOSTS`"),
 			text(&o.From, "from", "add nodes to an existing cluster, given a node's configuration `FILE`"),
-			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and one node /etc/holdline)"),
+			text(&o.Replace, "replace", "with --from: write the files for a voter's new host, given as `ID[=HOST]`"),
+			text(&o.Site, "site", "with --from: `NAME` of the new nodes' site"),
+			text(&o.Switch, "switch", "with --from: `NAME` of the switch for --listeners, if there are several"),
+			text(&o.Dir, "dir", "write to `DIR` (default: ./holdline; for root and nodes on this host /etc/holdline)"),
 			list(&o.Asterisk, "asterisk", "`HOST[:PORT]` of Asterisk's Manager Interface"),
 			list(&o.CSTA, "csta", "`HOST:PORT` of each CSTA link, in order of priority"),
 			list(&o.BroadWorks, "broadworks", "`HOST[:PORT]` of each XSP; port 443 implies --tls"),

@@ -44,7 +44,7 @@ func app() *cli.App {
 		Writer:          os.Stdout,
 		ErrWriter:       os.Stderr,
 		Description:     "`linkd init` sets up a cluster for your switch, and `linkd dev` runs a demo.\nThe packages install the manual (docs/...) in /usr/share/doc/holdline.",
-		Commands:        []*cli.Command{initCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
+		Commands:        []*cli.Command{initCommand(), editCommand(), runCommand(), checkCommand(), probeCommand(), recoverCommand(), rejoinCommand(), devCommand(), versionCommand()},
 		// What urfave/cli would print and exit with by itself is decided in main.
 		ExitErrHandler: func(*cli.Context, error) {},
 		OnUsageError:   usageError,
@@ -95,7 +95,9 @@ func runCommand() *cli.Command {
 			signal.Notify(again, syscall.SIGHUP) // whose default is to kill
 			read := func() (*config.Config, error) { return config.Load(c.String("config")) }
 			file, err := read()
-			if err != nil {
+			if errors.Is(err, os.ErrNotExist) {
+				return fmt.Errorf("%w: create it with linkd init", err)
+			} else if err != nil {
 				return err
 			}
 			if err := linkd.ActAsOwner(file.Node.DataDir, true, c.App.ErrWriter); err != nil {

@@ -42,6 +42,12 @@ func splitAddress(address string) (host string, port int) {
 	return host, port
 }
 
+func isNetwork(text string) bool {
+	_, notAddress := netip.ParseAddr(text)
+	_, notPrefix := netip.ParsePrefix(text)
+	return notAddress == nil || notPrefix == nil
+}
+
 func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && ip.IsLoopback()

@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-
-	"github.com/holdline/holdline/linkd/config"
 )
 
 var isShellWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`).MatchString
@@ -59,9 +57,12 @@ func (d *draft) printNext(ctx context.Context) {
 	for _, kind := range d.listeners {
 		var addresses []string
 		for _, n := range l.nodes {
-			addresses = append(addresses, joinAddress(n.host, kind.Port+n.shift))
+			addresses = append(addresses, joinAddress(d.sys.hostFor(ctx, n.host, d.clients), kind.Port+n.shift))
 		}
 		d.printf("%s connect to %s.\n", kind.Purpose, strings.Join(addresses, ", "))
+	}
+	if d.hasAppClient() {
+		d.printf("Create the applications' token%s:\n  %s token create --role application %s\n", l.where(), linkctl, appClient)
 	}
 }
 
@@ -76,33 +77,6 @@ func (d *draft) discoverCommand(n *node) []string {
 	return append(words, "dns.csv")
 }
 
-// printExtension prints the remaining steps for more nodes in the cluster of c.
-func (r *run) printExtension(ctx context.Context, l *layout, c *config.Config) {
-	r.printf("\n")
-	if n := l.existing; n != nil {
-		for _, sw := range c.Switches {
-			if sw.Protocol == asterisk && !l.inPlace {
-				r.printf("Permit the new nodes in the manager.conf of switch %s, and run asterisk -rx 'manager reload':\n\n%s\n", sw.Name, r.permits(ctx, l, nil))
-			}
-		}
-		from, _ := filepath.Abs(r.From) // newLayout has found the working directory
-		sudo := r.sudo(filepath.Dir(from) == r.sys.configDir)
-		r.printf("Install the new peer list on %s, and restart it. Its clients are disconnected during the restart:\n", n.id)
-		r.printf("  %s%s\n", sudo, shell("cp", "-p", from, from+".old"))
-		r.printf("  %s%s\n", sudo, shell("cp", filepath.Join(n.dir, fileName), from))
-		if r.sys.systemd && from == filepath.Join(r.sys.configDir, fileName) {
-			r.printf("  %ssystemctl restart holdline\n\n", sudo)
-		} else {
-			r.printf("  # stop its linkd, then:\n  %s\n\n", r.background(from, filepath.Join(l.dir, n.id+".log")))
-		}
-	}
-	r.printStart(l)
-	r.printf("\nWait until the new nodes are listed; new nodes are promoted to voters within seconds:\n  %s members\n", r.linkctl(c.Node.APISocket))
-	if len(l.nodes) > len(l.voters()) {
-		r.printf("\nAn edge admits only clients that have a client block in the cluster. Add missing blocks with linkctl apply (docs/guides/security.md).\n")
-	}
-}
-
 // printStart prints the commands that start the new nodes.
 func (r *run) printStart(l *layout) {
 	if l.inPlace {
@@ -111,21 +85,40 @@ func (r *run) printStart(l *layout) {
 		r.printf("Install the package on each host, then copy its files and start it:\n")
 	}
 	for _, n := range l.written() {
-		switch conf := filepath.Join(n.dir, fileName); {
+		switch {
 		case n == l.existing:
 		case !l.inPlace:
 			r.printf("  %s\n", r.install(n))
 		case l.service && r.sys.systemd:
-			r.printf("  %ssystemctl enable --now holdline\n", r.sudo(true))
+			r.printf("  %ssystemctl enable --now %s\n", r.sudo(true), r.sys.unit(n.file))
 		case l.service:
-			r.printf("  %s\n", r.background(conf, "/var/log/holdline.log"))
+			r.printf("  %s\n", r.background(n.file, "/var/log/holdline.log"))
 		default:
-			r.printf("  %s\n", r.background(conf, filepath.Join(n.dir, "linkd.log")))
+			r.printf("  %s\n", r.background(n.file, filepath.Join(n.dir, "linkd.log")))
 		}
 	}
 	if !l.inPlace {
 		r.printf("Afterwards delete the files written here, because they contain the secret.\n")
+		return
 	}
+	if len(l.voters()) > 1 {
+		r.printf("\nAll nodes share this host, so its failure still stops the cluster. Use --hosts for production.\n")
+	}
+	if !l.service || !r.sys.systemd {
+		r.printf("\nWarning: a node that is started like this does not return after a reboot")
+		if l.existing != nil {
+			r.printf(", and %s has no quorum alone", l.existing.id)
+		}
+		r.printf(".\nTo get services, install the package and run linkd init as root, without --dir.\n")
+	}
+}
+
+// restart is the command that restarts the node of a configuration file.
+func (r *run) restart(conf, log string) string {
+	if unit := r.sys.unit(conf); unit != "" && r.sys.systemd {
+		return r.sudo(true) + shell("systemctl", "restart", unit)
+	}
+	return "# stop its linkd, then:\n  " + r.background(conf, log)
 }
 
 // background runs a node without the service.

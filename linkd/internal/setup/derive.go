@@ -66,7 +66,7 @@ func derive(l *layout, n *node, base []byte) ([]file, error) {
 	if _, err := config.Parse(fileName, text); err != nil {
 		return nil, withoutPositions(err)
 	}
-	return append(d.files, file{filepath.Join(n.dir, fileName), text}), nil
+	return append(d.files, file{n.file, text}), nil
 }
 
 func (d *derivation) setNode(body *hclwrite.Body) {
@@ -83,6 +83,9 @@ func (d *derivation) setNode(body *hclwrite.Body) {
 	set(body, "id", n.id)
 	set(body, "data_dir", n.dataDir)
 	body.RemoveAttribute("api_socket")
+	if d.layout.site != "" {
+		set(body, "site", d.layout.site)
+	}
 	for _, l := range [][2]string{{"api_listen", ":7500"}, {"http_listen", ":7600"}} {
 		if address := get(body, l[0]); address != "" {
 			set(body, l[0], d.listenAddress(address))

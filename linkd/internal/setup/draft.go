@@ -45,14 +45,6 @@ type draft struct {
 	listeners []listener
 }
 
-// listener is a kind of listener block.
-type listener struct {
-	Kind, Purpose string
-	Port          int
-}
-
-var listenerKinds = []listener{{"csta", "T-Servers and other CSTA clients", 1040}, {"cisco", "Cisco GED-188 clients", 42027}, {"app", "Applications that use the JSON API", 8480}}
-
 func (d *draft) askSwitch(ctx context.Context) error {
 	var given string
 	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, csta: d.CSTA, broadworks: d.BroadWorks} {
@@ -204,40 +196,46 @@ func (d *draft) askClients(ctx context.Context) error {
 	if len(d.clients) == 0 && d.Listeners == "" {
 		return nil
 	}
-	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Client protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) error {
-		d.listeners = nil
-		for _, kind := range list(text) {
-			i := slices.IndexFunc(listenerKinds, func(l listener) bool { return l.Kind == kind })
-			if i < 0 {
-				return invalid("%q is not one of csta, cisco and app", kind)
-			}
-			if !slices.Contains(d.listeners, listenerKinds[i]) {
-				d.listeners = append(d.listeners, listenerKinds[i])
-			}
-		}
-		return nil
+	return d.ask(ctx, question{flag: "listeners", given: d.Listeners, prompt: "Client protocols: any of csta, cisco and app (JSON)", fallback: csta, accept: func(text string) (err error) {
+		d.listeners, err = parseListeners(text)
+		return err
 	}})
 }
 
-// setClients reads items of the form [NAME=]ADDRESS. Items with one name are one client.
 func (d *draft) setClients(text string) error {
-	d.clients = nil
+	d.clients = parseClients(text)
+	_, _, err := d.check()
+	return err
+}
+
+// parseClients reads items of the form [NAME=]ADDRESS. Items with one name are one client.
+func parseClients(text string) (all []clients.Known) {
 	for _, item := range list(text) {
 		name, address, named := strings.Cut(item, "=")
 		if !named {
-			name, address = fmt.Sprint("client", len(d.clients)+1), item
+			name, address = fmt.Sprint("client", len(all)+1), item
 		}
 		if ip, err := netip.ParseAddr(strings.Trim(address, "[]")); err == nil {
 			address = ip.String()
 		}
-		if i := slices.IndexFunc(d.clients, func(c clients.Known) bool { return c.Name == name }); i >= 0 && named {
-			d.clients[i].Addresses = append(d.clients[i].Addresses, address)
-		} else {
-			d.clients = append(d.clients, clients.Known{Name: name, Addresses: []string{address}})
-		}
+		all = addAddress(all, name, address)
 	}
-	_, _, err := d.check()
-	return err
+	return all
+}
+
+func addAddress(all []clients.Known, name, address string) []clients.Known {
+	i := slices.IndexFunc(all, func(c clients.Known) bool { return c.Name == name })
+	if i < 0 {
+		return append(all, clients.Known{Name: name, Addresses: []string{address}})
+	}
+	all[i].Addresses = append(all[i].Addresses, address)
+	return all
+}
+
+// hasAppClient reports whether the files get a client for applications, which need a token to control calls.
+func (d *draft) hasAppClient() bool {
+	return slices.ContainsFunc(d.listeners, func(l listener) bool { return l.Kind == app }) &&
+		!slices.ContainsFunc(d.clients, func(k clients.Known) bool { return k.Name == appClient })
 }
 
 // examine obtains the DNs and the switch's settings, from the switch if the user permits it.

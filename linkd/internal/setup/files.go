@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/linkd/config"
-	"github.com/holdline/holdline/transport/textfile"
 )
 
 type file struct {
@@ -27,11 +26,7 @@ func errExists(path string) error {
 }
 
 // write creates every node's files and the extra ones, or none of them.
-func (r *run) write(ctx context.Context, l *layout, basePath string, files []file) (err error) {
-	base, err := textfile.Read(basePath)
-	if err != nil {
-		return err
-	}
+func (r *run) write(ctx context.Context, l *layout, base []byte, files []file) (err error) {
 	for _, n := range l.written() {
 		own, err := derive(l, n, base)
 		if err != nil {
@@ -75,7 +70,7 @@ func review(l *layout) (warnings []string, err error) {
 		if !l.inPlace || n == l.existing {
 			continue
 		}
-		_, found, err := config.Review(filepath.Join(n.dir, fileName), func(*config.Config) error { return nil })
+		_, found, err := config.Review(n.file, func(*config.Config) error { return nil })
 		if err != nil {
 			return nil, withoutPositions(err)
 		}

@@ -3,10 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -34,6 +31,7 @@ type node struct {
 	shift int
 
 	dir     string // that receives its files; empty: it needs none
+	file    string // its configuration, in dir
 	runDir  string // that has its files when it runs
 	dataDir string
 }
@@ -47,9 +45,12 @@ type layout struct {
 	nodes []*node // voters first
 	// existing is the running node that gets more peers, if any.
 	existing *node
+	// replaced is the voter that gets a new host, if any.
+	replaced *node
+	site     string // of the new nodes; empty: as in the base configuration
 	// inPlace: all nodes run on this host, from dir. Otherwise each host's service gets a copy of its files.
 	inPlace bool
-	// service: dir is the service's configuration directory.
+	// service: dir is the service's configuration directory, and each node runs as a service.
 	service bool
 }
 
@@ -81,7 +82,7 @@ func (r *run) askLayout(ctx context.Context) (l *layout, err error) {
 
 // newLayout plans a new cluster, or the extension of the cluster of from.
 func newLayout(o Options, sys *System, from *config.Config) (*layout, error) {
-	l := new(layout)
+	l := &layout{site: o.Site}
 	if err := l.addVoters(o, from); err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func newLayout(o Options, sys *System, from *config.Config) (*layout, error) {
 	if err := l.assignPorts(from); err != nil {
 		return nil, err
 	}
-	return l, l.assignDirs(o.Dir, sys, from)
+	return l, l.assignDirs(o, sys)
 }
 
 func (l *layout) has(id string) bool {
@@ -124,14 +125,10 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 	switch {
 	case len(hosts) > 0 && o.Nodes != 0 && o.Nodes != len(hosts):
 		return invalid("--hosts names %d hosts, and --nodes is %d: specify only one of them", len(hosts), o.Nodes)
-	case from != nil && count == 0 && o.Edges == "":
-		return invalid("--from needs --hosts or --nodes to add voters, or --edges")
+	case from != nil && count == 0 && o.Edges+o.Replace == "":
+		return invalid("--from needs --hosts or --nodes to add voters, --edges, or --replace; to add a listener or a client, use linkd edit or linkctl client add")
 	case from != nil && count == 0:
-		for _, p := range from.Cluster.Peers {
-			host, port := splitAddress(p.Address)
-			l.nodes = append(l.nodes, &node{id: p.ID, host: host, port: port})
-		}
-		return nil
+		return l.keepVoters(from, o.Replace)
 	case count != 0 && !slices.Contains([]int{1, 3, 5, 7}, count):
 		return invalid("a cluster must have 1, 3, 5 or 7 voters, not %d: three tolerate the failure of one", count)
 	case from != nil && (len(from.Cluster.Peers) > 1 || from.Cluster.Peers[0].ID != from.Node.ID):
@@ -161,6 +158,25 @@ func (l *layout) addVoters(o Options, from *config.Config) error {
 	return nil
 }
 
+// keepVoters takes the voters of a running cluster, one of which may get a new host.
+func (l *layout) keepVoters(from *config.Config, replace string) (err error) {
+	var moved config.Peer
+	if replace != "" {
+		if moved, err = parsePeer(replace, from); err != nil {
+			return err
+		}
+	}
+	for _, p := range from.Cluster.Peers {
+		n := &node{id: p.ID}
+		if p.ID == moved.ID {
+			p, l.replaced = moved, n
+		}
+		n.host, n.port = splitAddress(p.Address)
+		l.nodes = append(l.nodes, n)
+	}
+	return nil
+}
+
 func (l *layout) assignPorts(from *config.Config) error {
 	base, first := raftPort, 0
 	if from != nil {
@@ -184,9 +200,15 @@ func (l *layout) assignPorts(from *config.Config) error {
 	return nil
 }
 
-func (l *layout) assignDirs(dir string, sys *System, from *config.Config) (err error) {
+func (l *layout) assignDirs(o Options, sys *System) (err error) {
+	from, err := filepath.Abs(o.From)
+	if err != nil {
+		return err
+	}
 	single := l.inPlace && len(l.nodes) == 1
-	if dir == "" && single && sys.root {
+	canServe := single || l.inPlace && sys.systemd && (o.From == "" || sys.unit(from) != "")
+	dir := o.Dir
+	if dir == "" && canServe && sys.root {
 		dir = sys.configDir
 	}
 	if l.dir, err = filepath.Abs(cmp.Or(dir, "holdline")); err != nil {
@@ -195,19 +217,23 @@ func (l *layout) assignDirs(dir string, sys *System, from *config.Config) (err e
 	if !isPlainText(l.dir) {
 		return invalid("the directory %q has control characters or is not UTF-8: choose another with --dir", l.dir)
 	}
-	l.service = single && l.dir == sys.configDir
-	for _, n := range l.nodes {
-		if from != nil && l.existing == nil && !n.edge {
+	l.service = canServe && l.dir == sys.configDir
+	for i, n := range l.nodes {
+		if o.From != "" && l.existing == nil && n != l.replaced && !n.edge {
 			continue
 		}
-		if n.dir = filepath.Join(l.dir, n.id); single {
+		if n.dir = filepath.Join(l.dir, n.id); single || l.service && i == 0 {
 			n.dir = l.dir
 		}
+		n.file = filepath.Join(n.dir, fileName)
 		switch {
+		case n == l.existing && l.service:
+			n.file += ".new"
 		case n == l.existing:
-			n.dataDir = from.Node.DataDir
-		case l.service:
+		case l.service && i == 0:
 			n.runDir, n.dataDir = n.dir, sys.dataDir
+		case l.service:
+			n.runDir, n.dataDir = n.dir, filepath.Join(sys.dataDir+instancesSuffix, n.id)
 		case !l.inPlace:
 			n.runDir, n.dataDir = serviceConfig, serviceData
 		default:
@@ -221,38 +247,6 @@ func (l *layout) assignDirs(dir string, sys *System, from *config.Config) (err e
 }
 
 func (l *layout) managerConf() string { return filepath.Join(l.dir, "manager.conf") }
-
-// checkUnused fails before the questions if the nodes have been set up already.
-func (l *layout) checkUnused() error {
-	for _, n := range l.written() {
-		for _, name := range []string{fileName, secretName} {
-			if path := filepath.Join(n.dir, name); exists(path) {
-				return errExists(path)
-			}
-		}
-		if !l.inPlace || n == l.existing {
-			continue
-		}
-		if entries, err := os.ReadDir(n.dataDir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("inspect the data directory: %w", err)
-		} else if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" }) {
-			return fmt.Errorf("%s already contains data, so the node would ignore the new switch and client settings: move it away, or choose another --dir", n.dataDir)
-		}
-	}
-	return nil
-}
-
-// checkServiceUnused fails if the printed commands would install a new node over this host's service.
-func (l *layout) checkServiceUnused(sys *System) error {
-	path := filepath.Join(sys.configDir, fileName)
-	for _, n := range l.written() {
-		if !l.inPlace && n != l.existing && sys.isLocal(n.host) && exists(path) {
-			return fmt.Errorf("%s is this host, which already has a node: to grow that node's cluster, list this host first and add --from %s; to start again, stop the node and empty %s and %s",
-				n.host, path, sys.configDir, sys.dataDir)
-		}
-	}
-	return nil
-}
 
 // checkReachable fails for a switch's loopback address if nodes run on other hosts.
 func (l *layout) checkReachable(address string) error {

@@ -54,6 +54,7 @@ func (d *draft) render() ([]byte, error) {
 	var text bytes.Buffer
 	err = t.Execute(&text, map[string]any{
 		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
+		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
 		"Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
 		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": d.Domain,
 		"Links": links, "Ranges": d.ranges, "DNs": d.dns,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"reflect"
 	"strings"
 
 	"github.com/holdline/holdline/linkd/config"
@@ -19,6 +18,10 @@ type Options struct {
 	Nodes int    // on this host
 	Hosts string
 	Edges string
+	// Replace is ID[=HOST[:PORT]] of the voter that gets a new host.
+	Replace string
+	Site    string // of the nodes that are added; empty: that of From
+	Switch  string // of the listeners that are added; empty: the only one of From
 	Seed
 }
 
@@ -63,6 +66,9 @@ func Run(ctx context.Context, o Options, sys *System) (err error) {
 	if r.From != "" {
 		return r.extend(ctx)
 	}
+	if r.Replace+r.Site+r.Switch != "" {
+		return invalid("--replace, --site and --switch apply only with --from")
+	}
 	if r.interview = r.Asterisk+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
 		return invalid("no switch is specified, and there is no terminal to prompt at: use --asterisk, --csta or --broadworks, as in\n" +
 			"  linkd init --asterisk 127.0.0.1 --user USER --password-file FILE --probe")
@@ -80,7 +86,7 @@ func (r *run) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(l.checkUnused(), l.checkServiceUnused(r.sys)); err != nil {
+	if err := cmp.Or(l.checkServiceUnused(r.sys), r.checkUnused(l)); err != nil {
 		return err
 	}
 	d := &draft{run: r, layout: l}
@@ -89,7 +95,11 @@ func (r *run) create(ctx context.Context) error {
 			return err
 		}
 	}
-	base, _, err := d.check()
+	path, _, err := d.check()
+	if err != nil {
+		return err
+	}
+	base, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
@@ -101,42 +111,6 @@ func (r *run) create(ctx context.Context) error {
 		return err
 	}
 	d.printNext(ctx)
-	return nil
-}
-
-// extend adds voters or edges to the cluster of an existing node.
-func (r *run) extend(ctx context.Context) error {
-	if !reflect.ValueOf(r.Seed).IsZero() {
-		return invalid("--from takes the switch and the clients from its file: specify only --hosts, --nodes, --edges and --dir")
-	}
-	c, err := config.Check(r.From)
-	if err != nil {
-		return err
-	}
-	switch {
-	case c.TLS != nil:
-		return invalid("%s authenticates nodes with certificates, which linkd init cannot issue: copy and edit the file (docs/guides/operations.md)", r.From)
-	case c.Cluster.SecretFile == "":
-		return invalid("%s has no cluster.secret_file: add a secret first (docs/guides/security.md)", r.From)
-	}
-	l, err := newLayout(r.Options, r.sys, c)
-	if err != nil {
-		return err
-	}
-	for _, sw := range c.Switches {
-		for _, link := range sw.Links {
-			if err := l.checkReachable(link.Address); err != nil && l.existing != nil {
-				return invalid("%v: change link %q in %s, run linkctl apply on that file, and try again", err, link.Name, r.From)
-			}
-		}
-	}
-	if err := cmp.Or(l.checkUnused(), l.checkServiceUnused(r.sys)); err != nil {
-		return err
-	}
-	if err := r.write(ctx, l, r.From, nil); err != nil {
-		return err
-	}
-	r.printExtension(ctx, l, c)
 	return nil
 }
 

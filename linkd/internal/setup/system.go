@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"os/user"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,9 @@ const (
 	serviceConfig = "/etc/holdline"
 	serviceData   = "/var/lib/holdline"
 	serviceGroup  = "holdline"
+	// Further nodes of a host are instances of holdline@.service. Each has a directory named after
+	// its ID in serviceConfig, and one in serviceData with this suffix.
+	instancesSuffix = "-nodes"
 )
 
 // System is the host on which linkd init runs.
@@ -64,6 +68,18 @@ func NewSystem(in io.Reader, out io.Writer) *System {
 		s.sudoer = &owner{uid, gid}
 	}
 	return s
+}
+
+// unit returns the service that runs a configuration file; empty if none does.
+func (s *System) unit(path string) string {
+	switch dir := filepath.Dir(path); {
+	case filepath.Base(path) != fileName:
+	case dir == s.configDir:
+		return "holdline"
+	case filepath.Dir(dir) == s.configDir:
+		return "holdline@" + filepath.Base(dir)
+	}
+	return ""
 }
 
 func (s *System) isLocal(host string) bool { return isLoopback(host) || slices.Contains(s.names, host) }

@@ -1,0 +1,177 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/textfile"
+)
+
+// extension adds voters or edges to the cluster of an existing node, or replaces one of its hosts.
+type extension struct {
+	*run
+	from    *config.Config
+	layout  *layout
+	clients []clients.Known // to be authorised
+}
+
+func (r *run) extend(ctx context.Context) (err error) {
+	seed := r.Seed
+	if seed.Clients, seed.Listeners = "", ""; !reflect.ValueOf(seed).IsZero() {
+		return invalid("--from takes the switch from its file: specify only --hosts, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
+	}
+	e := &extension{run: r, clients: parseClients(r.Clients)}
+	if e.from, err = config.Check(r.From); err != nil {
+		return err
+	}
+	if err := e.checkOptions(); err != nil {
+		return err
+	}
+	if e.layout, err = newLayout(r.Options, r.sys, e.from); err != nil {
+		return err
+	}
+	l := e.layout
+	for _, sw := range e.from.Switches {
+		for _, link := range sw.Links {
+			if err := l.checkReachable(link.Address); err != nil && l.existing != nil {
+				return invalid("%v: change link %q in %s, run linkctl apply on that file, and try again", err, link.Name, r.From)
+			}
+		}
+	}
+	if err := cmp.Or(l.checkServiceUnused(r.sys), r.checkUnused(l)); err != nil {
+		return err
+	}
+	base, err := e.base()
+	if err != nil {
+		return err
+	}
+	c, err := config.Parse(fileName, base)
+	if err != nil {
+		return withoutPositions(err)
+	}
+	if err := r.write(ctx, l, base, nil); err != nil {
+		return err
+	}
+	e.printNext(ctx)
+	e.printClients(ctx, listenersOf(c))
+	return nil
+}
+
+func (e *extension) checkOptions() error {
+	switch c := e.from; {
+	case c.TLS != nil:
+		return invalid("%s authenticates nodes with certificates, which linkd init cannot issue: copy and edit the file (docs/guides/operations.md)", e.From)
+	case c.Cluster.SecretFile == "":
+		return invalid("%s has no cluster.secret_file: add a secret first (docs/guides/security.md)", e.From)
+	case e.Replace != "" && (e.Hosts+e.Edges != "" || e.Nodes != 0):
+		return invalid("--replace cannot be combined with --hosts, --nodes or --edges")
+	case e.Replace != "" && c.IsEdge():
+		return invalid("%s is an edge's file, which lacks the switch: use a voter's", e.From)
+	case e.Replace != "" && c.Node.Site != "default" && e.Site == "":
+		return invalid("this cluster has sites: specify the new host's with --site")
+	}
+	for _, k := range e.clients {
+		for _, address := range k.Addresses {
+			if !isNetwork(address) {
+				return invalid("--clients: %q is not an IP address or a prefix like 10.1.0.0/16", address)
+			}
+		}
+	}
+	return nil
+}
+
+// base is the existing node's file with the requested listeners. An edge exists to serve clients,
+// so it gets a CSTA listener if it would have none.
+func (e *extension) base() ([]byte, error) {
+	text, err := textfile.Read(e.From)
+	if err != nil {
+		return nil, err
+	}
+	wanted := e.Listeners
+	if wanted == "" && e.Edges != "" && len(listenersOf(e.from)) == 0 {
+		wanted = csta
+	}
+	kinds, err := parseListeners(wanted)
+	for _, kind := range kinds {
+		if err == nil {
+			text, err = addListener(text, kind, e.Switch)
+		}
+	}
+	return text, err
+}
+
+func (e *extension) printNext(ctx context.Context) {
+	l := e.layout
+	e.printf("\n")
+	if n := l.replaced; n != nil {
+		e.printf("Switch the old host of %s off, and do not start its node again.\n\n", n.id)
+	}
+	for _, sw := range e.from.Switches {
+		if sw.Protocol == asterisk && !l.inPlace && (l.existing != nil || l.replaced != nil) {
+			e.printf("Permit the nodes in the manager.conf of switch %s, and run asterisk -rx 'manager reload':\n\n%s\n", sw.Name, e.permits(ctx, l, nil))
+		}
+	}
+	if n := l.existing; n != nil {
+		from, _ := filepath.Abs(e.From) // newLayout has found the working directory
+		sudo := e.sudo(e.sys.unit(from) != "")
+		e.printf("Install the new peer list on %s, and restart it. Its clients are disconnected during the restart:\n", n.id)
+		e.printf("  %s%s\n", sudo, shell("cp", "-p", from, from+".old"))
+		e.printf("  %s%s\n", sudo, shell("cp", n.file, from))
+		if l.service {
+			e.printf("  %s%s\n", sudo, shell("rm", n.file))
+		}
+		e.printf("  %s\n\n", e.restart(from, filepath.Join(l.dir, n.id+".log")))
+	}
+	if n := l.replaced; n != nil && !slices.Contains(e.from.Cluster.Peers, config.Peer{ID: n.id, Address: n.address()}) {
+		e.printf("On every other node's host, edges included, record the new address. No restart is needed:\n")
+		e.printf("  %s%s\n\n", e.sudo(true), shell("linkd", "edit", "--move-peer", n.id+"="+n.address()))
+	}
+	e.printStart(l)
+	wait := "Wait until the edges are listed"
+	if l.replaced != nil {
+		wait = "Wait until " + l.replaced.id + " is a voter again. That takes about 30 s if its old host does not respond"
+	} else if l.existing != nil {
+		wait = "Wait until the new voters are listed, which takes seconds"
+	}
+	e.printf("\n%s:\n  %s members\n", wait, e.linkctl(e.from.Node.APISocket))
+}
+
+// printClients prints the new nodes' listeners, and the commands that authorise their clients.
+func (e *extension) printClients(ctx context.Context, listeners []placed) {
+	if len(listeners) == 0 || e.Edges+e.Listeners+e.Clients == "" {
+		return
+	}
+	e.printf("\n")
+	for _, l := range listeners {
+		_, port := splitAddress(l.Address)
+		var addresses []string
+		for _, n := range e.layout.written() {
+			addresses = append(addresses, joinAddress(e.sys.hostFor(ctx, n.host, e.clients), port+n.shift))
+		}
+		e.printf("%s_listener %s serves switch %s at %s.\n", l.kind, l.Name, l.Switch, strings.Join(addresses, ", "))
+	}
+	if len(e.clients) == 0 {
+		for _, n := range e.layout.nodes[len(e.layout.voters()):] {
+			for _, ip := range e.sys.addresses(ctx, n.host) {
+				e.clients = addAddress(e.clients, n.id, ip.String())
+			}
+		}
+	}
+	linkctl := e.linkctl(e.from.Node.APISocket)
+	e.printf("\nAuthorise the clients that the cluster does not know yet:\n")
+	for _, k := range e.clients {
+		e.printf("  %s %s\n", linkctl, shell("client", "add", "--addresses", strings.Join(k.Addresses, ","), k.Name))
+	}
+	if len(e.clients) == 0 {
+		e.printf("  %s client add --addresses IP NAME\n", linkctl)
+	}
+	if slices.ContainsFunc(listeners, func(l placed) bool { return l.kind == app }) {
+		e.printf("  %s client add --token NAME # for each application that controls calls\n", linkctl)
+	}
+}

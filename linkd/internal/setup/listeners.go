@@ -1,0 +1,146 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/config"
+)
+
+const (
+	app = "app"
+	// appClient names the client and the token that a new cluster's app_listener gets.
+	appClient = "app"
+)
+
+// listener is a kind of listener block.
+type listener struct {
+	Kind, Purpose string
+	Port          int
+}
+
+var listenerKinds = []listener{{csta, "T-Servers and other CSTA clients", 1040}, {"cisco", "Cisco GED-188 clients", 42027}, {app, "Applications that use the JSON API", 8480}}
+
+// parseListeners reads a list of kinds, and drops repeated ones.
+func parseListeners(text string) (all []listener, err error) {
+	for _, kind := range list(text) {
+		i := slices.IndexFunc(listenerKinds, func(l listener) bool { return l.Kind == kind })
+		if i < 0 {
+			return nil, invalid("%q is not one of csta, cisco and app", kind)
+		}
+		if !slices.Contains(all, listenerKinds[i]) {
+			all = append(all, listenerKinds[i])
+		}
+	}
+	return all, nil
+}
+
+// Block is the listener's text in a configuration file.
+func (l listener) Block(name, sw string) string {
+	extra := ""
+	if l.Kind == csta {
+		extra = "  serve = \"any\" # followers serve clients too\n  # encoding = \"ber\" # for clients that use ASN.1 instead of XML\n"
+	}
+	return fmt.Sprintf("# %s connect here.\n%s_listener %s {\n  address = \":%d\"\n  switch = %s\n%s}\n", l.Purpose, l.Kind, config.Quote(name), l.Port, config.Quote(sw), extra)
+}
+
+// placed is a listener that a file has.
+type placed struct {
+	kind string
+	clients.Place
+}
+
+// listenersOf returns the listeners of a file that an edge can have too.
+func listenersOf(c *config.Config) (all []placed) {
+	for _, l := range c.ClientPorts() {
+		all = append(all, placed{strings.TrimSuffix(l.Block, "_listener"), *l.Place})
+	}
+	for _, l := range c.Apps {
+		all = append(all, placed{app, l.Place})
+	}
+	for _, l := range c.IVRs {
+		all = append(all, placed{"ivr", l.Place})
+	}
+	return all
+}
+
+// onlySwitch returns the switch that a file is about.
+func onlySwitch(c *config.Config) (string, error) {
+	var names []string
+	for _, sw := range c.Switches {
+		names = append(names, sw.Name)
+	}
+	for _, l := range listenersOf(c) {
+		names = append(names, l.Switch)
+	}
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) != 1 {
+		return "", invalid("the file names %d switches: choose the listener's with --switch", len(names))
+	}
+	return names[0], nil
+}
+
+// addListener appends a listener to a file's text, unless the file has one of that kind for the
+// switch. An empty sw stands for the file's only switch.
+func addListener(text []byte, l listener, sw string) ([]byte, error) {
+	c, err := config.Parse(fileName, text)
+	if err != nil {
+		return nil, withoutPositions(err)
+	}
+	if sw == "" {
+		if sw, err = onlySwitch(c); err != nil {
+			return nil, err
+		}
+	}
+	name, used := l.Kind, []string{c.Node.RaftListen, c.Node.APIListen, c.Node.HTTPListen}
+	for _, o := range listenersOf(c) {
+		if o.kind == l.Kind && o.Switch == sw {
+			return text, nil
+		} else if o.Name == l.Kind {
+			name = l.Kind + "-" + sw
+		}
+		used = append(used, o.Address)
+	}
+	if slices.ContainsFunc(used, func(address string) bool { _, port := splitAddress(address); return port == l.Port }) {
+		return nil, invalid("the node already uses port %d: add this listener with linkd edit --add-listener %s --port PORT", l.Port, l.Kind)
+	}
+	return slices.Concat(bytes.TrimRight(text, "\n"), []byte("\n\n"+l.Block(name, sw))), nil
+}
+
+// hostFor returns the address at which clients reach a node. A node's own may be loopback, although
+// its listeners accept connections from other hosts.
+func (s *System) hostFor(ctx context.Context, host string, known []clients.Known) string {
+	if !isLoopback(host) {
+		return host
+	}
+	remote := len(known) == 0
+	for _, k := range known {
+		remote = remote || len(k.Addresses) == 0
+		for _, address := range k.Addresses {
+			address, _, _ = strings.Cut(address, "/")
+			for _, ip := range s.addresses(ctx, address) {
+				if from := s.source(ip); !ip.IsLoopback() && from.IsValid() && !from.IsLoopback() {
+					return from.String()
+				}
+				remote = remote || !ip.IsLoopback()
+			}
+		}
+	}
+	if !remote {
+		return host
+	}
+	for _, name := range s.names {
+		if ip, err := netip.ParseAddr(name); err == nil && ip.IsGlobalUnicast() {
+			return name
+		}
+	}
+	if len(s.names) > 0 && !isLoopback(s.names[0]) {
+		return s.names[0]
+	}
+	return "THIS-HOST"
+}
