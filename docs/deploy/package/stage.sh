@@ -12,7 +12,9 @@ stage() {
 	[[ $1 == *.md ]] || return 0
 	local link
 	for link in $(grep -oE '\]\([^)#: ]+[)#]' "$1" | sed 's/^..//; s/.$//'); do
-		stage "$(realpath -e --relative-to=. "$(dirname "$1")/$link")"
+		link=$(dirname "$1")/$link
+		[ -e "$link" ] || continue # code that looks like a link; a Go test finds real dead ones
+		stage "$(realpath --relative-to=. "$link")"
 	done
 }
 stage docs/example

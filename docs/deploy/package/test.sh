@@ -196,7 +196,7 @@ ip netns exec holdline-pbx curl --fail --silent --noproxy '*' -H "Authorization:
 say "Add an edge"
 install_package n4
 add_host "Add an edge"
-grep '^  linkctl client add --addresses' "$dir/init" | on n1
+grep '^  sudo linkctl client add --addresses' "$dir/init" | on n1
 until_ok n4
 ip netns exec holdline-n4 curl --fail --silent --noproxy '*' http://10.0.0.4:8480/v1/agents >/dev/null || fail "the edge does not serve its host"
 on n4 <<<'dpkg --purge holdline'
@@ -206,7 +206,7 @@ say "Replace a host"
 on n2 <<<'systemctl disable --now holdline'
 install_package n4
 add_host "Replace a host"
-for host in n1 n3; do grep '^  linkd edit' "$dir/init" | on "$host"; done
+for host in n1 n3; do grep '^  sudo linkd edit' "$dir/init" | on "$host"; done
 recovered
 on n1 <<<'linkctl members' | grep -q '^n2 .* 10.0.0.4:7400' || fail "n2 has not moved"
 
