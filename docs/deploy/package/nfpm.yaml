@@ -31,7 +31,7 @@ contents:
     type: dir
     file_info:
       mode: 0750
-  - src: dist/doc # messages cite its pages as docs/...
+  - src: dist/.doc # messages cite its pages as docs/...
     dst: /usr/share/doc/holdline
     type: tree
   - dst: /usr/share/doc/holdline/examples # an rpm removes only the folders that it names

@@ -3,12 +3,13 @@
 # further nodes on one host.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
-mkdir -p dist/doc dist/man
+mkdir -p dist/.doc dist/man
 
 # The manual is the README and everything that its links lead to, so none of them is dead.
+# The dot hides its Go files from the go command.
 stage() {
-	[ ! -e "dist/doc/$1" ] || return 0
-	cp -r --parents "$1" dist/doc
+	[ ! -e "dist/.doc/$1" ] || return 0
+	cp -r --parents "$1" dist/.doc
 	[[ $1 == *.md ]] || return 0
 	local link
 	for link in $(grep -oE '\]\([^)#: ]+[)#]' "$1" | sed 's/^..//; s/.$//'); do
