@@ -27,7 +27,9 @@ type Options struct {
 	// PerParty says that each party of a call has its own ConnectionDeviceID.
 	PerParty bool
 	Journal  bool // keep every event of a call
-	Logger   hclog.Logger
+	// Tap, if set, gets every message of an open session, and the number of openings so far.
+	Tap    func(opening int, m Message)
+	Logger hclog.Logger
 	// Dial opens a connection. Nil: a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -245,7 +247,9 @@ func (a *Application) beat(conn net.Conn, done <-chan struct{}) {
 
 // take takes a message of an open session.
 func (a *Application) take(m Message) {
-	a.exact(m)
+	if a.exact(m); a.o.Tap != nil {
+		a.o.Tap(int(a.report.Openings), m)
+	}
 	peripheral, ofOne := m.Numbers["PeripheralID"]
 	switch {
 	case strings.HasSuffix(m.Name, "_CONF"):

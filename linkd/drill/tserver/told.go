@@ -196,3 +196,13 @@ func (t *TServer) Connections() int {
 	defer t.mu.Unlock()
 	return t.links
 }
+
+// Link returns the address of the link in use, or "", and how many links it has used.
+func (t *TServer) Link() (address string, connections int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.link != nil {
+		address = t.link.address
+	}
+	return address, t.links
+}

@@ -142,6 +142,9 @@ func (x *monitors) hearCall(ev *model.Event, send func(*monitor, *model.Event, m
 func (a *association) monitorLimit(device string) error {
 	total, ofDevice := 0, 0
 	for _, l := range a.f.links {
+		if exempt := a.f.opt.ExemptLink; l.Number == exempt || a.link.Number == exempt {
+			continue
+		}
 		for _, other := range l.associations {
 			total, ofDevice = total+len(other.monitors.byRef), ofDevice+len(other.monitors.byDevice[device])
 		}

@@ -46,6 +46,8 @@ type Options struct {
 	// MaxDeviceMonitors and MaxTotalMonitors limit the monitors of one device and all monitors, counted over all
 	// associations; 0 means no limit.
 	MaxDeviceMonitors, MaxTotalMonitors int
+	// ExemptLink is a link, from 1, whose monitors those two limits neither count nor refuse; 0 means none.
+	ExemptLink int
 	// SegmentItems is the number of connections from which on a snapshot is sent in segments. Default 50.
 	SegmentItems int
 	// SegmentGap is the pause between two segments of a snapshot. Default none.

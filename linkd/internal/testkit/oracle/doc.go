@@ -8,5 +8,8 @@
 // A Judge checks one client whenever no event is in flight, with or without the relay, and also
 // across gaps: the order of events, the final state, the identity of calls, and messagesLost.
 //
+// A Comparison checks that a failure has changed nothing. It compares the Transcript of any kind of
+// client with that of the same kind on a control node, which never fails.
+//
 // The package never uses Holdline's codecs or call model.
 package oracle

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/xmltree"
 )
@@ -18,6 +19,8 @@ type message struct {
 	merger               *merger
 	// Of an agent, feature or service event:
 	setting, value string
+	// Of a Transcript's message:
+	times []time.Duration
 }
 
 // merger is the content of a Transfered or Conferenced event.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
 const (
@@ -27,11 +28,14 @@ const (
 
 // appClient reads the event stream from any node, and receives a webhook that it fails at times.
 type appClient struct {
-	w       *world
-	sockets *stack
+	w        *world
+	sockets  *stack
+	observed observed
 
 	mu       sync.Mutex
 	open     bool
+	address  string // of the stream's node
+	streams  int    // that it has requested
 	cursor   appevent.Cursor
 	calls    map[string]*appevent.Call // live, by the stream
 	ended    map[string]bool
@@ -46,10 +50,44 @@ type appClient struct {
 }
 
 func newAppClient(w *world) attachment {
-	return &appClient{
+	a := &appClient{
 		w: w, sockets: &stack{network: w.net, ip: appIP}, calls: map[string]*appevent.Call{}, ended: map[string]bool{},
 		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
 	}
+	a.observed.name = "the event stream"
+	a.observed.connection = func() (string, int) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.address, a.streams
+	}
+	if w.lag == 0 { // its events are the model's
+		w.control.observe(&a.observed, "app", func(t *streams.Transcript) (string, func(context.Context)) {
+			blocks := fmt.Sprintf("app_listener \"apps\" {\naddress = %q\nswitch = %q\n}\nclient \"crm\" { addresses = [%q] }\n", controlIP+appPort, firstSwitch, controlClientIP)
+			return blocks, func(ctx context.Context) { followControl(ctx, &stack{network: w.net, ip: controlClientIP}, t) }
+		})
+	}
+	return a
+}
+
+// followControl transcribes the control node's event stream until ctx ends.
+func followControl(ctx context.Context, sockets *stack, t *streams.Transcript) {
+	client := clientOn(sockets)
+	defer client.CloseIdleConnections()
+	for ; ctx.Err() == nil; time.Sleep(2 * step) {
+		readStream(ctx, client, controlIP+appPort, appevent.Cursor{}, func(_ bool, body string) {
+			if e := (appevent.Event{}); json.Unmarshal([]byte(body), &e) == nil {
+				transcribeApp(t, e)
+			}
+		})
+	}
+}
+
+func clientOn(sockets *stack) *http.Client {
+	return &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		return sockets.dial(ctx, address)
+	}}}
 }
 
 func (a *appClient) settings(m *machine) string {
@@ -81,27 +119,33 @@ func (a *appClient) run(ctx context.Context) {
 	defer running.Wait()
 	defer server.Close()
 	running.Go(func() { _ = server.Serve(l) })
-	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-		defer cancel()
-		return a.sockets.dial(ctx, address)
-	}}}
+	client := clientOn(a.sockets)
 	defer client.CloseIdleConnections()
 	for next := int(a.w.o.Seed % 3); ctx.Err() == nil; next++ {
-		a.read(ctx, client, a.w.machines[next%len(a.w.machines)])
+		a.mu.Lock()
+		a.address, a.streams = a.w.machines[next%len(a.w.machines)].ip+appPort, a.streams+1
+		a.mu.Unlock()
+		readStream(ctx, client, a.address, a.cursor, func(open bool, body string) {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			if a.open = open; body != "" {
+				a.streamEvent(body)
+			}
+		})
 		time.Sleep(2 * step)
 	}
 }
 
-// read follows one node's stream until it ends or is silent.
-func (a *appClient) read(ctx context.Context, client *http.Client, m *machine) {
+// readStream follows one node's stream until it ends or is silent. It calls take after each line,
+// with the event's body if the line has one.
+func readStream(ctx context.Context, client *http.Client, address string, from appevent.Cursor, take func(open bool, body string)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silent := time.AfterFunc(appSilence, cancel)
 	defer silent.Stop()
-	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.ip+appPort+"/v1/events", nil)
-	if a.cursor != (appevent.Cursor{}) {
-		req.Header.Set("Last-Event-ID", a.cursor.String())
+	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/v1/events", nil)
+	if from != (appevent.Cursor{}) {
+		req.Header.Set("Last-Event-ID", from.String())
 	}
 	res, err := client.Do(req)
 	if err != nil {
@@ -111,12 +155,11 @@ func (a *appClient) read(ctx context.Context, client *http.Client, m *machine) {
 	for lines := bufio.NewReader(res.Body); err == nil; silent.Reset(appSilence) {
 		var line string
 		line, err = lines.ReadString('\n')
-		a.mu.Lock()
-		a.open = err == nil && res.StatusCode == http.StatusOK
-		if body, ok := strings.CutPrefix(line, "data: "); ok && err == nil {
-			a.streamEvent(strings.TrimSpace(body))
+		body, isData := strings.CutPrefix(line, "data: ")
+		if !isData || err != nil {
+			body = ""
 		}
-		a.mu.Unlock()
+		take(err == nil && res.StatusCode == http.StatusOK, strings.TrimSpace(body))
 	}
 }
 
@@ -125,7 +168,9 @@ func (a *appClient) streamEvent(body string) {
 	err := json.Unmarshal([]byte(body), &e)
 	at, _ := appevent.ParseCursor(e.ID)
 	follows := at == appevent.Cursor{Origin: a.cursor.Origin, Number: a.cursor.Number + 1}
-	a.cursor = at
+	if a.cursor = at; a.observed.comparison != nil {
+		transcribeApp(&a.observed.Transcript, e)
+	}
 	switch c := e.Call; {
 	case err != nil:
 		a.w.fail("the stream sent %s: %v", body, err)
@@ -137,6 +182,7 @@ func (a *appClient) streamEvent(body string) {
 	case !follows:
 		a.w.fail("the stream skipped or repeated events before %s", body)
 	case e.Reason == appevent.ReasonOutage:
+		a.w.note("CLIENT the event stream has a reset")
 		a.outages++
 	case c != nil:
 		known := a.calls[c.ID]

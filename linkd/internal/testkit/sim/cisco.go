@@ -5,21 +5,25 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
 	"github.com/holdline/holdline/linkd/drill/tserver"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
 // ciscoClient is a model application that checks each of its events. It tries all nodes in turn.
 type ciscoClient struct {
 	*ciscoapp.Application
-	w       *world
-	ip      string
-	station string // of a desktop; empty: it has ALL_EVENTS
-	rnd     *rand.Rand
-	faults  int    // at the last check
-	events  uint64 // likewise
+	w        *world
+	ip       string
+	station  string // of a desktop; empty: it has ALL_EVENTS
+	rnd      *rand.Rand
+	faults   int         // at the last check
+	events   uint64      // likewise
+	away     atomic.Bool // in this episode
+	observed observed
 }
 
 func newCiscoClient(w *world) attachment { return newApplication(w, "application", "", 1) }
@@ -41,6 +45,19 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 	if station != "" {
 		o.Desktop, o.Devices = station, []string{station}
 	}
+	c.observed.name, c.observed.lossy = name, c.away.Load
+	if w.control != nil && w.lag == 0 { // its events are the model's
+		counterpart := o
+		o.Tap = func(opening int, m ciscoapp.Message) { transcribeCisco(&c.observed.Transcript, opening, m) }
+		w.control.observe(&c.observed, name, func(t *streams.Transcript) (string, func(context.Context)) {
+			ip := fmt.Sprint("10.0.9.", 10+number)
+			counterpart.Tap = func(opening int, m ciscoapp.Message) { transcribeCisco(t, opening, m) }
+			counterpart.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
+				return (&stack{network: w.net, ip: ip}).dial(ctx, controlIP+c.port())
+			}
+			return c.blocks(name, controlIP, ip), ciscoapp.New(counterpart).Run
+		})
+	}
 	c.Application = ciscoapp.New(o)
 	return c
 }
@@ -54,20 +71,22 @@ func (c *ciscoClient) port() string {
 	return ":42027"
 }
 
-func (c *ciscoClient) settings(m *machine) string {
+func (c *ciscoClient) settings(m *machine) string { return c.blocks(c.Name(), m.ip, c.ip) }
+
+func (c *ciscoClient) blocks(name, nodeIP, clientIP string) string {
 	form := "call"
 	if c.perParty() {
 		form = "party"
 	}
 	return fmt.Sprintf("cisco_listener %[1]q {\naddress = %[2]q\nswitch = %[3]q\nconnection_device_id = %[4]q\n}\nclient %[1]q { addresses = [%[5]q] }\n",
-		c.Name(), m.ip+c.port(), firstSwitch, form, c.ip)
+		name, nodeIP+c.port(), firstSwitch, form, clientIP)
 }
 
 func (c *ciscoClient) run(ctx context.Context) { c.Run(ctx) }
 
 // disturb keeps the application away in every third episode.
 func (c *ciscoClient) disturb() {
-	if c.rnd.IntN(3) > 0 {
+	if c.away.Store(c.rnd.IntN(3) == 0); !c.away.Load() {
 		return
 	}
 	time.Sleep(time.Duration(c.rnd.IntN(2000)) * time.Millisecond)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -85,7 +86,6 @@ type hostConn struct {
 	rest   segment      // of the one that the client is reading
 	closed chan struct{}
 
-	readsOn   bool // the client reads the buffer although the connection is closed
 	arrived   time.Time
 	ended     time.Time
 	byNode    bool
@@ -133,7 +133,7 @@ func (c *hostConn) Read(b []byte) (int, error) {
 		case <-c.closed:
 		}
 		c.h.locked(func() {
-			ok = ok && (c.readsOn || slices.Contains(c.h.open, c))
+			ok = ok && slices.Contains(c.h.open, c)
 			if ok {
 				c.rest, c.arrived, c.h.current = next, next.due, c
 			}
@@ -147,11 +147,19 @@ func (c *hostConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// Write never fails, so that the client reads what its host has.
+// Write fails after the node has closed the connection, and the client's library then closes it unread.
 func (c *hostConn) Write(b []byte) (int, error) {
 	_, err := c.Conn.Write(b)
-	c.h.locked(func() { c.unsent = err != nil })
-	return len(b), nil
+	c.h.locked(func() {
+		if c.byNode {
+			err = syscall.EPIPE
+		}
+		c.unsent = err != nil
+	})
+	if err != nil {
+		c.Close()
+	}
+	return len(b), err
 }
 
 // confirmingConn notes a client's SystemStatusResponses and delays a tardy MonitorStart, before
@@ -188,11 +196,11 @@ func (c confirmingConn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Close discards unread data, unless the node may be lost: the guarantees then assume that the client reads on.
+// Close discards unread data.
 func (c *hostConn) Close() error {
 	c.h.locked(func() {
 		if i := slices.Index(c.h.open, c); i >= 0 {
-			c.h.open, c.readsOn = slices.Delete(c.h.open, i, i+1), c.h.doomed[c.node]
+			c.h.open = slices.Delete(c.h.open, i, i+1)
 			c.end(false)
 			close(c.closed)
 		}

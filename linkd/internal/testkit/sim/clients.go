@@ -30,6 +30,9 @@ const (
 
 var habits = []Habit{Steady, Slow, Slow, Closes, Closes, HalfOpen, Away, Away, Expires}
 
+// longestStall is how long a client may stop reading.
+const longestStall = 5 * time.Second
+
 // briefLife is the session_life of the listener "brief".
 const briefLife = 30 * time.Second
 
@@ -72,6 +75,7 @@ type extraClient struct {
 	rnd      *rand.Rand
 	mayLose  bool // in this episode its session or monitors expired, or it stalled before its first response to a probe
 	leg      clientLeg
+	observed observed
 }
 
 const firstClientPort = 1041
@@ -128,10 +132,14 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 			dial = fixture.DialBER(dial)
 		}
 		c.TServer = tserver.New(tserver.Options{ // Gaps: clientLeg checks the events
-			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.record, PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk,
+			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.observed.tap(c.record), TapLost: func(int) { c.observed.NoteGap() },
+			PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk,
 			Dial:     func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
 			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
 		})
+		c.observed.name, c.observed.stall = c.Name(), longestStall+together
+		c.observed.lossy = func() bool { return c.listener.lossy || c.mayLose || c.leg.twins }
+		w.control.observeTServer(&c.observed, w.devices, c.listener.ber)
 		running.Go(func() { c.Run(ctx) })
 	}
 	for _, a := range w.attached {
@@ -157,7 +165,7 @@ func (w *world) disturbClients(e Episode, quorum bool, target func(node int) *ma
 
 func (w *world) follow(c *extraClient) {
 	upTo := func(d time.Duration) time.Duration { return time.Duration(c.rnd.Int64N(int64(d))) }
-	habit, lag := c.Habit, time.Second+upTo(4*time.Second)
+	habit, lag := c.Habit, time.Second+upTo(longestStall-time.Second)
 	if habit == "" {
 		habit = habits[c.rnd.IntN(len(habits))]
 	}

@@ -48,6 +48,8 @@ type domain struct {
 	devices   []string      // the agents' stations, then those of dialogues
 	monitored []string      // by the client: those, and perhaps the queue and the route point
 	lag       time.Duration // of late monitors
+	links     string        // their blocks of the configuration
+	observed  observed      // the client
 	requests  requests
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
@@ -63,6 +65,7 @@ type domain struct {
 func (d *domain) messagesLost(connection int) {
 	d.notified.Store(time.Now().UnixMilli())
 	d.judge.MessagesLost(connection)
+	d.observed.NoteGap()
 }
 
 // awaitsNotice reports whether a node may still send a rate-limited messagesLost for the present
@@ -121,13 +124,16 @@ func (d *domain) makeSwitch() (err error) {
 		}
 	}
 	var ports []net.Listener
-	for link := range d.o.links() {
+	for link := range d.ports() {
 		port, err := (&stack{network: d.w.net, ip: switchIP}).listen(d.linkAddress(link))
 		if err != nil {
 			return err
 		}
-		ports = append(ports, port)
-		d.o.Settings += fmt.Sprintf("\nlink \"%c\" { address = %q }", 'a'+2*d.number+link, d.linkAddress(link))
+		if ports = append(ports, port); link == d.o.links() {
+			o.CSTA.ExemptLink = link + 1
+		} else {
+			d.links += fmt.Sprintf("\nlink \"%c\" { address = %q }", 'a'+2*d.number+link, d.linkAddress(link))
+		}
 	}
 	if d.o.Switch != nil {
 		d.o.Switch(&o)
@@ -136,6 +142,14 @@ func (d *domain) makeSwitch() (err error) {
 		d.pbx.Locked(d.pbx.Model.Pause) // until the client has its monitors
 	}
 	return err
+}
+
+// ports counts the switch's links. The control node has the last one to itself.
+func (d *domain) ports() int {
+	if d.o.hasControl() {
+		return d.o.links() + 1
+	}
+	return d.o.links()
 }
 
 // provision adds DNs that the client monitors.
@@ -159,7 +173,7 @@ switch %[3]q {
   %[4]s
   %[5]s
 }
-`, d.number+1, d.listenerAddress(m), d.name, d.o.Settings, d.dns())
+`, d.number+1, d.listenerAddress(m), d.name, d.o.Settings+d.links, d.dns())
 }
 
 func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
@@ -169,11 +183,14 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 		links = append(links, d.listenerAddress(m))
 	}
 	d.client = tserver.New(tserver.Options{
-		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.judge.Received, TapLost: d.messagesLost,
+		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.observed.tap(d.judge.Received), TapLost: d.messagesLost,
 		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
 		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
 		NoSnapshots: d.o.Island, Patience: patience, Dial: d.dial,
 	})
+	if d.observed.name, d.observed.connection = d.client.Name(), d.client.Link; d.o.hasControl() {
+		d.w.control.observeTServer(&d.observed, d.monitored, false)
+	}
 	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
 	running.Go(func() { d.client.Run(ctx) })
 	running.Go(func() { d.sendRequests(ctx) })
@@ -245,7 +262,7 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if d.faults += len(faults); want == nil {
 		return
 	}
-	d.checkRequests()
+	d.checkRequests(want)
 	for _, fault := range faults {
 		// Without commits or a link MonitorStart fails. The client must still have its monitors in the end.
 		refused := (!want.quorum || want.episode.switchFails() || want.episode.stallsCommits()) && strings.Contains(fault, ": MonitorStart ") && strings.Contains(fault, "CSTAErrorCode")

@@ -20,6 +20,8 @@ import (
 const (
 	edgeID = "e1"
 	edgeIP = "10.0.7.1"
+
+	longestEdgeFault = 12 * time.Second
 )
 
 // edgeFaults strike the edge, one at most in an episode. They allow the voters' clients no longer gap.
@@ -30,9 +32,10 @@ var edgeFaults = []Kind{"", "", "", "", Partition, Partition, Partial, Silence, 
 // exactly once, and get a response to every request.
 type edgeClient struct {
 	*tserver.TServer
-	w    *world
-	rnd  *rand.Rand
-	feed feedEvents
+	w        *world
+	rnd      *rand.Rand
+	feed     feedEvents
+	observed observed
 
 	killed      bool // the edge, in this episode
 	connections int  // at the last check
@@ -53,9 +56,11 @@ func newEdgeClient(w *world) attachment {
 	w.edge = &machine{w: w, id: edgeID, ip: edgeIP, uptime: clock.Monotonic(), disk: &disk{dir: filepath.Join(w.o.Dir, edgeID), written: map[uint64]entry{}}}
 	e := &edgeClient{w: w, rnd: rand.New(rand.NewPCG(w.o.Seed, 200)), received: map[string][]string{}}
 	e.TServer = tserver.New(tserver.Options{
-		Name: "the edge's client", Links: []string{w.listenerAddress(w.edge)}, Devices: w.devices, Stays: true, Gaps: true, Tap: e.record, Patience: patience,
+		Name: "the edge's client", Links: []string{w.listenerAddress(w.edge)}, Devices: w.devices, Stays: true, Gaps: true, Tap: e.observed.tap(e.record), TapLost: func(int) { e.observed.NoteGap() }, Patience: patience,
 		PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk, Dial: (&stack{network: w.net, ip: edgeIP}).dial,
 	})
+	e.observed.name, e.observed.stall = e.Name(), longestEdgeFault
+	w.control.observeTServer(&e.observed, w.devices, false)
 	return e
 }
 
@@ -94,7 +99,7 @@ func (e *edgeClient) request(ctx context.Context, number string) {
 	if !e.ready() {
 		return
 	}
-	connection := e.Connections()
+	connection, sent := e.Connections(), time.Now()
 	service, parameters := forwardTo(number)
 	err := e.Ask(ctx, service, parameters)
 	if errors.Is(err, context.DeadlineExceeded) && e.ready() && e.Connections() == connection {
@@ -102,7 +107,7 @@ func (e *edgeClient) request(ctx context.Context, number string) {
 	} else if q := &e.w.requests; err == nil || errors.As(err, new(tserver.Refusal)) {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		q.outcomes[number] = outcome{time.Now(), err}
+		q.outcomes[number] = outcome{edgeIP, sent, time.Now(), err}
 	}
 }
 
@@ -118,7 +123,7 @@ func (e *edgeClient) disturb() {
 		return
 	}
 	time.Sleep(time.Duration(e.rnd.IntN(2000)) * time.Millisecond)
-	ctx, cancel := context.WithTimeout(context.Background(), []time.Duration{time.Second, 3 * time.Second, 12 * time.Second}[e.rnd.IntN(3)])
+	ctx, cancel := context.WithTimeout(context.Background(), []time.Duration{time.Second, 3 * time.Second, longestEdgeFault}[e.rnd.IntN(3)])
 	defer cancel()
 	e.w.note("FAULT %s on %s", kind, edgeID)
 	kinds[kind].inject(ctx, e.w.edge, e.rnd.IntN(2)) // a slower disk would end the process

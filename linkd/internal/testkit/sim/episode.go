@@ -38,6 +38,9 @@ func (w *world) episode(e Episode) {
 		quorum = target(f.Node).servable(f.Variant)
 	}
 	want := &expectation{episode: e, began: time.Now(), quorum: quorum}
+	for _, f := range e {
+		want.targets = append(want.targets, target(f.Node).ip)
+	}
 	for _, d := range w.domains {
 		d.standbys = d.healthyStandbys(e, target)
 	}
@@ -67,6 +70,10 @@ func (w *world) inject(f Fault, m *machine) {
 		}
 	})
 	w.requests.now <- struct{}{}
+	go func() { // and one while the cluster reacts
+		time.Sleep(time.Duration(10+f.Variant) * time.Millisecond)
+		w.requests.now <- struct{}{}
+	}()
 	w.note("FAULT %s on %s", f.Kind, m.id)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(f.For)*time.Millisecond)
 	defer cancel()
@@ -114,6 +121,9 @@ func (w *world) settle(want *expectation) {
 		for _, d := range w.domains {
 			differs = cmp.Or(d.disagreement(), differs)
 		}
+		if differs == "" {
+			differs = w.control.disagreement(want)
+		}
 		if (differs != "" || slices.ContainsFunc(w.domains, (*domain).awaitsNotice)) && !late {
 			continue
 		}
@@ -137,6 +147,7 @@ func (w *world) settle(want *expectation) {
 		if len(problems) == 0 {
 			w.check(want, verdicts)
 			w.checkClients(want)
+			w.control.check(want)
 			return
 		}
 		if late {

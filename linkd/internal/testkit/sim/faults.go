@@ -19,6 +19,7 @@ type Kind string
 
 // The kinds of fault.
 const (
+	Nothing   Kind = "nothing"
 	Crash     Kind = "crash"      // the process is killed
 	Restart   Kind = "restart"    // SIGTERM
 	Outage    Kind = "outage"     // all processes are killed
@@ -74,6 +75,7 @@ const (
 )
 
 var kinds = map[Kind]kind{
+	Nothing:   {inject: func(ctx context.Context, _ *machine, _ int) { <-ctx.Done() }, gap: planned, harmless: true, apart: true},
 	Crash:     {inject: crash, gap: detected},
 	Restart:   {inject: restart, gap: detected},
 	Outage:    {inject: outage},

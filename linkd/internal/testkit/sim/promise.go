@@ -23,7 +23,22 @@ const (
 type expectation struct {
 	episode Episode
 	began   time.Time
-	quorum  bool // a quorum was unharmed throughout
+	quorum  bool     // a quorum was unharmed throughout
+	targets []string // the IP addresses of the faults' nodes
+}
+
+// firstFault returns the time at which the first fault strikes.
+func (want *expectation) firstFault() time.Time {
+	first := slices.MinFunc(want.episode, func(a, b Fault) int { return a.At - b.At })
+	return want.began.Add(time.Duration(first.At) * time.Millisecond)
+}
+
+// spares reports whether the faults leave a node and its paths to its clients and a quorum alone.
+func (want *expectation) spares(ip string) bool {
+	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkReset, SwitchCut, Nothing) {
+		return true
+	}
+	return !slices.Contains(want.targets, ip) && !want.episode.has(Reconnect, Partial, Cut, Firewall, Outage)
 }
 
 func (e Episode) has(kinds ...Kind) bool {

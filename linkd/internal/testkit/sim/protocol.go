@@ -196,7 +196,7 @@ func broadWorksTruth(s *switchsim.Switch) (all []model.Party) {
 // associations lists those that have all monitors.
 func associations(d *domain) (all []standby) {
 	for _, a := range d.pbx.CSTA.Associations() {
-		if ip, _, _ := strings.Cut(a.Peer, ":"); a.Monitors >= len(d.monitored) {
+		if ip, _, _ := strings.Cut(a.Peer, ":"); a.Monitors >= len(d.monitored) && ip != controlIP {
 			all = append(all, standby{a.ID, ip})
 		}
 	}
@@ -219,7 +219,7 @@ func sessions(d *domain) (all []standby) {
 // because BroadWorks redelivers an event on any of them.
 func channels(d *domain) []standby {
 	all := sessions(d)
-	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored) || x.Waiting > len(d.monitored) {
+	if x := d.pbx.Xsi(); len(x.Subscriptions) < len(d.monitored)*(1+d.ports()-d.o.links()) || x.Waiting > len(d.monitored) {
 		return nil // events are not delivered, or wait for their next delivery
 	}
 	for i := range all {

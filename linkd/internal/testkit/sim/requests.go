@@ -17,6 +17,8 @@ const (
 	requestEvery = 700 * time.Millisecond
 	// responseLimit is how long the client waits for a response.
 	responseLimit = 30 * time.Second
+	// requestLife is the default of timers.request.
+	requestLife = 10 * time.Second
 	// requester is the station of the requests. The client does not monitor it.
 	requester = "1900"
 	// requestPrefix begins the destination that makes each request unique.
@@ -37,8 +39,9 @@ type requests struct {
 }
 
 type outcome struct {
-	at  time.Time
-	err error // nil, or a tserver.Refusal
+	node     string // the IP address to which it was sent
+	sent, at time.Time
+	err      error // nil, or a tserver.Refusal
 }
 
 func forwardTo(number string) (service, parameters string) {
@@ -71,10 +74,13 @@ func (d *domain) request(ctx context.Context, number string) {
 	ctx, cancel := context.WithTimeout(ctx, responseLimit)
 	defer cancel()
 	service, parameters := d.protocol.request(number)
+	address, _ := d.client.Link()
+	node, _, _ := strings.Cut(address, ":")
+	sent := time.Now()
 	if err := d.client.Ask(ctx, service, parameters); err == nil || errors.As(err, new(tserver.Refusal)) {
 		d.requests.mu.Lock()
 		defer d.requests.mu.Unlock()
-		d.requests.outcomes[number] = outcome{time.Now(), err}
+		d.requests.outcomes[number] = outcome{node, sent, time.Now(), err}
 	}
 }
 
@@ -88,7 +94,7 @@ func (d *domain) hangUp(device string) {
 }
 
 // checkRequests compares every response so far with the switch's request log.
-func (d *domain) checkRequests() {
+func (d *domain) checkRequests(want *expectation) {
 	arrived := map[string]host.Request{}
 	for _, r := range d.pbx.Requests() {
 		for _, number := range r.Devices {
@@ -115,10 +121,22 @@ func (d *domain) checkRequests() {
 		case o.err != nil && !errors.Is(o.err, unknownOutcome) && r.Executed:
 			d.w.fail("%s executed the request for %s at %.3f, but the client received at %.3f: %v",
 				d.name, number, r.At.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
+		case o.err != nil && (r.Order == 0 || errors.Is(o.err, unknownOutcome)) && d.mustSucceed(o, want):
+			d.w.fail("the request for %s of %.3f failed at %.3f because of the failover: %v", number, o.sent.Sub(d.w.began).Seconds(), o.at.Sub(d.w.began).Seconds(), o.err)
 		}
 	}
 	d.w.count(func(r *Result) {
 		r.Requests, r.Responses, r.Unknown = r.Requests+len(arrived)-q.arrived, r.Responses+len(q.outcomes)-q.responses, r.Unknown+unknown-q.unknown
 	})
 	q.arrived, q.responses, q.unknown = len(arrived), len(q.outcomes), unknown
+}
+
+// mustSucceed reports whether only the switch may reject a request. A failover may leave its outcome
+// unknown only if the leader can have sent it on a link that then failed.
+func (d *domain) mustSucceed(o outcome, want *expectation) bool {
+	if !d.promise(want).NoNotice || o.sent.Before(want.began) || o.node == edgeIP || !want.spares(o.node) || o.at.Sub(o.sent) >= requestLife {
+		return false
+	}
+	strikesAtOnce := want.episode.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset)
+	return !errors.Is(o.err, unknownOutcome) || strikesAtOnce && o.sent.After(want.firstFault().Add(5*time.Millisecond+2*d.o.Delay))
 }

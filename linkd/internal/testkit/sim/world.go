@@ -62,6 +62,9 @@ type Options struct {
 	Strict bool
 	// Clients are further clients, which are slow or away at times.
 	Clients []Client
+	// Control adds a control node, with whose clients those of the first switch are compared. It
+	// needs random calls, no island and no vendor's habits.
+	Control bool
 	// Planted are defects in the daemons that the run should detect.
 	Planted linkd.Faults
 	// Trace adds the first switch's changes and the feed's records to the history.
@@ -89,27 +92,31 @@ type Result struct {
 	CiscoEvents  int                    // checked by the Cisco client
 	EdgeEvents   int                    // that the edge's client received exactly once
 	AppEvents    int                    // of calls, equal in the stream and the webhook
+	Controlled   int                    // messages that equal the control node's
+	Duplicates   int                    // those that a client received again
 	Requests     int                    // that reached the switch
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
 }
 
 // world is everything in one run.
 type world struct {
-	*domain  // the first switch
-	domains  []*domain
-	o        Options
-	began    time.Time
-	net      *network
-	machines []*machine // the voters
-	edge     *machine   // nil without the trait Edge
-	oracle   oracle
-	settled  atomic.Pointer[time.Time] // when the last episode was checked; nil during one
-	ledBy    atomic.Pointer[machine]   // the leader at that time
-	repaired atomic.Pointer[time.Time] // when the last fault ended; nil while one lasts
-	draining atomic.Bool
-	clients  []*extraClient
-	attached []attachment
-	feed     feedEvents
+	*domain   // the first switch
+	domains   []*domain
+	o         Options
+	began     time.Time
+	net       *network
+	machines  []*machine // the voters
+	edge      *machine   // nil without the trait Edge
+	control   *control   // nil without one
+	trueClock clock.Clock
+	oracle    oracle
+	settled   atomic.Pointer[time.Time] // when the last episode was checked; nil during one
+	ledBy     atomic.Pointer[machine]   // the leader at that time
+	repaired  atomic.Pointer[time.Time] // when the last fault ended; nil while one lasts
+	draining  atomic.Bool
+	clients   []*extraClient
+	attached  []attachment
+	feed      feedEvents
 
 	mu     sync.Mutex
 	result Result
@@ -155,6 +162,7 @@ func (w *world) play() {
 }
 
 func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
+	w.control, w.trueClock = newControl(w), clock.Monotonic()
 	err := w.makeDomains()
 	if err != nil {
 		return err
@@ -176,6 +184,11 @@ func (w *world) start(ctx context.Context, running *sync.WaitGroup) error {
 		running.Go(func() { m.supervise(ctx) })
 	}
 	w.startClients(ctx, running)
+	if w.control != nil {
+		if err := w.control.start(ctx, running); err != nil {
+			return fmt.Errorf("control node: %w", err)
+		}
+	}
 	running.Go(func() { w.watch(ctx) })
 	if w.o.Trace {
 		running.Go(func() { w.trace(ctx) })
@@ -210,6 +223,10 @@ func (w *world) file(m *machine) string {
 	for _, p := range w.machines {
 		fmt.Fprintf(&peers, "  peer %q { address = \"%s:7400\" }\n", p.id, p.ip)
 	}
+	return fmt.Sprintf("%scluster {\n%s}\nclient \"tserver\" { addresses = [%q] }\n%s", nodeBlock(m, m.disk.dir), &peers, clientIP, &switches)
+}
+
+func nodeBlock(m *machine, dataDir string) string {
 	return fmt.Sprintf(`
 node {
   id          = %[1]q
@@ -219,10 +236,7 @@ node {
   http_listen = "%[3]s:7600"
   insecure    = true
 }
-cluster {
-%[4]s}
-client "tserver" { addresses = [%[5]q] }
-%[6]s`, m.id, m.disk.dir, m.ip, peers.String(), clientIP, &switches)
+`, m.id, dataDir, m.ip)
 }
 
 // leader returns the machine that leads in the highest term, or nil.

@@ -1,0 +1,188 @@
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Tolerance is how a client may differ from its counterpart on the control node.
+type Tolerance struct {
+	// Replay is how long before the last message of a lost connection a duplicate may first have arrived.
+	Replay time.Duration
+	// Skew bounds the difference of two times or durations in a message.
+	Skew time.Duration
+	// GapFrom is the start of a gap that the injected fault allows and the client knows of. Only the
+	// messages before it are compared. Zero: there is none.
+	GapFrom time.Time
+	// Ignored is the name of a stream that is not compared.
+	Ignored string
+}
+
+// Comparison compares a client of the cluster under test with one of the same kind on the control
+// node. Their streams must be equal under a one-to-one mapping of call IDs.
+type Comparison struct {
+	tested, control *Transcript
+	accepted        progress
+}
+
+// progress is what a Comparison has accepted.
+type progress struct {
+	controlID, testedID map[string]string    // each side's call ID by the other's
+	known               map[Stream][]receipt // of the tested client, without duplicates
+	connection          int                  // of its last message
+}
+
+// Outcome is the result of one comparison.
+type Outcome struct {
+	Difference string // the first; empty if there is none
+	Compared   int    // equal messages
+	Duplicates int
+	next       progress
+}
+
+// NewComparison compares the messages that two Transcripts receive from now on.
+func NewComparison(tested, control *Transcript) *Comparison {
+	return &Comparison{tested, control, progress{controlID: map[string]string{}, testedID: map[string]string{}, known: map[Stream][]receipt{}}}
+}
+
+// Accept makes an outcome the start of the next comparison. The caller clears both Transcripts.
+func (c *Comparison) Accept(o Outcome) { c.accepted = o.next }
+
+// Compare compares the messages since the Transcripts were cleared. None may be in flight.
+func (c *Comparison) Compare(t Tolerance) Outcome {
+	c.tested.mu.Lock()
+	defer c.tested.mu.Unlock()
+	c.control.mu.Lock()
+	defer c.control.mu.Unlock()
+	was := c.accepted
+	r := &round{Comparison: c, Tolerance: t, matched: map[Stream]bool{}}
+	r.next = progress{maps.Clone(was.controlID), maps.Clone(was.testedID), maps.Clone(was.known), was.connection}
+	if n := len(c.tested.spans); n > 0 {
+		r.next.connection = c.tested.spans[n-1].connection
+	}
+	// Exact streams come first, because they pair the calls.
+	for _, restated := range []bool{false, true} {
+		for _, s := range c.tested.order {
+			if s.Restated == restated && s.Name != t.Ignored && r.Difference == "" {
+				r.compareStream(s)
+			}
+		}
+	}
+	for _, s := range c.control.order {
+		if missing := r.expected(s); !r.matched[s] && len(missing) > 0 && s.Name != t.Ignored && r.Difference == "" {
+			r.Difference = describeDifference(s, nil, missing, 0)
+		}
+	}
+	return r.Outcome
+}
+
+// round is one call of Compare.
+type round struct {
+	*Comparison
+	Tolerance
+	Outcome
+	matched map[Stream]bool // the control's streams that have a counterpart
+}
+
+// expected returns the messages of one of the control's streams that the tested client must have.
+func (r *round) expected(s Stream) []receipt {
+	all := r.control.streams[s]
+	if i := slices.IndexFunc(all, func(m receipt) bool { return m.at.After(r.GapFrom) }); i >= 0 && !r.GapFrom.IsZero() {
+		return all[:i]
+	}
+	return all
+}
+
+// counterparts lists the control's streams that may correspond to a tested one.
+func (r *round) counterparts(s Stream) []Stream {
+	if id, paired := r.next.controlID[s.Call]; paired || s.Call == "" {
+		return []Stream{{s.Name, id, s.Restated}}
+	}
+	return slices.DeleteFunc(slices.Clone(r.control.order), func(o Stream) bool {
+		return o.Name != s.Name || o.Call == "" || r.next.testedID[o.Call] != "" || len(r.expected(o)) == 0
+	})
+}
+
+// compareStream finds the counterpart of a tested stream, and a reading of its replays that equals it.
+func (r *round) compareStream(s Stream) {
+	known, received := r.accepted.known[s], r.tested.streams[s]
+	restated := s.Restated && r.next.connection != r.accepted.connection
+	floor := func(connection int) time.Time { return replayFloor(r.tested.spans, connection, r.Replay) }
+	if restated && s.Call != "" && r.next.controlID[s.Call] == "" {
+		return // only the opening state has the call
+	}
+	closest, difference := -1, describeDifference(s, received, nil, 0)
+	for _, o := range r.counterparts(s) {
+		want := r.expected(o)
+		for all := range withoutReplays(known, received, floor) {
+			got := all[len(known):]
+			if restated && s.Call != "" { // the call's present state may have replaced its first
+				got, want = nil, nil
+			} else if restated {
+				got = containedIn(want, received)
+			} else if !r.GapFrom.IsZero() {
+				got = got[:min(len(got), len(want))]
+			}
+			trial := progress{controlID: maps.Clone(r.next.controlID), testedID: maps.Clone(r.next.testedID)}
+			equal := 0
+			for equal < min(len(got), len(want)) && r.equal(got[equal], want[equal]) && trial.pair(got[equal].calls, want[equal].calls) {
+				equal++
+			}
+			if equal == max(len(got), len(want)) {
+				r.next.controlID, r.next.testedID, r.next.known[s], r.matched[o] = trial.controlID, trial.testedID, all, true
+				r.Compared, r.Duplicates = r.Compared+equal, r.Duplicates+len(known)+len(received)-len(all)
+				return
+			}
+			if equal > closest {
+				closest, difference = equal, describeDifference(s, got, want, equal)
+			}
+		}
+	}
+	if r.GapFrom.IsZero() || s.Call == "" || r.next.controlID[s.Call] != "" || received[0].at.Before(r.GapFrom) {
+		r.Difference = difference // unless the call began in the gap
+	}
+}
+
+// containedIn returns the messages of received that match the longest start of want, in order.
+func containedIn(want, received []receipt) (got []receipt) {
+	for _, m := range received {
+		if len(got) < len(want) && m.text == want[len(got)].text {
+			got = append(got, m)
+		}
+	}
+	return got
+}
+
+func (r *round) equal(got, want receipt) bool {
+	return got.text == want.text && slices.EqualFunc(got.times, want.times, func(a, b time.Duration) bool { return (a - b).Abs() <= r.Skew })
+}
+
+// pair maps call IDs to each other, and reports whether the mapping is still one to one.
+func (p progress) pair(tested, control []string) bool {
+	for i, id := range tested {
+		if p.controlID[id] == "" && p.testedID[control[i]] == "" {
+			p.controlID[id], p.testedID[control[i]] = control[i], id
+		}
+		if p.controlID[id] != control[i] {
+			return false
+		}
+	}
+	return true
+}
+
+// describeDifference shows both sides of a stream around the first message that differs.
+func describeDifference(s Stream, got, want []receipt, at int) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "stream %q differs from the control node's at message %d", strings.TrimSpace(s.Name+" "+s.Call), at+1)
+	for i, side := range [][]receipt{got, want} {
+		fmt.Fprintf(&text, "\n  %s has %d:", []string{"the cluster", "the control node"}[i], len(side))
+		for n := max(0, at-2); n < min(len(side), at+3); n++ {
+			m := side[n]
+			fmt.Fprintf(&text, "\n    %d. %s, connection %d, calls %v, times %v: %s", n+1, m.at.UTC().Format("04:05.000"), m.connection, m.calls, m.times, m.text)
+		}
+	}
+	return text.String()
+}

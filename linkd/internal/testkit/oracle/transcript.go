@@ -1,0 +1,109 @@
+package oracle
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// Stream names a sequence of messages whose order a client may rely on: those of one monitor, one
+// agent or one call.
+type Stream struct {
+	Name string
+	Call string // the client's ID of the stream's call; empty if Name alone identifies the stream
+	// Restated says that a new connection begins with the present state in this stream, which cannot
+	// be told from its events.
+	Restated bool
+}
+
+// Message is what a client has received, in a form that is equal on two clusters.
+type Message struct {
+	Stream Stream
+	Text   string          // without IDs and times
+	Calls  []string        // the call IDs, in the order of their places in Text
+	Times  []time.Duration // durations, and times since the Unix epoch
+}
+
+// CSTAMessage returns the Message for an event of a device's monitor.
+func CSTAMessage(device string, body []byte) Message {
+	e := parse(body)
+	return Message{Stream: Stream{Name: device}, Text: e.text, Calls: e.calls}
+}
+
+// Transcript holds what one client has received. Its zero value is empty.
+type Transcript struct {
+	mu      sync.Mutex
+	streams map[Stream][]receipt // since the last Clear
+	order   []Stream             // by first message
+	spans   []span
+	notices int
+	seen    map[string]bool // call IDs; true if the call began before the last Restart
+}
+
+// Add notes a message that has arrived on a connection. Connections have rising numbers.
+func (t *Transcript) Add(connection int, m Message) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.seen == nil {
+		t.seen, t.streams = map[string]bool{}, map[Stream][]receipt{}
+	}
+	now := time.Now()
+	if len(t.spans) == 0 || t.spans[len(t.spans)-1].connection != connection {
+		t.spans = append(t.spans, span{connection: connection, first: now})
+	}
+	t.spans[len(t.spans)-1].last = now
+	old := slices.ContainsFunc(m.Calls, func(id string) bool { return t.seen[id] })
+	for _, id := range m.Calls {
+		t.seen[id] = old
+	}
+	if old {
+		return
+	}
+	if t.streams[m.Stream] == nil {
+		t.order = append(t.order, m.Stream)
+	}
+	received := &message{event: event{text: m.Text, calls: m.Calls, at: now}, times: m.Times}
+	t.streams[m.Stream] = append(t.streams[m.Stream], receipt{message: received, connection: connection, last: now})
+}
+
+// NoteGap notes that the client has received a report of lost events.
+func (t *Transcript) NoteGap() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.notices++
+}
+
+// HasGap reports whether the client has received a report of lost events since the last Clear.
+func (t *Transcript) HasGap() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.notices > 0
+}
+
+// LastReceipt returns the time of the last message.
+func (t *Transcript) LastReceipt() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.spans) == 0 {
+		return time.Time{}
+	}
+	return t.spans[len(t.spans)-1].last
+}
+
+// Clear discards the messages and reports so far.
+func (t *Transcript) Clear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clear(t.streams)
+	t.order, t.notices = nil, 0
+}
+
+// Restart is Clear, and also discards later messages about the calls so far.
+func (t *Transcript) Restart() {
+	t.Clear()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id := range t.seen {
+		t.seen[id] = true
+	}
+}

@@ -1,0 +1,256 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/linkd"
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/linkd/drill/tserver"
+	"github.com/holdline/holdline/linkd/internal/host"
+	"github.com/holdline/holdline/linkd/internal/testkit/fixture"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/linkd/node"
+	"github.com/holdline/holdline/linkd/store"
+	"github.com/holdline/holdline/transport/switchsim/model"
+)
+
+// The control node is a one-node cluster that never fails. It has its own link to the first switch,
+// and one client of each kind that the cluster under test has. What those clients receive is what
+// the others would have received without the faults. It sends no requests and registers no routes.
+
+const (
+	controlIP       = "10.0.9.1"
+	controlClientIP = "10.0.9.2"
+	// inFlight is how long before a fault an event may have left the switch and still be lost with it.
+	inFlight = 500 * time.Millisecond
+	// maxSkew is how far the times in a message may be from the control node's.
+	maxSkew = time.Second
+)
+
+// control is the control node with its clients.
+type control struct {
+	w        *world
+	machine  *machine
+	settings strings.Builder // the blocks for its clients
+	clients  []func(context.Context)
+	// counterparts are the transcripts of its clients, by kind.
+	counterparts map[string]*streams.Transcript
+	observed     []*observed
+	outcomes     []streams.Outcome // of the last comparison, in the order of observed
+}
+
+// observed is a client of the cluster under test that is compared with its counterpart.
+type observed struct {
+	name string
+	// connection returns the address of the client's node and the number of its connections so far.
+	// It is nil for a client whose habits end connections.
+	connection func() (address string, number int)
+	// lossy reports whether the client's own conduct in this episode allows a gap. May be nil.
+	lossy func() bool
+	// stall is how long it may have been behind when a connection ended.
+	stall time.Duration
+
+	streams.Transcript
+	comparison *streams.Comparison
+	node       string // IP address, at the last check
+	number     int    // of its connection then
+}
+
+// hasControl reports whether a run has a control node. Without the relay, lagging monitors order
+// the copies of an event differently on each link, so only the final state is checked.
+func (o *Options) hasControl() bool { return o.Control && (!o.has(LateMonitors) || o.has(Relayed)) }
+
+func newControl(w *world) *control {
+	if !w.o.hasControl() {
+		return nil
+	}
+	return &control{w: w, machine: &machine{w: w, id: "control", ip: controlIP}, counterparts: map[string]*streams.Transcript{}}
+}
+
+// observe compares a client with the control node's client of a kind. If there is none yet, add
+// makes it, and returns its blocks of the configuration and the function that runs it.
+func (c *control) observe(o *observed, kind string, add func(*streams.Transcript) (string, func(context.Context))) {
+	if c == nil {
+		return
+	}
+	if c.counterparts[kind] == nil {
+		c.counterparts[kind] = new(streams.Transcript)
+		settings, run := add(c.counterparts[kind])
+		c.settings.WriteString(settings)
+		c.clients = append(c.clients, run)
+	}
+	o.comparison = streams.NewComparison(&o.Transcript, c.counterparts[kind])
+	c.observed = append(c.observed, o)
+}
+
+// observeTServer is observe for a T-Server that monitors the given devices.
+func (c *control) observeTServer(o *observed, devices []string, ber bool) {
+	c.observe(o, fmt.Sprint(devices, ber), func(t *streams.Transcript) (string, func(context.Context)) {
+		n := len(c.clients)
+		ip, address, encoding := fmt.Sprint("10.0.9.", 100+n), fmt.Sprint(controlIP, ":", firstClientPort+n), "xml"
+		dial := (&stack{network: c.w.net, ip: ip}).dial
+		if ber {
+			dial, encoding = fixture.DialBER(dial), "ber"
+		}
+		client := tserver.New(tserver.Options{
+			Name: "control", Links: []string{address}, Devices: devices, Stays: true, Gaps: true, Dial: dial,
+			Tap: func(device string, connection int, body []byte) { t.Add(connection, streams.CSTAMessage(device, body)) },
+		})
+		return fmt.Sprintf("csta_listener \"clients%[1]d\" {\naddress = %[2]q\nswitch = %[3]q\nencoding = %[4]q\n}\nclient \"tserver%[1]d\" { addresses = [%[5]q] }\n",
+			n, address, firstSwitch, encoding, ip), client.Run
+	})
+}
+
+// tap returns a T-Server's Tap that transcribes each event, and passes it on to next.
+func (o *observed) tap(next func(string, int, []byte)) func(string, int, []byte) {
+	return func(device string, connection int, body []byte) {
+		if next(device, connection, body); o.comparison != nil {
+			o.Add(connection, streams.CSTAMessage(device, body))
+		}
+	}
+}
+
+func (c *control) start(ctx context.Context, running *sync.WaitGroup) error {
+	w, m := c.w, c.machine
+	own := fmt.Sprintf("\nlink \"control\" { address = %q }", w.linkAddress(w.o.links()))
+	if w.o.Protocol == BroadWorks { // a second channel set of one application would end the first
+		own += "\napplication = \"control\""
+	}
+	file := fmt.Sprintf("%scluster {\npeer %q { address = \"%s:7400\" }\n}\nswitch %q {\n%s\n%s\n%s\n}\n%s",
+		nodeBlock(m, filepath.Join(w.o.Dir, m.id)), m.id, m.ip, firstSwitch, w.o.Settings, own, w.dns(), &c.settings)
+	parsed, err := config.Parse(m.id+".hcl", []byte(file))
+	if err != nil {
+		return err
+	}
+	p := &process{stack: &stack{network: w.net, ip: m.ip}}
+	log := hclog.New(&hclog.LoggerOptions{Name: m.id, Level: max(w.o.LogLevel, hclog.Warn), Output: lines{w, p}, DisableTime: true})
+	running.Go(func() {
+		life, stop := context.WithCancelCause(context.Background())
+		p.stop = stop
+		defer context.AfterFunc(ctx, p.kill)()
+		err := linkd.RunOn(life, host.Host{Listen: p.stack.listen, Dial: p.stack.dial, Clock: w.trueClock, Simulation: &host.Simulation{
+			Disk:    func(o *store.Options) { o.SegmentBytes = segmentBytes },
+			Started: func(*node.Node) {},
+			Exit:    func(err error) { w.fail("the control node exited: %v", err) },
+		}}, parsed, log, linkd.Reload{}, linkd.Faults{})
+		if ctx.Err() == nil {
+			w.fail("the control node stopped: %v", err)
+		}
+	})
+	for _, run := range c.clients {
+		running.Go(func() { run(ctx) })
+	}
+	return nil
+}
+
+// tolerance derives from the injected faults how a client may differ. The client's report of a gap
+// is necessary for a difference, but never sufficient.
+func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
+	w, e := c.w, want.episode
+	t := streams.Tolerance{Replay: e.replay() + o.stall, Skew: maxSkew}
+	covered := w.promise(want).NoNotice
+	if gap, _ := e.allowedGap(); w.o.Protocol == BroadWorks { // a redelivered event is received later
+		t.Skew += gap
+	}
+	if !covered || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
+		t.Skew = time.Duration(1 << 62)
+	}
+	if !covered {
+		t.Ignored = switchStream
+	}
+	if o.HasGap() && !covered {
+		t.GapFrom = want.firstFault().Add(-inFlight - w.lag)
+	}
+	if o.HasGap() && o.lossy != nil && o.lossy() {
+		t.GapFrom = w.began
+	}
+	return t
+}
+
+// disagreement says how a client differs from its counterpart; empty: none does.
+func (c *control) disagreement(want *expectation) string {
+	if c == nil || want == nil {
+		return ""
+	}
+	c.outcomes = nil
+	for _, o := range c.observed {
+		t := c.tolerance(o, want)
+		if o.HasGap() && t.GapFrom.IsZero() {
+			return o.name + " received a report of a gap that the fault does not allow"
+		}
+		outcome := o.comparison.Compare(t)
+		if c.outcomes = append(c.outcomes, outcome); outcome.Difference != "" {
+			return o.name + ": " + outcome.Difference
+		}
+	}
+	return ""
+}
+
+// check ends an episode without a disagreement, and starts the next. want is nil after the start.
+func (c *control) check(want *expectation) {
+	if c == nil {
+		return
+	}
+	w, gap := c.w, want == nil
+	for i, o := range c.observed {
+		if o.connection != nil {
+			address, number := o.connection()
+			if want != nil && number != o.number && w.promise(want).NoNotice && want.spares(o.node) {
+				w.fail("%s lost its connection to a node that was unharmed", o.name)
+			}
+			o.node, _, _ = net.SplitHostPort(address)
+			o.number = number
+		}
+		if want != nil {
+			outcome := c.outcomes[i]
+			o.comparison.Accept(outcome)
+			w.count(func(r *Result) {
+				r.Controlled, r.Duplicates = r.Controlled+outcome.Compared, r.Duplicates+outcome.Duplicates
+			})
+			gap = gap || o.HasGap() && (o.lossy == nil || !o.lossy() || !w.promise(want).NoNotice)
+		}
+	}
+	if gap || !w.promise(want).NoNotice {
+		c.restart()
+	}
+	for _, t := range c.transcripts() {
+		t.Clear()
+	}
+}
+
+// restart begins the comparison again. A call that has met a gap differs to its end, so the switch
+// first clears all calls.
+func (c *control) restart() {
+	w := c.w
+	w.pbx.Locked(func() {
+		for _, call := range w.pbx.Model.Calls.All() {
+			_, _ = w.pbx.Model.Do(model.Move{Action: "clearcall", Call: call.ID.String()}) // it may have ended with another
+		}
+	})
+	time.Sleep(w.lag + 2*step)
+	busy := func(t *streams.Transcript) bool { return time.Since(t.LastReceipt()) < 2*step }
+	for began := time.Now(); slices.ContainsFunc(c.transcripts(), busy) && time.Since(began) < settleLimit; {
+		time.Sleep(step / 2)
+	}
+	for _, t := range c.transcripts() {
+		t.Restart()
+	}
+}
+
+func (c *control) transcripts() (all []*streams.Transcript) {
+	for _, o := range c.observed {
+		all = append(all, &o.Transcript)
+	}
+	for _, t := range c.counterparts {
+		all = append(all, t)
+	}
+	return all
+}

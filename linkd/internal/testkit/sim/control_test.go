@@ -1,0 +1,89 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// singleFaults are the failures that hot standby and a quorum must hide.
+var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Partition, TornWrite, SwitchCut, Drain, Transfer, Comeback, LinkReset}
+
+// drawSingleFaults returns a run with hot standby, every kind of client, and one fault per episode.
+func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Options {
+	o := Options{Seed: seed, Protocol: p, Control: true, Hurried: true, With: ClientKinds(), Clients: []Client{{Listener: "any"}}}
+	if names, listed := os.LookupEnv("SIM_WITH"); listed {
+		o.With = nil
+		for name := range strings.FieldsSeq(names) {
+			o.With = append(o.With, ClientKind(name))
+		}
+	}
+	o.Traits = slices.DeleteFunc(p.Supported(traits(t, seed)), func(trait Trait) bool {
+		return !(&Options{Traits: []Trait{trait}}).hot() || trait == Restarts || trait == SlowHeartbeat
+	})
+	from := slices.Clone(singleFaults)
+	if o.links() > 1 {
+		from = append(from, LinkDrop, LinkMute)
+	}
+	if names := os.Getenv("SIM_KINDS"); names != "" {
+		from = nil
+		for name := range strings.FieldsSeq(names) {
+			from = append(from, Kind(name))
+		}
+	}
+	rnd := rand.New(rand.NewPCG(seed, 8))
+	for range episodes {
+		f := Fault{Kind: from[rnd.IntN(len(from))], At: rnd.IntN(2000), For: 100 + rnd.IntN([]int{500, 2000, 6000}[rnd.IntN(3)]), Variant: rnd.IntN(100)}
+		if rnd.IntN(5) == 0 || f.Kind == Transfer {
+			f.Node = 1 + rnd.IntN(2)
+		}
+		o.Episodes = append(o.Episodes, Episode{f})
+	}
+	return o
+}
+
+// TestFailoverChangesNothing injects SIM_FAULTS single faults on each protocol, or on SIM_PROTOCOL,
+// and compares every kind of client with the control node's.
+func TestFailoverChangesNothing(t *testing.T) {
+	all := Protocols()
+	if p := os.Getenv("SIM_PROTOCOL"); p != "" {
+		all = []Protocol{Protocol(p)}
+	}
+	wanted, first := setting(t, "SIM_FAULTS", 10), uint64(setting(t, "SIM_SEED", 1))
+	perSeed := min(wanted, setting(t, "SIM_EPISODES", 25))
+	for _, p := range all {
+		t.Run(string(p), func(t *testing.T) {
+			var total Result
+			faults := 0
+			runSeeds(t, first, func(seed uint64) bool { return int(seed-first)*perSeed < wanted }, func(seed uint64) Options {
+				return drawSingleFaults(t, seed, p, perSeed)
+			}, func(_ Options, r Result) {
+				for _, n := range r.Injected {
+					faults += n
+				}
+				total.Controlled, total.Duplicates = total.Controlled+r.Controlled, total.Duplicates+r.Duplicates
+				total.Failovers, total.Responses = total.Failovers+r.Failovers, total.Responses+r.Responses
+			})
+			t.Logf("%d faults, %d new terms, %d messages equal the control node's, %d duplicates, %d responses",
+				faults, total.Failovers, total.Controlled, total.Duplicates, total.Responses)
+			if total.Controlled == 0 {
+				t.Error("nothing was compared")
+			}
+		})
+	}
+}
+
+// A difference without a fault is an error of the comparison, or an accident in the product.
+func TestControlNodeAgreesWithoutFaults(t *testing.T) {
+	for _, p := range Protocols() {
+		t.Run(string(p), func(t *testing.T) {
+			o := drawSingleFaults(t, uint64(setting(t, "SIM_SEED", 1)), p, 0)
+			o.Episodes = slices.Repeat([]Episode{{{Nothing, 0, 0, 10000, 0}}}, setting(t, "SIM_FAULTS", 2))
+			if r := mustHold(t, o); r.Controlled == 0 {
+				t.Error("nothing was compared")
+			}
+		})
+	}
+}

@@ -1,0 +1,109 @@
+package sim
+
+import (
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdline/holdline/linkd/drill/ciscoapp"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+)
+
+// This file turns the messages of GED-188 and of the JSON API into the form that the control node's
+// comparison uses.
+
+// switchStream has the reports that the switch is down or up again.
+const switchStream = "switch"
+
+// Values of GED-188.
+const (
+	ciscoNoCall        = 0xffffffff
+	ciscoSnapshotCause = 61
+	ciscoTextEvent     = 5 // SystemEventID
+	ciscoTagInstrument = 6
+	ciscoTagPartyCall  = 39
+)
+
+// transcribeCisco notes an event of a GED-188 session.
+func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
+	if strings.HasSuffix(m.Name, "_CONF") || m.Numbers["EventCause"] == ciscoSnapshotCause {
+		return
+	}
+	if m.Name == "SYSTEM_EVENT" {
+		if m.Numbers["SystemEventID"] == ciscoTextEvent && strings.Contains(fmt.Sprintf("%s", m.Floating), "events were lost") {
+			t.NoteGap()
+		}
+		return
+	}
+	var out streams.Message
+	text := []string{m.Name}
+	for _, name := range slices.Sorted(maps.Keys(m.Numbers)) {
+		switch n := m.Numbers[name]; {
+		case strings.HasSuffix(name, "CallID") && n != ciscoNoCall:
+			out.Calls, text = append(out.Calls, fmt.Sprint(n)), append(text, name)
+			if name == "ConnCallID" || name == "PrimaryCallID" {
+				out.Stream = streams.Stream{Name: "call", Call: fmt.Sprint(n)}
+			}
+		case name != "MonitorID":
+			text = append(text, fmt.Sprint(name, "=", n))
+		}
+	}
+	for _, f := range m.Floating {
+		value := strings.TrimRight(string(f.Data), "\x00")
+		if id, generated := strings.CutPrefix(value, "call"); generated {
+			out.Calls, value = append(out.Calls, id), "call#"
+		} else if f.Tag == ciscoTagPartyCall {
+			out.Calls, value = append(out.Calls, fmt.Sprint(binary.BigEndian.Uint32(f.Data))), "#"
+		} else if f.Tag == ciscoTagInstrument && m.Name == "AGENT_STATE_EVENT" {
+			out.Stream = streams.Stream{Name: "agent at " + value, Restated: true}
+		}
+		text = append(text, fmt.Sprintf("%d:%q", f.Tag, value))
+	}
+	if m.Name == "BEGIN_CALL_EVENT" {
+		out.Stream.Name, out.Stream.Restated = "start of call", true
+	}
+	out.Text = strings.Join(text, " ")
+	t.Add(opening, out)
+}
+
+// transcribeApp notes an event of /v1/events. A cursor permits no duplicate, so all count as
+// events of one connection.
+func transcribeApp(t *streams.Transcript, e appevent.Event) {
+	if e.Type == appevent.Reset {
+		if e.Reason != appevent.ReasonStart {
+			t.NoteGap()
+		}
+		return
+	}
+	out := streams.Message{Stream: streams.Stream{Name: switchStream}}
+	takeTime := func(text *string) {
+		if at, err := time.Parse(time.RFC3339, *text); err == nil {
+			out.Times, *text = append(out.Times, at.Sub(time.Unix(0, 0))), "time"
+		}
+	}
+	takeTime(&e.Time)
+	if e.ID = ""; e.Agent != nil {
+		out.Stream.Name = "agent at " + e.Agent.DN
+	}
+	if e.Call != nil {
+		c := *e.Call
+		e.Call, out.Stream = &c, streams.Stream{Name: "call", Call: c.ID}
+		for _, id := range []*string{&c.ID, &c.Into} {
+			if *id != "" {
+				out.Calls, *id = append(out.Calls, *id), "#"
+			}
+		}
+		for _, at := range []*string{&c.Began, &c.Answered, &c.Ended} {
+			takeTime(at)
+		}
+		for _, ms := range []*int64{&c.WaitMS, &c.TalkMS, &c.HoldMS} {
+			out.Times, *ms = append(out.Times, time.Duration(*ms)*time.Millisecond), 0
+		}
+	}
+	out.Text = string(e.JSON())
+	t.Add(1, out)
+}
