@@ -32,6 +32,8 @@ type Promise struct {
 	Lag time.Duration
 	// NoLoss forbids lost and reconstructed events, and NoNotice forbids messagesLost.
 	NoLoss, NoNotice bool
+	// GapFrom is the earliest time of an event that may be lost or reconstructed.
+	GapFrom time.Time
 	// NoLinkage says that events have no linkage IDs, and ReusedIDs that the switch reuses call IDs at once.
 	NoLinkage, ReusedIDs bool
 	// KeepsCalls forbids clearing a connection that continues at the switch.

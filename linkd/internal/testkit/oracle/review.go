@@ -100,6 +100,12 @@ func (j *Judge) compare(r *review, got []receipt, p Promise) (at time.Time, prob
 		}
 		return sent[head].at, fmt.Sprintf("events were lost%s, from %s at %s", how, sent[head], j.clock(sent[head].at))
 	}
+	if head < len(sent) && sent[head].at.Before(p.GapFrom) {
+		return sent[head].at, fmt.Sprintf("an event from before the fault was lost or altered: %s at %s", sent[head], j.clock(sent[head].at))
+	}
+	if head < len(got) && got[head].at.Before(p.GapFrom) {
+		return got[head].at, fmt.Sprintf("an event was duplicated or invented before the fault: %s at %s", got[head].message, j.clock(got[head].at))
+	}
 	if i := len(got) - 1 - tail; i >= 0 && got[i].notices == len(j.notices) && !j.overtaken(got[i].at, p) {
 		return got[i].at, fmt.Sprintf("the repair went on after the last messagesLost: %s at %s", got[i].message, j.clock(got[i].at))
 	}

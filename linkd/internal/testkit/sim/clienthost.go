@@ -21,8 +21,7 @@ type clientHost struct {
 
 	mu      sync.Mutex
 	offline bool
-	reading chan struct{}   // closed unless the client is stalled
-	doomed  map[string]bool // IP addresses of the nodes that may be lost in this episode
+	reading chan struct{} // closed unless the client is stalled
 	open    []*hostConn
 	current *hostConn // the one that was read last
 
@@ -65,7 +64,6 @@ func (h *clientHost) dial(ctx context.Context, to string) (net.Conn, error) {
 		return nil, err
 	}
 	c := &hostConn{Conn: nc, h: h, buffer: make(chan segment, receiveBuffer), closed: make(chan struct{})}
-	c.node, _, _ = net.SplitHostPort(to)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.offline {
@@ -81,7 +79,6 @@ func (h *clientHost) dial(ctx context.Context, to string) (net.Conn, error) {
 type hostConn struct {
 	net.Conn
 	h      *clientHost
-	node   string       // IP address
 	buffer chan segment // due is the time of arrival
 	rest   segment      // of the one that the client is reading
 	closed chan struct{}

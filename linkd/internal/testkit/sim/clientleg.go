@@ -131,7 +131,7 @@ func (w *world) checkClients(want *expectation) {
 }
 
 func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expectation, twins bool) {
-	repeatable := want.duplicates(c.host.doomed, twins)
+	repeatable := want.duplicates(twins)
 	for _, device := range w.devices {
 		events, received, from := w.feed.events[device], c.leg.received[device], c.leg.checked[device]
 		start := len(events) - fresh[device]
@@ -152,9 +152,9 @@ func (w *world) compareClient(c *extraClient, fresh map[string]int, want *expect
 }
 
 // duplicates returns the rule for the events that may be replayed after their connection has ended:
-// the last ones if its node exited, and otherwise those that the client had not confirmed. With a second
-// session of its name, the replay may start where that one's would.
-func (want *expectation) duplicates(doomed map[string]bool, twins bool) func(receipt) bool {
+// those that the client had not confirmed. With a second session of its name, the replay may start
+// where that one's would.
+func (want *expectation) duplicates(twins bool) func(receipt) bool {
 	slack := commitTime
 	prompt := want.quorum && !slices.ContainsFunc(want.episode, func(f Fault) bool { return f.Kind != Crash && f.Kind != Restart && !kinds[f.Kind].harmless })
 	if gap, _ := want.episode.allowedGap(); !want.quorum {
@@ -165,9 +165,6 @@ func (want *expectation) duplicates(doomed map[string]bool, twins bool) func(rec
 	return func(r receipt) bool {
 		if twins && r.conn.ended.Sub(r.arrived) < together+replayTime+slack {
 			return true
-		}
-		if prompt && r.conn.byNode && doomed[r.conn.node] {
-			return r.conn.arrived.Sub(r.arrived) < commitTime
 		}
 		return !slices.ContainsFunc(r.conn.responses, func(o response) bool { return o.events > r.number && r.conn.ended.Sub(o.at) >= slack })
 	}

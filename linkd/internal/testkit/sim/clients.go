@@ -148,14 +148,8 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 }
 
 // disturbClients has each further client follow a habit while the faults of an episode strike.
-func (w *world) disturbClients(e Episode, quorum bool, target func(node int) *machine, faults *sync.WaitGroup) {
-	doomed, harmed := make(map[string]bool), e.harmed(len(w.machines))
-	anyNode := !quorum || slices.ContainsFunc(e, func(f Fault) bool { return f.Kind == Cut || f.Kind == Firewall || f.Kind == Partial })
-	for node := range w.machines {
-		doomed[target(node).ip] = anyNode || slices.Contains(harmed, node)
-	}
+func (w *world) disturbClients(faults *sync.WaitGroup) {
 	for _, c := range w.clients {
-		c.host.locked(func() { c.host.doomed = doomed })
 		faults.Go(func() { w.follow(c) })
 	}
 	for _, a := range w.attached {

@@ -57,7 +57,7 @@ func TestConfirmedEventsAreRepeatableOnlyWithASecondSession(t *testing.T) {
 		twins, want bool
 		age         time.Duration
 	}{{false, false, 8 * time.Second}, {true, true, 8 * time.Second}, {true, false, 13 * time.Second}} {
-		if got := want.duplicates(nil, c.twins)(receipt{conn: conn, arrived: end.Add(-c.age)}); got != c.want {
+		if got := want.duplicates(c.twins)(receipt{conn: conn, arrived: end.Add(-c.age)}); got != c.want {
 			t.Errorf("second session %t, event of %v before the end: repeatable is %t", c.twins, c.age, got)
 		}
 	}

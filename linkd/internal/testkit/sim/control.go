@@ -29,8 +29,6 @@ import (
 const (
 	controlIP       = "10.0.9.1"
 	controlClientIP = "10.0.9.2"
-	// inFlight is how long before a fault an event may have left the switch and still be lost with it.
-	inFlight = 500 * time.Millisecond
 	// maxSkew is how far the times in a message may be from the control node's.
 	maxSkew = time.Second
 )
@@ -167,7 +165,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 		t.Ignored = switchStream
 	}
 	if o.HasGap() && !covered {
-		t.GapFrom = want.firstFault().Add(-inFlight - w.lag)
+		t.GapFrom = w.promise(want).GapFrom
 	}
 	if o.HasGap() && o.lossy != nil && o.lossy() {
 		t.GapFrom = w.began

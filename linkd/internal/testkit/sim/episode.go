@@ -54,7 +54,7 @@ func (w *world) episode(e Episode) {
 		faults.Go(func() { w.inject(f, target(f.Node)) })
 	}
 	faults.Go(w.playScript)
-	w.disturbClients(e, quorum, target, &faults)
+	w.disturbClients(&faults)
 	faults.Wait()
 	w.repaired.Store(new(time.Now()))
 	w.settle(want)

@@ -8,13 +8,15 @@ import (
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
-// This file states docs/reference/guarantees.md for an episode. It reads the schedule and the
+// This file states the promise for an episode. It reads the schedule and the
 // switch, never the nodes' own account of what they could prove.
 
 const (
 	// replayTime covers the second between two probes of a client, and the commit of its position.
 	replayTime = 1500 * time.Millisecond
-	linger     = 30 * time.Second
+	// inFlight is how long before a fault an event may have left the switch and still be lost with it.
+	inFlight = 500 * time.Millisecond
+	linger   = 30 * time.Second
 	// contested is how long a switchover may wait for a monitor or association that another node has.
 	contested = 7 * time.Second
 )
@@ -99,6 +101,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	e, island := want.episode, d.w.oracle.islands.Load()
 	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
 	p.NoLinkage, p.ReusedIDs = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil, d.o.has(LowestIDs)
+	p.GapFrom = want.firstFault().Add(-inFlight - d.lag)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {
 	case !want.quorum || island || e.switchFails() || d.o.Gaps || d.o.has(SlowHeartbeat) && !planned:

@@ -16,9 +16,9 @@ func TestEveryProtocolAndClient(t *testing.T) {
 	}
 	for _, p := range Protocols() {
 		t.Run(string(p), func(t *testing.T) {
-			r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: ClientKinds(), Hurried: true, Episodes: episodes})
-			if counts := []int{r.Events, r.ClientEvents, r.CiscoEvents, r.AppEvents, r.Responses, r.Steps, r.Routed, r.Votes}; slices.Contains(counts, 0) {
-				t.Errorf("a check compared nothing: events of four clients, responses, steps, callers and votes are %v", counts)
+			r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: ClientKinds(), Control: true, Hurried: true, Episodes: episodes})
+			if counts := []int{r.Events, r.ClientEvents, r.CiscoEvents, r.AppEvents, r.Responses, r.Steps, r.Routed, r.Votes, r.Controlled}; slices.Contains(counts, 0) {
+				t.Errorf("a check compared nothing: events of four clients, responses, steps, callers, votes and the control node's messages are %v", counts)
 			}
 		})
 	}

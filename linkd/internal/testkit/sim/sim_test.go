@@ -96,12 +96,14 @@ func traits(t *testing.T, seed uint64) []Trait {
 }
 
 // chooseProtocol applies SIM_PROTOCOL, which also attaches every kind of client unless SIM_WITH
-// lists some, and SIM_SECOND.
+// lists some, and SIM_SECOND. Without them the seed draws Cisco and application clients.
 func chooseProtocol(t *testing.T, o *Options) {
 	o.Protocol, o.Second = Protocol(os.Getenv("SIM_PROTOCOL")), Protocol(os.Getenv("SIM_SECOND"))
 	names, listed := os.LookupEnv("SIM_WITH")
 	if o.Protocol != "" && !listed {
 		o.With = ClientKinds()
+	} else if !listed && !slices.ContainsFunc(o.Traits, func(t Trait) bool { return slices.Contains(VendorTraits(), t) }) {
+		o.With = [][]ClientKind{nil, {CiscoClient}, {AppClient}, {CiscoDesktop, AppClient}}[o.Seed/2%4]
 	}
 	for name := range strings.FieldsSeq(names) {
 		if o.With = append(o.With, ClientKind(name)); !slices.Contains(ClientKinds(), ClientKind(name)) {
@@ -138,6 +140,9 @@ func TestRandomFaults(t *testing.T) {
 		o.Clients = make([]Client, setting(t, "SIM_CLIENTS", int(seed/2%3)))
 		o.Traits, o.Hurried = traits(t, seed), seed%4 != 0
 		chooseProtocol(t, &o)
+		// The control node needs all calls cleared after a gap, so runs without it let calls meet several.
+		product, _ := o.product()
+		o.Control = product == "" && (seed/3%2 == 0 || !protocols[cmp.Or(o.Protocol, XML)].csta)
 		drawn := from
 		if drawn == nil {
 			drawn = append(Kinds(), o.switchKinds()...)

@@ -25,8 +25,32 @@ const (
 	ciscoSnapshotCause = 61
 	ciscoTextEvent     = 5 // SystemEventID
 	ciscoTagInstrument = 6
+	ciscoTagANI        = 8
+	ciscoTagDNIS       = 10
+	ciscoTagDialled    = 11
 	ciscoTagPartyCall  = 39
 )
+
+// requested lists the fields that only the requesting cluster knows, by the station that requests the
+// call. A response can name a call before the switch's events do, so BEGIN_CALL_EVENT has the
+// request's destination as DNIS and dialled number. The values are the start of that destination.
+var requested = map[string]string{requester: requestPrefix, deskAgent: deskColleague}
+
+// withoutRequested removes those fields from a message, if they agree with the request.
+func withoutRequested(m ciscoapp.Message) ciscoapp.Message {
+	i := slices.IndexFunc(m.Floating, func(f ciscoapp.Field) bool { return f.Tag == ciscoTagANI })
+	if m.Name != "BEGIN_CALL_EVENT" || i < 0 {
+		return m
+	}
+	if destination, ok := requested[ciscoText(m.Floating[i])]; ok {
+		m.Floating = slices.DeleteFunc(slices.Clone(m.Floating), func(f ciscoapp.Field) bool {
+			return (f.Tag == ciscoTagDNIS || f.Tag == ciscoTagDialled) && strings.HasPrefix(ciscoText(f), destination)
+		})
+	}
+	return m
+}
+
+func ciscoText(f ciscoapp.Field) string { return strings.TrimRight(string(f.Data), "\x00") }
 
 // transcribeCisco notes an event of a GED-188 session.
 func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
@@ -40,6 +64,7 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 		return
 	}
 	var out streams.Message
+	m = withoutRequested(m)
 	text := []string{m.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.Numbers)) {
 		switch n := m.Numbers[name]; {
@@ -53,7 +78,7 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 		}
 	}
 	for _, f := range m.Floating {
-		value := strings.TrimRight(string(f.Data), "\x00")
+		value := ciscoText(f)
 		if id, generated := strings.CutPrefix(value, "call"); generated {
 			out.Calls, value = append(out.Calls, id), "call#"
 		} else if f.Tag == ciscoTagPartyCall {
@@ -63,8 +88,8 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 		}
 		text = append(text, fmt.Sprintf("%d:%q", f.Tag, value))
 	}
-	if m.Name == "BEGIN_CALL_EVENT" {
-		out.Stream.Name, out.Stream.Restated = "start of call", true
+	if m.Name == "BEGIN_CALL_EVENT" || m.Name == "CALL_DATA_UPDATE_EVENT" {
+		out.Stream.Name, out.Stream.Restated = "context of call", true
 	}
 	out.Text = strings.Join(text, " ")
 	t.Add(opening, out)
