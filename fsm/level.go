@@ -27,6 +27,8 @@ const (
 	LevelUserViews    = state.LevelUserViews    // the BroadWorks driver replicates each user's calls and event order
 	LevelRevisions    = state.LevelRevisions    // the Asterisk driver notes when the switch's lists have corrected its channels
 
+	LevelOneReplayRule = state.LevelOneReplayRule // a CSTA client resumes from its confirmed position even if its node was lost
+
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 	LevelClientGroups      = state.LevelClientGroups      // clients have groups

@@ -4251,15 +4251,16 @@ func (x *DeviceSetup) GetDialledAs() []string {
 }
 
 type SessionProgress_Item struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Attachment    uint64                 `protobuf:"varint,2,opt,name=attachment,proto3" json:"attachment,omitempty"`
-	Position      *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	Answered      bool                   `protobuf:"varint,4,opt,name=answered,proto3" json:"answered,omitempty"`  // the client, when its session was wanted
-	Confirmed     *Position              `protobuf:"bytes,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // level 12: see Session
-	Unprobed      bool                   `protobuf:"varint,6,opt,name=unprobed,proto3" json:"unprobed,omitempty"`  // level 12: see Session
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Session           uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Attachment        uint64                 `protobuf:"varint,2,opt,name=attachment,proto3" json:"attachment,omitempty"`
+	Position          *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	Answered          bool                   `protobuf:"varint,4,opt,name=answered,proto3" json:"answered,omitempty"`                                            // the client, when its session was wanted
+	Confirmed         *Position              `protobuf:"bytes,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                                           // level 12: see Session
+	Unprobed          bool                   `protobuf:"varint,6,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                            // level 12: see Session
+	NeedsConfirmation bool                   `protobuf:"varint,7,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"` // level 13: see Session
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SessionProgress_Item) Reset() {
@@ -4330,6 +4331,13 @@ func (x *SessionProgress_Item) GetConfirmed() *Position {
 func (x *SessionProgress_Item) GetUnprobed() bool {
 	if x != nil {
 		return x.Unprobed
+	}
+	return false
+}
+
+func (x *SessionProgress_Item) GetNeedsConfirmation() bool {
+	if x != nil {
+		return x.NeedsConfirmation
 	}
 	return false
 }
@@ -4632,9 +4640,9 @@ const file_command_proto_rawDesc = "" +
 	"EndSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1b\n" +
-	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xb9\x02\n" +
+	"\tby_client\x18\x03 \x01(\bR\bbyClient\"\xe8\x02\n" +
 	"\x0fSessionProgress\x12;\n" +
-	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\xe8\x01\n" +
+	"\x05items\x18\x01 \x03(\v2%.holdline.fsm.v1.SessionProgress.ItemR\x05items\x1a\x97\x02\n" +
 	"\x04Item\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1e\n" +
 	"\n" +
@@ -4643,7 +4651,8 @@ const file_command_proto_rawDesc = "" +
 	"\bposition\x18\x03 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x1a\n" +
 	"\banswered\x18\x04 \x01(\bR\banswered\x127\n" +
 	"\tconfirmed\x18\x05 \x01(\v2\x19.holdline.fsm.v1.PositionR\tconfirmed\x12\x1a\n" +
-	"\bunprobed\x18\x06 \x01(\bR\bunprobed\"d\n" +
+	"\bunprobed\x18\x06 \x01(\bR\bunprobed\x12-\n" +
+	"\x12needs_confirmation\x18\a \x01(\bR\x11needsConfirmation\"d\n" +
 	"\x06Expire\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.holdline.fsm.v1.DeadlineKindR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x15\n" +

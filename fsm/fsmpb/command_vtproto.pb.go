@@ -2538,6 +2538,16 @@ func (m *SessionProgress_Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.NeedsConfirmation {
+		i--
+		if m.NeedsConfirmation {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Unprobed {
 		i--
 		if m.Unprobed {
@@ -5505,6 +5515,9 @@ func (m *SessionProgress_Item) SizeVT() (n int) {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	if m.Unprobed {
+		n += 2
+	}
+	if m.NeedsConfirmation {
 		n += 2
 	}
 	n += len(m.unknownFields)

@@ -248,6 +248,7 @@ const (
 	DeadlineKind_JOURNAL_GAP        DeadlineKind = 40
 	DeadlineKind_JOURNAL_SWEEP      DeadlineKind = 41
 	DeadlineKind_SUSPENDED_RECORD   DeadlineKind = 42
+	DeadlineKind_FAILOVER           DeadlineKind = 33
 )
 
 // Enum value maps for DeadlineKind.
@@ -272,6 +273,7 @@ var (
 		40: "JOURNAL_GAP",
 		41: "JOURNAL_SWEEP",
 		42: "SUSPENDED_RECORD",
+		33: "FAILOVER",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -293,6 +295,7 @@ var (
 		"JOURNAL_GAP":        40,
 		"JOURNAL_SWEEP":      41,
 		"SUSPENDED_RECORD":   42,
+		"FAILOVER":           33,
 	}
 )
 
@@ -556,7 +559,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60, 0}
+	return file_state_proto_rawDescGZIP(), []int{61, 0}
 }
 
 // Position is a place in the feed.
@@ -3731,13 +3734,14 @@ type Session struct {
 	Site        string    `protobuf:"bytes,24,opt,name=site,proto3" json:"site,omitempty"`                               // level 7: of whose route points alone it is asked; empty: of all
 	Behind      *Position `protobuf:"bytes,23,opt,name=behind,proto3" json:"behind,omitempty"`                           // the next attachment is told again from here, if that is earlier: it may be a twin's
 	// Level 12.
-	Confirmed      *Position `protobuf:"bytes,25,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                                 // the client has read all events up to here; unset: delivered counts
-	Unprobed       bool      `protobuf:"varint,26,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                  // the client is not probed or does not respond, so confirmed does not follow delivered
-	NodeLost       bool      `protobuf:"varint,27,opt,name=node_lost,json=nodeLost,proto3" json:"node_lost,omitempty"`                  // the attachment ended with its node
-	Ambiguous      bool      `protobuf:"varint,28,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                                // the next attachment may be another client's, which has read less
-	FormerIdentity string    `protobuf:"bytes,29,opt,name=former_identity,json=formerIdentity,proto3" json:"former_identity,omitempty"` // of an expired session whose monitors are still being removed
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Confirmed         *Position `protobuf:"bytes,25,opt,name=confirmed,proto3" json:"confirmed,omitempty"`                                           // the client has read all events up to here; unset: delivered counts
+	Unprobed          bool      `protobuf:"varint,26,opt,name=unprobed,proto3" json:"unprobed,omitempty"`                                            // the client is not probed or does not respond, so confirmed does not follow delivered
+	NodeLost          bool      `protobuf:"varint,27,opt,name=node_lost,json=nodeLost,proto3" json:"node_lost,omitempty"`                            // the attachment ended with its node
+	Ambiguous         bool      `protobuf:"varint,28,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                                          // the next attachment may be another client's, which has read less
+	FormerIdentity    string    `protobuf:"bytes,29,opt,name=former_identity,json=formerIdentity,proto3" json:"former_identity,omitempty"`           // of an expired session whose monitors are still being removed
+	NeedsConfirmation bool      `protobuf:"varint,30,opt,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"` // level 13: its protocol has probes, so an acknowledgement proves nothing even if node_lost
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Session) Reset() {
@@ -3971,6 +3975,13 @@ func (x *Session) GetFormerIdentity() string {
 		return x.FormerIdentity
 	}
 	return ""
+}
+
+func (x *Session) GetNeedsConfirmation() bool {
+	if x != nil {
+		return x.NeedsConfirmation
+	}
+	return false
 }
 
 type Monitor struct {
@@ -4573,6 +4584,7 @@ type Intent struct {
 	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                       // level 11: the durable dialogue whose selection it carries
 	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                     // level 11: its entry in the audit log
 	Keyed         uint64                 `protobuf:"varint,30,opt,name=keyed,proto3" json:"keyed,omitempty"`                       // level 12: the KeyedOutcome that gets its outcome, in place of a session
+	Waiting       bool                   `protobuf:"varint,31,opt,name=waiting,proto3" json:"waiting,omitempty"`                   // level 13: it waits for a claim, and no leader may send or reject it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4745,6 +4757,13 @@ func (x *Intent) GetKeyed() uint64 {
 		return x.Keyed
 	}
 	return 0
+}
+
+func (x *Intent) GetWaiting() bool {
+	if x != nil {
+		return x.Waiting
+	}
+	return false
 }
 
 type RouteRegistration struct {
@@ -7229,6 +7248,7 @@ type CallChange struct {
 	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`  // level 11: data has all that is attached to the call, named variables included
 	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`   // level 12: Call.withheld_parties
 	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"` // level 11, Stop: the digits that the caller entered
+	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`     // level 13: of the call that goes on, if a device joined or calls became one
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -7522,6 +7542,74 @@ func (x *CallChange) GetCollected() *SecretRef {
 	return nil
 }
 
+func (x *CallChange) GetContext() *CallContext {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+// CallContext is what a client that meets a call in a record learns of it. The state may be ahead of that.
+type CallContext struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calling       *Party                 `protobuf:"bytes,1,opt,name=calling,proto3" json:"calling,omitempty"`
+	Called        *Party                 `protobuf:"bytes,2,opt,name=called,proto3" json:"called,omitempty"`
+	Consultation  bool                   `protobuf:"varint,3,opt,name=consultation,proto3" json:"consultation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallContext) Reset() {
+	*x = CallContext{}
+	mi := &file_state_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallContext) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallContext) ProtoMessage() {}
+
+func (x *CallContext) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
+func (*CallContext) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *CallContext) GetCalling() *Party {
+	if x != nil {
+		return x.Calling
+	}
+	return nil
+}
+
+func (x *CallContext) GetCalled() *Party {
+	if x != nil {
+		return x.Called
+	}
+	return nil
+}
+
+func (x *CallContext) GetConsultation() bool {
+	if x != nil {
+		return x.Consultation
+	}
+	return false
+}
+
 type Hearer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
@@ -7532,7 +7620,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7544,7 +7632,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7557,7 +7645,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -7588,7 +7676,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7600,7 +7688,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7613,7 +7701,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7676,7 +7764,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7688,7 +7776,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7701,7 +7789,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7790,7 +7878,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7802,7 +7890,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7815,7 +7903,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7888,7 +7976,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7900,7 +7988,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7913,7 +8001,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -7966,7 +8054,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7978,7 +8066,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7991,7 +8079,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8058,7 +8146,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8070,7 +8158,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8083,7 +8171,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8217,7 +8305,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8229,7 +8317,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8242,7 +8330,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8326,7 +8414,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8338,7 +8426,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8351,7 +8439,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8391,7 +8479,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8403,7 +8491,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8416,7 +8504,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8484,7 +8572,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8496,7 +8584,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8509,7 +8597,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8531,7 +8619,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8543,7 +8631,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8556,7 +8644,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8601,7 +8689,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8613,7 +8701,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8626,7 +8714,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8681,7 +8769,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8693,7 +8781,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8706,7 +8794,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8740,7 +8828,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8752,7 +8840,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8765,7 +8853,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8847,7 +8935,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8859,7 +8947,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8872,7 +8960,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -8936,7 +9024,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8948,7 +9036,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8961,7 +9049,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9335,7 +9423,7 @@ const file_state_proto_rawDesc = "" +
 	"\acalling\x18\f \x01(\tR\acalling\x12\x16\n" +
 	"\x06merged\x18\r \x01(\bR\x06merged\x125\n" +
 	"\battached\x18\x14 \x01(\v2\x19.holdline.fsm.v1.CallDataR\battached\x12*\n" +
-	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\"\x8c\a\n" +
+	"\x11attached_until_ms\x18\x15 \x01(\x03R\x0fattachedUntilMs\"\xbb\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x1a\n" +
@@ -9370,7 +9458,8 @@ const file_state_proto_rawDesc = "" +
 	"\bunprobed\x18\x1a \x01(\bR\bunprobed\x12\x1b\n" +
 	"\tnode_lost\x18\x1b \x01(\bR\bnodeLost\x12\x1c\n" +
 	"\tambiguous\x18\x1c \x01(\bR\tambiguous\x12'\n" +
-	"\x0fformer_identity\x18\x1d \x01(\tR\x0eformerIdentity\"\xcd\x03\n" +
+	"\x0fformer_identity\x18\x1d \x01(\tR\x0eformerIdentity\x12-\n" +
+	"\x12needs_confirmation\x18\x1e \x01(\bR\x11needsConfirmation\"\xcd\x03\n" +
 	"\aMonitor\x12\x12\n" +
 	"\x04xref\x18\x01 \x01(\x04R\x04xref\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -9429,7 +9518,7 @@ const file_state_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\tR\ahandles\x12\x18\n" +
 	"\amonitor\x18\x06 \x01(\tR\amonitor\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06invoke\x18\b \x01(\rR\x06invoke\"\x8a\x04\n" +
+	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xa4\x04\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x1e\n" +
@@ -9453,7 +9542,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05taken\x18\x11 \x03(\x04R\x05taken\x12\x14\n" +
 	"\x05route\x18\x12 \x01(\x04R\x05route\x12\x16\n" +
 	"\x06action\x18\x13 \x01(\x04R\x06action\x12\x14\n" +
-	"\x05keyed\x18\x1e \x01(\x04R\x05keyed\"\xd9\x01\n" +
+	"\x05keyed\x18\x1e \x01(\x04R\x05keyed\x12\x18\n" +
+	"\awaiting\x18\x1f \x01(\bR\awaiting\"\xd9\x01\n" +
 	"\x11RouteRegistration\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +
@@ -9679,7 +9769,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xd2\f\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\x8a\r\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -9721,9 +9811,14 @@ const file_state_proto_rawDesc = "" +
 	"\x05sites\x18\" \x03(\tR\x05sites\x12\x1a\n" +
 	"\battached\x18# \x01(\bR\battached\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x128\n" +
-	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollectedB\x10\n" +
+	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x126\n" +
+	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontextB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"X\n" +
+	"\x0f_calls_in_front\"\x93\x01\n" +
+	"\vCallContext\x120\n" +
+	"\acalling\x18\x01 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x12.\n" +
+	"\x06called\x18\x02 \x01(\v2\x16.holdline.fsm.v1.PartyR\x06called\x12\"\n" +
+	"\fconsultation\x18\x03 \x01(\bR\fconsultation\"X\n" +
 	"\x06Hearer\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"\xe1\x01\n" +
@@ -9882,7 +9977,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xba\x02\n" +
+	"EVERYTHING\x10\x02*\xc8\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -9908,7 +10003,8 @@ const file_state_proto_rawDesc = "" +
 	"\aRECHECK\x10\x1f\x12\x0f\n" +
 	"\vJOURNAL_GAP\x10(\x12\x11\n" +
 	"\rJOURNAL_SWEEP\x10)\x12\x14\n" +
-	"\x10SUSPENDED_RECORD\x10**7\n" +
+	"\x10SUSPENDED_RECORD\x10*\x12\f\n" +
+	"\bFAILOVER\x10!*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -9965,7 +10061,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10023,48 +10119,49 @@ var file_state_proto_goTypes = []any{
 	(*RelayedEvent)(nil),      // 53: holdline.fsm.v1.RelayedEvent
 	(*RelayedMessage)(nil),    // 54: holdline.fsm.v1.RelayedMessage
 	(*CallChange)(nil),        // 55: holdline.fsm.v1.CallChange
-	(*Hearer)(nil),            // 56: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 57: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 58: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 59: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 60: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 61: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 62: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 63: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 64: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 65: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 66: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 67: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 68: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 69: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 70: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 71: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 72: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 73: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 74: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 75: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 76: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 77: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 78: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 79: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 80: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 81: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 82: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 83: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 84: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 85: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 86: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 87: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 88: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 89: holdline.fsm.v1.Webhook
-	(*DeviceAgents)(nil),      // 90: holdline.fsm.v1.DeviceAgents
-	(*PrivateEvent)(nil),      // 91: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 92: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 93: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 94: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 95: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 96: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 97: holdline.fsm.v1.OutcomeResult
+	(*CallContext)(nil),       // 56: holdline.fsm.v1.CallContext
+	(*Hearer)(nil),            // 57: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 58: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 59: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 60: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 61: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 62: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 63: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 64: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 65: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 66: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 67: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 68: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 69: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 70: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 71: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 72: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 73: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 74: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 75: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 76: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 77: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 78: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 79: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 80: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 81: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 82: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 83: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 84: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 85: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 86: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 87: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 88: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 89: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 90: holdline.fsm.v1.Webhook
+	(*DeviceAgents)(nil),      // 91: holdline.fsm.v1.DeviceAgents
+	(*PrivateEvent)(nil),      // 92: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 93: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 94: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 95: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 96: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 97: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 98: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -10075,41 +10172,41 @@ var file_state_proto_depIdxs = []int32{
 	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	73,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	74,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	28,  // 9: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
 	0,   // 10: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 11: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 12: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	74,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	75,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	75,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	76,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	24,  // 15: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	24,  // 16: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	24,  // 17: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	24,  // 18: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	76,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	58,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	77,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	59,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	22,  // 21: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
 	29,  // 22: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 23: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	77,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	77,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	77,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	78,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	78,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	78,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	78,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	79,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	31,  // 28: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	30,  // 29: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
 	55,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	79,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	80,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	29,  // 32: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	27,  // 33: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
 	55,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	80,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	56,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	81,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	81,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	57,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	82,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	82,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	29,  // 40: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	30,  // 41: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	78,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	79,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	8,   // 43: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 44: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 45: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -10120,13 +10217,13 @@ var file_state_proto_depIdxs = []int32{
 	6,   // 50: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
 	36,  // 51: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
 	36,  // 52: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	78,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	79,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
 	38,  // 54: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
 	37,  // 55: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	77,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	77,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	78,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	82,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	78,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	78,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	79,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	83,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	37,  // 60: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 61: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
 	9,   // 62: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
@@ -10161,85 +10258,88 @@ var file_state_proto_depIdxs = []int32{
 	19,  // 91: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
 	26,  // 92: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
 	35,  // 93: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	83,  // 94: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	84,  // 94: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
 	28,  // 95: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	84,  // 96: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	85,  // 97: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	86,  // 98: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	87,  // 99: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	88,  // 100: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	89,  // 101: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	73,  // 102: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	85,  // 96: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	86,  // 97: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	87,  // 98: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	88,  // 99: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	89,  // 100: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	90,  // 101: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	74,  // 102: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
 	8,   // 103: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	90,  // 104: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
+	91,  // 104: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
 	55,  // 105: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	58,  // 106: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	59,  // 107: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	91,  // 108: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	60,  // 109: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	62,  // 110: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	67,  // 111: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	68,  // 112: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	69,  // 113: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	70,  // 114: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	71,  // 115: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	72,  // 116: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	61,  // 117: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	59,  // 106: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	60,  // 107: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	92,  // 108: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	61,  // 109: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	63,  // 110: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	68,  // 111: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	69,  // 112: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	70,  // 113: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	71,  // 114: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	72,  // 115: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	73,  // 116: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	62,  // 117: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
 	53,  // 118: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
 	54,  // 119: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	92,  // 120: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	81,  // 121: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 122: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	93,  // 120: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	82,  // 121: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	83,  // 122: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	55,  // 123: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	58,  // 124: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	93,  // 125: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	82,  // 126: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	81,  // 127: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 128: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	56,  // 129: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	77,  // 130: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	77,  // 131: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	77,  // 132: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	77,  // 133: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	77,  // 134: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	77,  // 135: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	57,  // 136: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	78,  // 137: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	77,  // 138: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	77,  // 139: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	77,  // 140: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	94,  // 141: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	59,  // 124: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	94,  // 125: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	83,  // 126: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	82,  // 127: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 128: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	57,  // 129: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	78,  // 130: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	78,  // 131: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	78,  // 132: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	78,  // 133: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	78,  // 134: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	78,  // 135: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	58,  // 136: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	79,  // 137: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	78,  // 138: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	78,  // 139: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	78,  // 140: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	95,  // 141: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
 	29,  // 142: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	95,  // 143: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	80,  // 144: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	77,  // 145: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	80,  // 146: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	81,  // 147: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	96,  // 148: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	81,  // 149: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	75,  // 150: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	63,  // 151: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	65,  // 152: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	66,  // 153: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	64,  // 154: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 155: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 156: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 157: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	97,  // 158: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 159: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	57,  // 160: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	82,  // 161: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 162: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 163: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	77,  // 164: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	82,  // 165: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	80,  // 166: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	80,  // 167: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	168, // [168:168] is the sub-list for method output_type
-	168, // [168:168] is the sub-list for method input_type
-	168, // [168:168] is the sub-list for extension type_name
-	168, // [168:168] is the sub-list for extension extendee
-	0,   // [0:168] is the sub-list for field type_name
+	96,  // 143: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	56,  // 144: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	78,  // 145: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	78,  // 146: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	81,  // 147: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	78,  // 148: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	81,  // 149: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	82,  // 150: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	97,  // 151: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	82,  // 152: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	76,  // 153: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	64,  // 154: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	66,  // 155: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	67,  // 156: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	65,  // 157: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 158: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	34,  // 159: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	37,  // 160: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	98,  // 161: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	36,  // 162: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	58,  // 163: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	83,  // 164: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 165: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	41,  // 166: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	78,  // 167: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	83,  // 168: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	81,  // 169: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	81,  // 170: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	171, // [171:171] is the sub-list for method output_type
+	171, // [171:171] is the sub-list for method input_type
+	171, // [171:171] is the sub-list for extension type_name
+	171, // [171:171] is the sub-list for extension extendee
+	0,   // [0:171] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10304,7 +10404,7 @@ func file_state_proto_init() {
 		(*Record_Voicemail)(nil),
 	}
 	file_state_proto_msgTypes[47].OneofWrappers = []any{}
-	file_state_proto_msgTypes[54].OneofWrappers = []any{
+	file_state_proto_msgTypes[55].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10316,7 +10416,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

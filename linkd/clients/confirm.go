@@ -175,18 +175,25 @@ func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 	return at, d.c.probes() && responses > 0 && !d.c.ignoresProbes()
 }
 
+// CanConfirm implements confirming.
+func (d delivery) CanConfirm() bool { return !d.c.Unasking }
+
 // finalPositions is what the log records when the connection has ended. acknowledged is the position
 // that the client's TCP has acknowledged.
 func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
-	stops := errors.Is(why, errShutdown) || errors.Is(why, ErrOffline) // the client reads on, as after a crash
-	// In a protocol without probes, FIN is the only evidence: a host that has unread bytes sends a
-	// reset instead. The end of a TLS stream precedes either.
-	_, secured := c.nc.(*tls.Conn)
-	drained := c.Unasking && !secured && errors.Is(c.readErr, ErrGone)
-	_, viaProxy := socketOf(c.nc) // neither proves anything then
-	if (stops || drained) && !viaProxy || c.View().Level() < fsm.LevelConfirmed {
-		return positions{delivered: acknowledged, confirmed: acknowledged}
-	}
 	p, _ := positionsOf(c.Session.reports.delivery)
+	_, secured := c.nc.(*tls.Conn)
+	_, viaProxy := socketOf(c.nc)
+	switch {
+	case c.View().Level() < fsm.LevelConfirmed:
+		p.delivered, p.confirmed = acknowledged, acknowledged
+	case !c.Unasking || viaProxy:
+	case !secured && errors.Is(c.readErr, ErrGone):
+		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.
+		// The end of a TLS stream precedes either.
+		p.delivered, p.confirmed = acknowledged, acknowledged
+	case errors.Is(why, errShutdown) || errors.Is(why, ErrOffline):
+		p.confirmed = p.delivered // the replay margin applies, as after a crash
+	}
 	return p
 }

@@ -418,6 +418,7 @@ func (c *Conn) nextDeadline() time.Time {
 	sooner(c.Session.unserved.due)
 	sooner(c.Session.requestsDue)
 	sooner(c.probeDue)
+	sooner(c.linkGap.heldUntil)
 	if c.lostOwed != "" && c.gap == nil && c.repairs == 0 {
 		sooner(c.lostTold.Add(lostEvery))
 	}

@@ -96,8 +96,8 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 	}
 }
 
-// replace has a client take a session from its holder. Only if the holder's node is lost can the
-// client be assumed to have read what its host received.
+// replace has a client take a session from its holder. A client without probes then resumes
+// without a report only if the holder's node is lost.
 func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
 	open.Gone = append(open.Gone, s.Attachment)
 	if nodeLost {
@@ -105,11 +105,16 @@ func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
 	}
 }
 
-// nodeLost reports whether a node is known within endedLimit to be dead or excluded from the cluster.
+// nodeLost reports whether a node is dead or excluded from the cluster, or silent for endedLimit, as
+// a dead host is. Silence counts only where it cannot make a CSTA client skip unconfirmed events.
 func (l *Listener) nodeLost(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, endedLimit)
 	defer cancel()
-	return l.d.Excluded != nil && l.d.Excluded(ctx, node) || l.d.Nodes.Vital(ctx, node) == crash.Ended
+	if l.d.Excluded != nil && l.d.Excluded(ctx, node) {
+		return true
+	}
+	vital := l.d.Nodes.Vital(ctx, node)
+	return vital == crash.Ended || vital == crash.Silent && l.d.Replica.View().Level() >= fsm.LevelOneReplayRule
 }
 
 // freeEvery is the time between two looks whether a session is free.

@@ -1,21 +1,28 @@
 package clients
 
 import (
+	"time"
+
 	"github.com/holdline/holdline/fsm"
 )
 
 // The feed reports a gap on the switch's side for each device, once that device is repaired. A
 // client that monitors any of them receives one messagesLost after the last of its devices, so that
 // the snapshots it then takes are not ahead of its events. It receives it earlier only before a
-// status that may make it leave. A client that was away finds the records in its replay.
+// status that may make it leave. A client that was away finds the records in its replay, and receives
+// the report after the last replay that has one.
+
+// restartPause is how long a report waits for a client to restart another of its monitors.
+const restartPause = time.Second
 
 // linkGap is the state of that report.
 type linkGap struct {
-	reported fsm.Position // messagesLost has covered the gaps up to here
-	owed     bool
-	pending  string       // the device that last held the report back
-	recurs   bool         // that device's own record is still to come, so another connection would owe the report too
-	due      fsm.Position // the end of the repair; zero: it goes on
+	reported  fsm.Position // messagesLost has covered the gaps up to here
+	owed      bool
+	pending   string       // the device that last held the report back
+	recurs    bool         // that device's own record is still to come, so another connection would owe the report too
+	due       fsm.Position // the end of the repair; zero: it goes on
+	heldUntil time.Time    // unless the client has restarted all its monitors by then; zero: it is not held
 }
 
 // gapScope selects records of gaps.
@@ -65,23 +72,27 @@ func (c *Conn) findLinkGaps(feed *fsm.Feed, m *Monitor, from, to fsm.Position) {
 		subjects = []subjectOf{{sw: sw, gaps: deviceGaps}, {sw: sw, gaps: deviceGaps, device: m.Device}}
 	}
 	for _, s := range subjects {
-		if at, _ := c.l.d.Gaps.of(feed, s, from, to); len(at) > 0 {
-			c.noteLinkGap(at[len(at)-1])
+		if at, _ := c.l.d.Gaps.of(feed, s, from, to); len(at) > 0 { // even if reported: the client's snapshots preceded this replay
+			c.linkGap.owed, c.linkGap.recurs = true, false
 		}
 	}
+	c.linkGap.heldUntil = time.Now().Add(restartPause)
 }
 
 // reportLinkGap sends the messagesLost that is owed: after the repair if the switch is served, or
 // at once if the client is about to receive another status.
 func (c *Conn) reportLinkGap(served, statusChanges bool) {
 	g := &c.linkGap
+	if !time.Now().Before(g.heldUntil) || len(c.Session.monitors.byXref) >= int(c.View().MonitorsOf(c.Session.ID)) {
+		g.heldUntil = time.Time{}
+	}
 	if !g.owed || c.gap != nil {
 		return
 	}
 	if v := c.View(); g.due == (fsm.Position{}) && served && !c.awaitsRepair(v) {
 		g.due = v.Feed().Last()
 	}
-	repaired := served && g.due != (fsm.Position{}) && !c.at.Before(g.due)
+	repaired := served && g.due != (fsm.Position{}) && !c.at.Before(g.due) && g.heldUntil.IsZero()
 	if repaired || statusChanges && !served {
 		*g = linkGap{reported: c.at}
 		c.messagesLost("no link to the switch received all events")

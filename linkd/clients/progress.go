@@ -33,18 +33,21 @@ type confirming interface {
 	// Confirmed is the position up to which the client has read every event. probed reports whether
 	// it follows the delivered position.
 	Confirmed() (p fsm.Position, probed bool)
+	// CanConfirm reports whether the client's protocol has probes.
+	CanConfirm() bool
 }
 
 // positions is what the log records of a client.
 type positions struct {
 	delivered, confirmed fsm.Position
-	probed               bool
+	probed, canConfirm   bool
 }
 
 func positionsOf(d Delivery) (p positions, pending bool) {
 	p.delivered, pending = d.Delivered()
 	if k, ok := d.(confirming); ok {
 		p.confirmed, p.probed = k.Confirmed()
+		p.canConfirm = k.CanConfirm()
 	}
 	if p.delivered.Before(p.confirmed) {
 		p.confirmed = p.delivered
@@ -194,6 +197,7 @@ func (p *Progress) items(among map[*Report]struct{}, now time.Time) (items []*fs
 func (r *Report) item(p positions) *fsmpb.SessionProgress_Item {
 	return &fsmpb.SessionProgress_Item{
 		Session: r.session, Attachment: r.attachment, Position: p.delivered.Proto(), Confirmed: p.confirmed.Proto(), Unprobed: !p.probed,
+		NeedsConfirmation: p.canConfirm,
 	}
 }
 

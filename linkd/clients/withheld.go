@@ -84,6 +84,9 @@ func (c *Conn) masked(r *fsm.Record, to *Monitor) *fsm.Record {
 	k.Private = nil // it is opaque, and may be from the withheld party's copy
 	m.devices(&k.Device, &k.SecondaryDevice)
 	m.parties(&k.Subject, &k.Calling, &k.Called, &k.LastRedirection, &k.NewDestination, &k.Other, &k.NetworkCalling, &k.Originating)
+	if x := k.Context; x != nil {
+		m.parties(&x.Calling, &x.Called)
+	}
 	m.list(k.Connections)
 	for _, h := range k.Heard {
 		m.devices(&h.Device)

@@ -129,7 +129,7 @@ func (s *switchLeader) withoutLink(ctx context.Context) {
 		s.m.report(ctx, &fsmpb.LinkReport{Link: old.Name, Epoch: old.Epoch, Reason: "no link of the switch can be used"})
 	}
 	for i := range v.Intents() {
-		if i.Switch != s.sw || i.Term != s.term {
+		if i.Switch != s.sw || i.Term != s.term || i.Waiting {
 			continue
 		}
 		if d := s.delivery(i.Id); d.attempt == nil && time.Since(d.seen) >= verifyWait {

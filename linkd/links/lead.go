@@ -39,7 +39,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) error {
 				m.leaders[sw.Name] = s
 				if l, ok := v.Link(sw.Link); ok && l.Term == term { // led before in this term, which may have written them
 					for i := range v.Intents() {
-						if i.Switch == sw.Name && i.Term == term {
+						if i.Switch == sw.Name && i.Term == term && !i.Waiting {
 							d := s.delivery(i.Id)
 							d.attempt = new(attempt)
 							d.attempt.at.Store(over)

@@ -74,7 +74,7 @@ type requests struct {
 func (r *requests) step(ctx context.Context, v *fsm.State) {
 	a, s := r.a, r.a.leader
 	for i := range v.Intents() {
-		if i.Switch != a.sw || i.Term != s.term {
+		if i.Switch != a.sw || i.Term != s.term || i.Waiting {
 			continue
 		}
 		d := s.delivery(i.Id)

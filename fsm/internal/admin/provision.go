@@ -153,6 +153,7 @@ func (t *Provisioning) deleteSwitch(name string) state.Result {
 		t.tables.Notes.Delete(state.NoteKey(name, n.Key))
 	}
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, name)
+	t.ClearDeadline(fsmpb.DeadlineKind_FAILOVER, name)
 	t.ClearDeadline(fsmpb.DeadlineKind_MONITOR_RELEASE, name)
 	t.tables.Switches.Delete(name)
 	t.Emit(&fsmpb.Record{Switch: name, Kind: &fsmpb.Record_Status{Status: &fsmpb.StatusChange{Status: "disabled", Reason: "switch deleted"}}})

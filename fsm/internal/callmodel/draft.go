@@ -66,7 +66,7 @@ func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	ch.State = state.ConnOf(d.c, ch.Device).GetState()
 	ch.Heard = observers(before, d.c.Connections, ch)
 	if d.Level >= state.LevelCisco && len(ch.Heard) > len(before) { // a party joined
-		ch.Data = withVariables(ch.Data, d.c.Data)
+		ch.Data, ch.Context = withVariables(ch.Data, d.c.Data), d.contextOf(d.c)
 	}
 	d.repeatAttached(d.c, &ch.CallChange)
 	ch.Followers = d.c.Followers
@@ -80,6 +80,14 @@ func (d *draft) emit(ch *callRecord, before []*fsmpb.Connection) {
 	d.emitDeferred()
 	withhold(d.c, &ch.CallChange)
 	d.emitCall(ch)
+}
+
+// contextOf returns what a record carries for a client that meets a call in it.
+func (src *Source) contextOf(c *fsmpb.Call) *fsmpb.CallContext {
+	if src.Level < state.LevelCallContext {
+		return nil
+	}
+	return &fsmpb.CallContext{Calling: c.Calling, Called: c.Called, Consultation: c.ConsultedFrom != 0}
 }
 
 func (d *draft) emitCall(ch *callRecord) {

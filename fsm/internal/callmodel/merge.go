@@ -389,7 +389,7 @@ func (j *merger) store() (deferred bool) {
 	ch.State = state.ConnOf(r, j.controller).GetState()
 	ch.Heard, ch.Followers = observers(j.before, r.Connections, ch), r.Followers
 	if j.Level >= state.LevelCisco {
-		ch.Data = withVariables(ch.Data, r.Data)
+		ch.Data, ch.Context = withVariables(ch.Data, r.Data), j.contextOf(r)
 	}
 	for _, c := range j.old() {
 		r.Sites = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Sites, c.Sites))))

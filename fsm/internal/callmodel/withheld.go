@@ -64,6 +64,9 @@ func CallingOf(c *fsmpb.Call) *fsmpb.Party {
 // listeners must hide.
 func withhold(c *fsmpb.Call, ch *fsmpb.CallChange) {
 	ch.Withheld = c.WithheldParties
+	if ch.Context != nil && c.Withheld {
+		ch.Context.Calling = CallingOf(c)
+	}
 	if c.Withheld && state.IsDevice(ch.Calling) && state.IsParty(c.Calling, ch.Calling.Id) {
 		ch.Calling, ch.NetworkCalling = CallingOf(c), nil
 	}

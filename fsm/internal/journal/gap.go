@@ -19,6 +19,12 @@ const (
 
 func (t *Journals) owesGap(sw string) bool { return t.HasDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, sw) }
 
+// reportsGap reports whether a fact says that events are missing. Other drivers than CSTA's also use
+// it to request a snapshot, which is followed by a report only if it corrects something.
+func (t *Journals) reportsGap(sw string, lost *fsmpb.EventsLost) bool {
+	return lost != nil && (lost.Missed || t.Level < state.LevelOneReset || state.SpeaksCSTA(t.Switches.At(sw)))
+}
+
 // noteGap handles a report that events of a switch are missing.
 func (t *Journals) noteGap(sw string) {
 	switch {

@@ -55,7 +55,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_Fact:
 		switch sw := t.Links.At(k.Fact.Link).GetSwitch(); {
-		case k.Fact.GetLost() != nil && t.HasJournal(sw):
+		case t.HasJournal(sw) && t.reportsGap(sw, k.Fact.GetLost()):
 			t.noteGap(sw)
 		case k.Fact.GetMonitor() != nil, k.Fact.GetDeviceSnapshot() != nil:
 			t.checkResync(sw)
@@ -104,18 +104,25 @@ func (t *Journals) add(x *fsmpb.Record) {
 	}
 }
 
-// linkChanged handles the claim or the loss of a switch's link.
-func (t *Journals) linkChanged(sw string, up bool) {
-	for _, c := range t.at(sw, "") {
-		t.touched = append(t.touched, c.Id) // below LevelSuspendedRecords, one without a call ends now
-	}
-	if j := t.Journals.At(sw); j.Down == up {
+// NoteLink appends an event if a switch has become unreachable, or reachable again.
+func (t *Journals) NoteLink(sw string, up bool) {
+	if j := t.Journals.At(sw); j != nil && j.Down == up {
 		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) { j.Down = !up })
 		event := fsmpb.JournalEvent_SWITCH_DOWN
 		if up {
 			event = fsmpb.JournalEvent_SWITCH_UP
 		}
 		t.append(sw, &fsmpb.JournalEvent{Type: event}, &fsmpb.Before{Kind: &fsmpb.Before_SwitchUp{SwitchUp: !up}})
+	}
+}
+
+// linkChanged handles the claim or the loss of a switch's link.
+func (t *Journals) linkChanged(sw string, up bool) {
+	for _, c := range t.at(sw, "") {
+		t.touched = append(t.touched, c.Id) // below LevelSuspendedRecords, one without a call ends now
+	}
+	if up || !t.HasDeadline(fsmpb.DeadlineKind_FAILOVER, sw) {
+		t.NoteLink(sw, up)
 	}
 	if up && t.Level >= state.LevelOneReset && (t.owesGap(sw) || t.hasSuspended(sw)) {
 		t.awaitResync(sw)

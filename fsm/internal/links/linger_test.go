@@ -107,8 +107,8 @@ func TestLinger_ManyCalls(t *testing.T) {
 		}
 		return n
 	}
-	r.Down()
-	r.Now += fsm.DefaultLinger
+	r.Down().Pass(fsm.DefaultLinger - 1)
+	r.Now++
 	expire := func() {
 		d, _ := fsm.NextDeadline(fsmtest.Live(r.M))
 		r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs}}})

@@ -95,13 +95,10 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	s.Epoch, s.Link, s.LinkUp, s.LinkStatus, s.Ready, s.DownReason = epoch, l.Name, true, "", false, ""
 	s.MonitorEpoch, s.NameEpoch = 0, 0
 	t.ClearDeadline(fsmpb.DeadlineKind_LINGER, s.Name)
-	for _, i := range t.intents.OfSwitch(s.Name) {
-		if i.Term < c.Term {
-			t.intents.Expedite(i)
-		}
-	}
+	t.ClearDeadline(fsmpb.DeadlineKind_FAILOVER, s.Name)
 	t.emit(l)
 	t.setStatus(s, state.StatusInitializing, "link claimed")
+	t.intents.LinkClaimed(s.Name, c.Term)
 	if t.Level >= state.LevelClaimEndsRoutes {
 		t.routes.EpochChanged(s.Name) // a selection would now go out on another association
 	}
@@ -162,8 +159,20 @@ func (t *Links) Report(c *fsmpb.LinkReport) state.Result {
 	t.emit(l)
 	t.setStatus(s, state.StatusPartiallyDisabled, c.Reason)
 	t.StartLinger(s)
-	t.monitors.LinkDown(s.Name)
+	if t.Level >= state.LevelRequestsWait {
+		t.SetDeadline(fsmpb.DeadlineKind_FAILOVER, s.Name, t.TimeMS+reconnectMS)
+	} else {
+		t.FailoverExpired(s.Name)
+	}
 	return state.Result{ID: c.Epoch}
+}
+
+// FailoverExpired rejects what has waited for a link to replace the lost one.
+func (t *Links) FailoverExpired(sw string) {
+	if !t.LinkUp(sw) {
+		t.monitors.LinkDown(sw)
+		t.intents.RejectWaiting(sw)
+	}
 }
 
 // emit emits a link's new state.

@@ -31,6 +31,9 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Calls.ExpireDeferred(id)
 	case fsmpb.DeadlineKind_LINGER:
 		t.Links.LingerExpired(c.Key)
+	case fsmpb.DeadlineKind_FAILOVER:
+		t.Links.FailoverExpired(c.Key)
+		t.Journals.NoteLink(c.Key, t.Txn.LinkUp(c.Key))
 	case fsmpb.DeadlineKind_MONITOR_RELEASE:
 		t.Devices.Release(c.Key)
 	case fsmpb.DeadlineKind_SIGN_ON:

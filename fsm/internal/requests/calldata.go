@@ -40,9 +40,9 @@ func (t *Intents) carryData(sw string, r *fsmpb.Request) {
 
 // passData sends variables that a client has set in the state to the switch as well.
 func (t *Intents) passData(c *fsmpb.Call, data *fsmpb.CallData) {
-	canSend := t.LinkUsable(c.Switch) && t.Intents.Len() < int(t.Settings.Intents)
+	canSend := t.accepts(c.Switch) && t.Intents.Len() < int(t.Settings.Intents)
 	if canSend && t.Emulates(c.Switch) && data.GetNamed() != nil && len(c.Connections) > 0 {
-		t.Add(&fsmpb.Intent{Switch: c.Switch, Request: &fsmpb.Request{
+		t.Add(&fsmpb.Intent{Switch: c.Switch, Waiting: !t.LinkUsable(c.Switch), Request: &fsmpb.Request{
 			Service: fsmpb.Service_ASSOCIATE_DATA, First: &fsmpb.Conn{Call: c.Id, Device: c.Connections[0].Device}, Data: data,
 		}}, 0)
 	}

@@ -29,9 +29,9 @@ func TestWhoWaitsWhenTheLinkIsLost(t *testing.T) {
 	if got := r.Replies(); len(got) != 0 {
 		t.Fatalf("answered before the switch did: %v", got)
 	}
-	l := r.Link()
-	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: l.Name, Epoch: l.Epoch, Reason: "lost"}}})
-	refused("when the link is lost")
+	loseLink(r)
+	r.Wait(1000)
+	refused("when no link has replaced the lost one")
 	ask()
 	refused("a moment later")
 	r.Takeover("1000")

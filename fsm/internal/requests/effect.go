@@ -39,7 +39,7 @@ func (t *Intents) SettleAll(sw string) {
 	t.routes.EpochChanged(sw)
 	for _, i := range t.OfSwitch(sw) {
 		i, _ = t.Intents.Get(i.Id) // settling the previous one may have changed it
-		if i.Overdue || t.orphaned(i) {
+		if i.Overdue || t.orphaned(i) && !i.Waiting {
 			t.settleByState(i, false)
 		}
 	}
@@ -81,6 +81,10 @@ func (t *Intents) Expedite(i *fsmpb.Intent) {
 func (t *Intents) Expire(id uint64) {
 	i, ok := t.Intents.Get(id)
 	if !ok {
+		return
+	}
+	if i.Waiting {
+		t.rejectWaiting(i)
 		return
 	}
 	if i.Overdue || i.Request.GetService() == fsmpb.Service_RELAYED && !t.mayGetResponse(i) { // no snapshot shows its effect

@@ -59,7 +59,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 		return refuse("performanceManagement", "generic")
 	case t.Intents.Len() >= int(t.Settings.Intents):
 		return refuse("subscribedResourceAvailability", "outstandingReqLimitExceeded")
-	case !t.LinkUsable(sw):
+	case !t.accepts(sw):
 		return refuse("systemResourceAvailibility", "networkOutOfService")
 	}
 	if !relayed {
@@ -68,7 +68,7 @@ func (t *Intents) Request(a state.Requester, in *fsmpb.Request) state.Result {
 	}
 	return state.Result{ID: t.Add(&fsmpb.Intent{
 		Session: a.Session.Id, Attachment: a.Session.Attachment, Ordinal: a.Ordinal, Invoke: a.Invoke, Switch: sw, Request: r,
-		Action: t.audit(a.Session, r), Keyed: a.Keyed,
+		Action: t.audit(a.Session, r), Keyed: a.Keyed, Waiting: !t.LinkUsable(sw),
 	}, a.SentMS)}
 }
 
@@ -172,7 +172,7 @@ func (t *Intents) Add(i *fsmpb.Intent, sentMS int64) uint64 {
 // send its events, but never respond.
 func (t *Intents) scheduleCheck(i *fsmpb.Intent) {
 	due := i.DueMs
-	if t.Level >= state.LevelEarlyEffect {
+	if t.Level >= state.LevelEarlyEffect && !i.Waiting {
 		due = min(due, t.TimeMS+checkInterval(i))
 	}
 	t.SetDeadline(fsmpb.DeadlineKind_INTENT, state.Decimal(i.Id), due)
@@ -248,7 +248,7 @@ func (t *Intents) Resolved(c *fsmpb.IntentResolved) state.Result {
 	case c.Result != fsmpb.OutcomeResult_OUTCOME_PENDING:
 		t.settle(i, c.Result, c.Category, c.Value, nil)
 	case t.Level >= state.LevelIntentHandOver && i.Term == c.Term && !i.Overdue:
-		t.scheduleCheck(t.table.Edit(i, func(i *fsmpb.Intent) { i.Term = t.Term }))
+		t.assign(i)
 	}
 	return state.Result{}
 }

@@ -130,6 +130,7 @@ func TestWhichCallIsMeant(t *testing.T) {
 }
 
 func TestRequestWhileNobodyHoldsTheLink(t *testing.T) {
+	fsmtest.SingleRun(t, "from LevelRequestsWait, it waits for the claim")
 	r := fsmtest.NewStand(t)
 	c := r.Connect("ts1", "n")
 	r.Term = 2 // a leader that has not claimed the link yet

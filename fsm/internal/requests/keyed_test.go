@@ -22,6 +22,7 @@ func TestKeyedRequestRunsOnce(t *testing.T) {
 		return o, len(slices.Collect(r.M.View().Intents()))
 	}
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "one", Epoch: r.Epoch}}})
+	r.Pass(1000)
 	if o, _ := send("k", r.Now); !fsm.Retryable(o) {
 		t.Fatalf("without a link: %v", o)
 	}
@@ -82,6 +83,7 @@ func TestIslandHandsItsKeysOver(t *testing.T) {
 		return o
 	}
 	r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: "l1", Epoch: r.Link().Epoch}}})
+	r.Wait(1000)
 	i := r.CutOff("n-west", false)
 	i.Claim("l1")
 	if there, here := send(i, "k"), send(r, "k"); there.Intent == 0 || !fsm.Retryable(here) {

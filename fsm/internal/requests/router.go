@@ -41,7 +41,7 @@ func (t *Routers) Register(a state.Requester, device string) state.Result {
 	if len(own) >= int(t.MaxMonitors()) {
 		return t.Fail(a, "systemResourceAvailibility", "registrationLimitExceeded")
 	}
-	if !t.LinkUp(sw) {
+	if !t.Reachable(sw) {
 		return t.Fail(a, "systemResourceAvailibility", "networkOutOfService")
 	}
 	up := state.Any(t.Registrations.Values(), func(r *fsmpb.RouteRegistration) bool { return r.Switch == sw && r.Device == device && !r.Pending })

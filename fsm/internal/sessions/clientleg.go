@@ -5,11 +5,13 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// The client leg runs from the feed to a client's monitor. When a connection ends, the leg has a gap
-// unless evidence shows how far the client has read. A TCP acknowledgement shows only that its host
-// has the bytes. That is enough if the node was lost, because the client then reads on to the end of
-// the stream. A client that closes, times out or is evicted may leave them unread, so only its
-// response to a later probe counts.
+// The client leg runs from the feed to a client's monitor. A returning client resumes from the
+// position that it confirmed by a response to a probe, however its connection ended. A TCP
+// acknowledgement shows only that its host has the bytes: after a failed write, socket libraries
+// close the connection unread.
+//
+// GED-188 has no probe. If its client's node is lost, the acknowledged position has to do, which
+// that node has reported with a margin. Below LevelOneReplayRule that holds for every protocol.
 
 // continuity is the verdict on a client leg.
 type continuity int
@@ -49,7 +51,7 @@ func monitorReadUpTo(s *fsmpb.Session, m *fsmpb.Monitor) (at state.Position, pro
 func readUpTo(s *fsmpb.Session) (at state.Position, proven bool) {
 	acknowledged, confirmed := state.PositionOf(s.Delivered), state.PositionOf(s.Confirmed)
 	switch {
-	case s.Confirmed == nil, s.NodeLost, !confirmed.Before(acknowledged):
+	case s.Confirmed == nil, s.NodeLost && !s.NeedsConfirmation, !confirmed.Before(acknowledged):
 		return acknowledged, true
 	case s.Unprobed:
 		return acknowledged, false

@@ -14,8 +14,12 @@ func TestClientLeg(t *testing.T) {
 		from    uint64
 		verdict continuity
 	}{
-		"the client left":             {func(*fsmpb.Session, *fsmpb.Monitor) {}, 40, continued},
-		"its node was lost":           {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.NodeLost = true }, 50, continued},
+		"the client left":   {func(*fsmpb.Session, *fsmpb.Monitor) {}, 40, continued},
+		"its node was lost": {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.NodeLost = true }, 50, continued},
+		"CSTA, node lost":   {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.NodeLost, s.NeedsConfirmation = true, true }, 40, continued},
+		"CSTA, unprobed, node lost": {func(s *fsmpb.Session, _ *fsmpb.Monitor) {
+			s.Unprobed, s.NodeLost, s.NeedsConfirmation = true, true, true
+		}, 50, unproven},
 		"unprobed":                    {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.Unprobed = true }, 50, unproven},
 		"unprobed, node lost":         {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.Unprobed, s.NodeLost = true, true }, 50, continued},
 		"unprobed, all confirmed":     {func(s *fsmpb.Session, _ *fsmpb.Monitor) { s.Unprobed, s.Confirmed = true, at(50) }, 50, continued},

@@ -175,5 +175,6 @@ func (t *Sessions) takeUp(s, from *fsmpb.Session) {
 	}
 	s.Delivered, s.Behind, s.Resumed = from.Delivered, from.Behind, from.Resumed+1
 	s.Confirmed, s.Unprobed, s.NodeLost, s.Ambiguous = from.Confirmed, from.Unprobed, from.NodeLost, from.Ambiguous
+	s.NeedsConfirmation = from.NeedsConfirmation
 	t.End(from.Id, "taken up by session "+state.Decimal(s.Id))
 }

@@ -58,7 +58,7 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 	if t.MonitorCounts.At(a.Session.Id) >= t.MaxMonitors() || t.Level >= state.LevelDeviceMonitorLimit && t.objectAtLimit(m) || t.clientAtLimit(a.Session) {
 		return t.Fail(a, "systemResourceAvailibility", "overallMonitorLimitExceeded")
 	}
-	if !everything && !t.LinkUp(sw) {
+	if !everything && !t.Reachable(sw) {
 		return t.Fail(a, "systemResourceAvailibility", "networkOutOfService")
 	}
 	t.Counters.Xref++

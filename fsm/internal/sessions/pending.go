@@ -63,7 +63,7 @@ func (t *Monitors) RejectPending(d *fsmpb.Device, category, value string) {
 	}
 }
 
-// LinkDown rejects the pending monitors and route registrations of a switch that lost its link.
+// LinkDown rejects the pending monitors and route registrations of a switch that has no link.
 func (t *Monitors) LinkDown(sw string) {
 	if t.Level < state.LevelRejectOnLinkDown {
 		return

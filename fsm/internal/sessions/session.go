@@ -279,6 +279,7 @@ func (t *Sessions) Progress(c *fsmpb.SessionProgress) state.Result {
 			s.Delivered = t.advance(s, s.Delivered, i.Position)
 			if t.Level >= state.LevelConfirmed && i.Confirmed != nil {
 				s.Confirmed, s.Unprobed, s.NodeLost = t.advance(s, s.Confirmed, i.Confirmed), i.Unprobed, false
+				s.NeedsConfirmation = i.NeedsConfirmation && t.Level >= state.LevelOneReplayRule
 			}
 			if i.Answered {
 				s.Answered = t.Index

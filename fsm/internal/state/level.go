@@ -192,6 +192,16 @@ const (
 
 	// LevelWallTime: entries carry the leader's wall time and facts their time of receipt, and users see those.
 	LevelWallTime = 13
+
+	// LevelOneReplayRule: a CSTA client resumes from its confirmed position even if its node was lost.
+	LevelOneReplayRule = 13
+
+	// LevelRequestsWait: requests wait for the claim that ends a failover, and applications receive no
+	// report of a lost link that another replaces at once.
+	LevelRequestsWait = 13
+
+	// LevelCallContext: a record in which a device joins a call has the call's calling and called parties.
+	LevelCallContext = 13
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

@@ -42,6 +42,12 @@ func (s *Data) LinkUp(sw string) bool {
 	return now.GetEpoch() != 0 && now.GetLinkUp()
 }
 
+// Reachable reports whether a switch has a link that is up, or has lost one so recently that a
+// failover may still replace it.
+func (s *Data) Reachable(sw string) bool {
+	return s.LinkUp(sw) || s.HasDeadline(fsmpb.DeadlineKind_FAILOVER, sw)
+}
+
 // LinkUsable reports whether requests can reach the switch: the leader of the present term has
 // claimed a link. An earlier leader's epoch is about to end.
 func (s *Data) LinkUsable(sw string) bool {

@@ -74,7 +74,7 @@ func (s *scene) name(call uint64, k *fsmpb.CallChange) string {
 	if !s.perParty() {
 		return cmp.Or(s.monitor.Device, madeName(call))
 	}
-	now := s.now(call, k)
+	now := s.met(call, k)
 	if caller := now.Calling.GetId(); caller != "" && (there(k, caller) || slices.ContainsFunc(now.Connections, func(x *fsm.Connection) bool { return x.Device == caller })) {
 		return caller
 	}
@@ -195,12 +195,29 @@ func (s *scene) begin(call uint64, k *fsmpb.CallChange) {
 	device := s.name(call, k)
 	s.c.calls[part{s.monitor.Xref, call}] = device
 	v := s.c.View()
-	now := s.now(call, k)
+	now := s.met(call, k)
 	fields, named := contextFields(now)
 	s.send(ged188.MaskBeginCall, ged188.TypeBeginCallEvent, &ged188.BeginCall{
 		MonitorID: s.monitorID(), PeripheralID: s.c.peripheral, PeripheralType: peripheralType, Named: named, CallType: s.c.callType(v, now),
 		ConnectionDeviceIDType: s.idType(), ConnectionCallID: number(call), CalledPartyDisposition: ged188.None16,
 	}, append([]ged188.Field{connection(device)}, fields...)...)
+}
+
+// met returns a call as it was at k, the event in which the client meets it. The state is ahead of
+// that event after a failover, and may no longer have the call.
+func (s *scene) met(call uint64, k *fsmpb.CallChange) *fsm.Call {
+	now, then := s.now(call, k), k.GetContext()
+	if then == nil || call != cmp.Or(k.ResultCall, k.Call) {
+		return now
+	}
+	at := &fsm.Call{Calling: then.Calling, Called: then.Called, Data: now.Data}
+	if then.Calling.GetKind() == fsmpb.Party_RESTRICTED && now.Withheld { // the state has the name of the caller's connection
+		at.Calling, at.Withheld, at.Connections = now.Calling, true, now.Connections
+	}
+	if then.Consultation {
+		at.ConsultedFrom = call // only its presence is used
+	}
+	return at
 }
 
 // now is a call as it is, or was, if it is over by now: then k, or what the feed remembers of it, tells.

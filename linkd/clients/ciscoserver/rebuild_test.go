@@ -111,7 +111,7 @@ func TestPerPartyConnectionIDs(t *testing.T) {
 	})
 }
 
-// An event counts as delivered only after the replay margin, unless the connection ends in order.
+// An event counts as delivered only after the replay margin, unless the client closes in order.
 func TestReplayMargin(t *testing.T) {
 	const margin = 2 * time.Second
 	synctest.Test(t, func(t *testing.T) {
@@ -143,8 +143,15 @@ func TestReplayMargin(t *testing.T) {
 		}
 		cl.talk("a")
 		a.hear()
-		if n.stop(); !recorded() {
+		if _ = a.nc.Close(); !recorded() {
 			t.Error("an orderly close left events to replay")
+		}
+		b := n.dial(20)
+		b.open(control)
+		cl.ring("b")
+		b.hear()
+		if n.stop(); recorded() {
+			t.Error("a stopping node counts events as read that its client may discard")
 		}
 	})
 }

@@ -63,21 +63,18 @@ func stalled(cl *cluster, n *node, explicit bool) (c *client, unread story) {
 	return c, unread
 }
 
-func TestReplayStartsAtTheConfirmedPositionUnlessTheNodeIsLost(t *testing.T) {
-	for name, test := range map[string]struct {
-		end      func(old, next *node, c *client)
-		replayed bool
-	}{
-		"client closes":    {func(_, _ *node, c *client) { c.close() }, true},
-		"client times out": {func(_, _ *node, _ *client) {}, true},
-		"client is evicted": {func(_, _ *node, c *client) {
+func TestReplayStartsAtTheConfirmedPositionHoweverTheConnectionEnded(t *testing.T) {
+	for name, end := range map[string]func(old, next *node, c *client){
+		"client closes":    func(_, _ *node, c *client) { c.close() },
+		"client times out": func(_, _ *node, _ *client) {},
+		"client is evicted": func(_, _ *node, c *client) {
 			time.Sleep(9 * time.Second)
 			c.closed()
-		}, true},
-		"node stops":       {func(old, _ *node, _ *client) { old.stop() }, false},
-		"node has crashed": {func(_, next *node, _ *client) { next.dead.Store(othersEnded) }, false},
-		"node refuses":     {func(_, next *node, _ *client) { next.dead.Store(othersRefuse) }, false},
-		"node is excluded": {func(_, next *node, _ *client) { next.dead.Store(othersSilent) }, false},
+		},
+		"node stops":       func(old, _ *node, _ *client) { old.stop() },
+		"node has crashed": func(_, next *node, _ *client) { next.dead.Store(othersEnded) },
+		"node refuses":     func(_, next *node, _ *client) { next.dead.Store(othersRefuse) },
+		"node is excluded": func(_, next *node, _ *client) { next.dead.Store(othersSilent) },
 	} {
 		for kind, explicit := range map[string]bool{"MonitorStart": false, "session ID": true} {
 			t.Run(name+"/"+kind, func(t *testing.T) {
@@ -88,9 +85,7 @@ func TestReplayStartsAtTheConfirmedPositionUnlessTheNodeIsLost(t *testing.T) {
 					}
 					n, m := start(t, cl, o), start(t, cl, probing)
 					c, want := stalled(cl, n, explicit)
-					if test.end(n, m, c); !test.replayed {
-						want = nil
-					}
+					end(n, m, c)
 					synctest.Wait()
 					d := m.client(4)
 					if explicit {

@@ -127,12 +127,11 @@ func TestHolderWithoutASignOfLife(t *testing.T) {
 			if took := time.Since(begun); took != want {
 				t.Errorf("got the session after %v, want %v", took, want)
 			}
-			if others == othersAlive { // the client timed out, and had confirmed nothing
-				d.expectLost()
+			if want == 0 { // the delivered position was not committed yet
+				d.expectEvents(gap)
 			}
-			if got := d.hear(); !equal(got, gap) && len(got) != 0 { // told before, and told to the log or not
-				t.Errorf("heard %v", got)
-			}
+			d.expectLost() // the client had confirmed nothing
+			d.quiet()
 			c.closed()
 		})
 	}

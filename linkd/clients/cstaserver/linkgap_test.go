@@ -43,24 +43,33 @@ func TestGapBetweenLinksIsReportedAfterTheResync(t *testing.T) {
 	}
 }
 
-func TestGapBetweenLinksIsReportedOnceToAReturningClient(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		cl := newCluster(t, "1000", "1001")
-		n := start(t, cl, Options{})
-		c := n.client(4)
-		n.monitored(c, "1000")
-		n.monitored(c, "1001")
-		c.close()
-		time.Sleep(time.Second)
-		cl.claimAfterGap()
-		cl.Ready()
-		d := n.client(4)
-		d.monitor("0001", "1000")
-		d.expect("9000 "+status("messagesLost"), "9001 "+statusNormal)
-		d.monitor("0002", "1001")
-		time.Sleep(2 * time.Second)
-		d.quiet()
-	})
+func TestGapIsReportedAfterTheLastReplayOfAReturningClient(t *testing.T) {
+	for name, pause := range map[string]time.Duration{"prompt client": 500 * time.Millisecond, "slow client": 5 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cl := newCluster(t, "1000", "1001")
+				n := start(t, cl, Options{})
+				c := n.client(4)
+				n.monitored(c, "1000")
+				n.monitored(c, "1001")
+				c.close()
+				time.Sleep(time.Second)
+				cl.claimAfterGap()
+				cl.Ready()
+				missed := cl.calls("1001", "2", 1)
+				d := n.client(4)
+				d.monitor("0001", "1000")
+				if time.Sleep(pause); pause > time.Second {
+					d.expectLost()
+				}
+				d.monitor("0002", "1001")
+				d.expectEvents(missed)
+				d.expectLost()
+				time.Sleep(2 * time.Second)
+				d.quiet()
+			})
+		})
+	}
 }
 
 func TestOneMessagesLostFollowsTheRepairOfAClientsDevices(t *testing.T) {

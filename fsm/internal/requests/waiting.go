@@ -1,0 +1,50 @@
+package requests
+
+import (
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A request that is committed during a failover waits for the next claim. No leader sends or rejects
+// a waiting intent, so it is certain that the switch has not received it.
+
+// accepts reports whether a request can be sent to a switch now, or after the failover in progress.
+func (t *Intents) accepts(sw string) bool {
+	return t.LinkUsable(sw) || t.Level >= state.LevelRequestsWait && t.Reachable(sw)
+}
+
+// LinkClaimed releases a switch's waiting intents to the leader that has claimed its link, and brings
+// forward the deadlines of those that only an earlier leader could send.
+func (t *Intents) LinkClaimed(sw string, term uint64) {
+	for _, i := range t.OfSwitch(sw) {
+		hasSecret := i.Term == term || !i.Request.GetSecret() // only the leader of its term has received that
+		switch {
+		case i.Waiting && hasSecret && t.LinkUsable(sw):
+			t.assign(i)
+		case i.Term < term:
+			t.Expedite(i)
+		}
+	}
+}
+
+// assign gives an intent that was never sent to the present leader, or to its claim.
+func (t *Intents) assign(i *fsmpb.Intent) {
+	t.scheduleCheck(t.table.Edit(i, func(i *fsmpb.Intent) {
+		if i.Term = t.Term; t.Level >= state.LevelRequestsWait && clientService(i.Request.GetService()) {
+			i.Epoch, i.LastCall, i.Waiting = t.EpochOf(i.Switch), t.Counters.Call, !t.LinkUsable(i.Switch)
+		}
+	}))
+}
+
+// RejectWaiting rejects the waiting intents of a switch that has stayed without a link.
+func (t *Intents) RejectWaiting(sw string) {
+	for _, i := range t.OfSwitch(sw) {
+		if i.Waiting {
+			t.rejectWaiting(i)
+		}
+	}
+}
+
+func (t *Intents) rejectWaiting(i *fsmpb.Intent) {
+	t.settle(i, fsmpb.OutcomeResult_NOT_DONE, "systemResourceAvailibility", "networkOutOfService", nil)
+}
