@@ -85,7 +85,7 @@ type Server struct {
 	connections *connections
 
 	mu      sync.Mutex
-	streams map[string]int // open ones, by client
+	streams map[string][]*stream // open ones, by client, oldest first
 	open    int
 
 	requests *prometheus.CounterVec
@@ -99,7 +99,7 @@ var description []byte
 func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
 	s := &Server{
-		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch), hub: newHub(o.Switch, d.Replica), streams: make(map[string]int),
+		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch), hub: newHub(o.Switch, d.Replica), streams: make(map[string][]*stream),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "holdline", Subsystem: "app", Name: "requests_total", ConstLabels: labels, Help: "Requests of applications, by HTTP status.",
 		}, []string{"status"}),

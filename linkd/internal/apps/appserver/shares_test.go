@@ -63,6 +63,25 @@ func TestLeakedConnectionsShutNobodyOut(t *testing.T) {
 	}
 }
 
+func TestLeakedStreamsShutNobodyOut(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.s.o.MaxStreams = 4
+		leaky, other := r.client(&fsm.Client{Name: "leaky"}), r.client(&fsm.Client{Name: "other"})
+		var all []*reader
+		for _, token := range []string{leaky, leaky, leaky, leaky, other, other} {
+			all = append(all, r.stream("", token))
+		}
+		r.want(r.do("GET /v1/events", leaky), "429")
+		r.want(fmt.Sprint(r.s.d.Shares.Reached()), "client leaky,", "event streams", "!other")
+		r.want(r.do("GET /v1/events", other), "429")
+		for i, rd := range all {
+			if rd.brief() != "reset:start" || rd.closed != (i < 2) {
+				t.Errorf("stream %d: closed %v after %s", i, rd.closed, rd.brief())
+			}
+		}
+	})
+}
+
 func TestLargeUpdatesExpireNoCursor(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		r.s.o.RequestsPerSecond = 10_000

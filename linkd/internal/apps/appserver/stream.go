@@ -34,6 +34,7 @@ type stream struct {
 	s      *Server
 	q      *request
 	w      http.ResponseWriter
+	cancel context.CancelFunc // ends it
 	viewer appevent.Viewer
 	topics []topic
 	at     appevent.Cursor // how far it has read the journal
@@ -44,7 +45,9 @@ type stream struct {
 
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, p := s.admit(w, r)
-	t := &stream{s: s, q: q, w: w}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	t := &stream{s: s, q: q, w: w, cancel: cancel}
 	if p == nil {
 		p = s.limitRate(q, openings)
 	}
@@ -72,7 +75,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	t.flush()
-	t.run(r.Context(), reset)
+	t.run(ctx, reset)
 	if errors.Is(t.err, os.ErrDeadlineExceeded) {
 		s.dropped.Inc()
 	}
@@ -130,10 +133,7 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 	share := t.q.share()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.streams[share] >= min(s.o.MaxStreamsPerClient, s.o.MaxStreams) {
-		s.reached(share, streamLimit)
-	}
-	if s.open >= s.o.MaxStreams || s.streams[share] >= s.o.MaxStreamsPerClient {
+	if !s.makeRoom(share) {
 		return nil, fail(http.StatusTooManyRequests, "too_many_streams", "too many event streams: this listener allows %d in total and %d per client", s.o.MaxStreams, s.o.MaxStreamsPerClient)
 	}
 	var holds []func()
@@ -153,16 +153,44 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 		}
 	}
 	s.open++
-	s.streams[share]++
+	s.streams[share] = append(s.streams[share], t)
 	return func() {
 		letGo()
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		s.forget(share, t)
+	}, nil
+}
+
+// makeRoom reports whether a client may open another stream. On a full listener it ends the oldest
+// stream of the client that has the most, if that makes their shares more equal.
+func (s *Server) makeRoom(share string) bool {
+	if s.open < s.o.MaxStreams && len(s.streams[share]) < s.o.MaxStreamsPerClient {
+		return true
+	}
+	most := share
+	for other, streams := range s.streams {
+		if len(streams) > len(s.streams[most]) && len(streams) > len(s.streams[share])+1 {
+			most = other
+		}
+	}
+	if s.reached(most, streamLimit); most == share {
+		return false
+	}
+	oldest := s.streams[most][0]
+	oldest.cancel()
+	s.forget(most, oldest)
+	return true
+}
+
+// forget stops counting a stream, unless makeRoom has done so.
+func (s *Server) forget(share string, t *stream) {
+	if i := slices.Index(s.streams[share], t); i >= 0 {
 		s.open--
-		if s.streams[share]--; s.streams[share] == 0 {
+		if s.streams[share] = slices.Delete(s.streams[share], i, i+1); len(s.streams[share]) == 0 {
 			delete(s.streams, share)
 		}
-	}, nil
+	}
 }
 
 // run alternates between reading the journal and following the hub, until the stream ends.
