@@ -26,7 +26,7 @@ const module = "github.com/holdline/holdline"
 var mayImport = map[string][]string{
 	"fsm":           {"fsm/..."}, // fsm/pure_test.go orders its layers
 	"fsm/fsmpb":     {},
-	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd"}, // and its own sub-packages, see isOwn
+	"transport":     {"transport/markup", "transport/textfile", "transport/tlsfiles", "transport/crowd", "transport/iolock"}, // and its own sub-packages, see isOwn
 	"linkd":         {"fsm", "fsm/fsmpb", "transport/...", "linkd/..."},
 	"ctl":           {"transport/api/...", "transport/raftnet/secret", "transport/textfile", "transport/ami/...", "transport/tlsfiles"},
 	"docs/example":  {},

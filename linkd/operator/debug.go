@@ -19,6 +19,7 @@ import (
 	"github.com/holdline/holdline/linkd/trace"
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/iolock"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 )
@@ -30,7 +31,7 @@ const (
 
 // Debug implements the call of this name: each node makes its own files.
 func (s *Service) Debug(ctx context.Context, req *connect.Request[apipb.DebugRequest], out *connect.ServerStream[apipb.DebugFile]) error {
-	var mu sync.Mutex
+	var mu iolock.Mutex
 	send := func(f *apipb.DebugFile) error {
 		mu.Lock()
 		defer mu.Unlock()

@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"connectrpc.com/connect"
@@ -20,6 +19,7 @@ import (
 	"github.com/holdline/holdline/transport/api"
 	"github.com/holdline/holdline/transport/api/apipb"
 	"github.com/holdline/holdline/transport/api/apipb/apipbconnect"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Replica is the node's copy of the state.
@@ -110,7 +110,7 @@ type Service struct {
 	feedTurn  chan struct{} // one slot: for who reads the feed
 	traceTurn chan struct{} // one slot: for who looks through the trace
 	fileTurn  chan struct{} // one slot: files are parsed one at a time, which bounds memory
-	draining  sync.Mutex    // two drains must not each count on the other's node
+	draining  iolock.Mutex  // two drains must not each count on the other's node
 }
 
 // New makes the service.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // watchdog stamps the begin and end of calls and reports those that take too
@@ -15,7 +16,8 @@ type watchdog struct {
 	clock       clock.Clock
 	onStuck     func(string, time.Duration)
 	onFailed    func(string, error)
-	failed      sync.Once
+	failing     iolock.Mutex // held during onFailed, which may end the process
+	failed      bool
 
 	mu      sync.Mutex
 	watched time.Duration // that the watchdog itself has been awake
@@ -55,8 +57,14 @@ func (w *watchdog) begin(op string) (end func()) {
 
 // note takes how a call ended.
 func (w *watchdog) note(op string, err error) error {
-	if err != nil {
-		w.failed.Do(func() { w.onFailed(op, err) })
+	if err == nil {
+		return nil
+	}
+	w.failing.Lock()
+	defer w.failing.Unlock()
+	if !w.failed {
+		w.failed = true
+		w.onFailed(op, err)
 	}
 	return err
 }

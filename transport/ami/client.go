@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Options of a client.
@@ -59,7 +61,7 @@ type Client struct {
 	prefix string // of ActionIDs: all connections see those of an Originate
 
 	count   atomic.Uint64
-	writing sync.Mutex
+	writing iolock.Mutex
 
 	mu     sync.Mutex // who waits for what
 	asked  map[string]*asked

@@ -80,15 +80,19 @@ func (p *Port) detour(ctx context.Context, via, address string) net.Conn {
 	if err != nil {
 		return nil
 	}
-	return detoured{c}
+	return c
 }
 
-// detoured is a connection on a detour. Like a TCP connection, it closes without blocking.
-type detoured struct{ *conn }
+// detoured reports whether a connection runs inside a tunnel.
+func (c *conn) detoured() bool {
+	_, is := c.raw.(*conn)
+	return is
+}
 
-func (d detoured) Close() error {
-	d.forget()
-	return d.raw.Close()
+// closeDirect closes the direct Raft streams to a node that only a detour has reached. Raft would
+// otherwise wait for a timeout on each of them before it opens a new one.
+func (l *streamLayer) closeDirect(node string) {
+	l.closeDialedIf(node, func(s *stream) bool { return !s.detoured() && !s.transferring(detourAfter) })
 }
 
 // forward opens the far half of another node's detour.

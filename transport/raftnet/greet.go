@@ -31,13 +31,14 @@ func (c *conn) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// Close never blocks. It omits TLS's close_notify, whose write waits for 5 s on a dead path with a
+// full send buffer: Raft closes a stream that has timed out before it opens the next.
 func (c *conn) Close() error {
 	defer c.forget()
-	return c.Conn.Close()
+	return c.raw.Close()
 }
 
 // closeWithPort closes a connection when the port closes, unless it is forgotten before.
-// That is not left to TLS, whose goodbye may block.
 func (p *Port) closeWithPort(raw net.Conn) (forget func() bool) {
 	return context.AfterFunc(p.ctx, func() { raw.Close() })
 }
@@ -263,7 +264,11 @@ func (p *Port) connect(ctx context.Context, open dialer, kind byte, address stri
 		return nil, errors.New("handshake timed out")
 	}
 	who.Address = address
-	return &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}, nil
+	c := &conn{Conn: talk, peer: who, forget: forget, raw: raw, contact: p.contactOf(who.NodeID)}
+	if c.detoured() {
+		p.raft.closeDirect(who.NodeID)
+	}
+	return c, nil
 }
 
 // Probe asks who answers at an address, on a new connection. A node that is

@@ -78,16 +78,19 @@ func (p *Port) answers(c *caller, address string) bool {
 // closeDialed closes the Raft streams that this node opened to another. It spares those that were
 // transferring within the given time: they work, and their load may have caused the silence.
 func (l *streamLayer) closeDialed(node string, within time.Duration) {
+	l.closeDialedIf(node, func(s *stream) bool { return !s.transferring(within) })
+}
+
+func (l *streamLayer) closeDialedIf(node string, isStale func(*stream) bool) {
 	var stale []*stream
 	l.mu.Lock()
 	for s := range l.open {
-		if !s.accepted && s.peer.NodeID == node && !s.transferring(within) {
+		if !s.accepted && s.peer.NodeID == node && isStale(s) {
 			stale = append(stale, s)
 		}
 	}
 	l.mu.Unlock()
 	for _, s := range stale {
-		s.raw.Close() // TLS would try to say goodbye
 		s.Close()
 	}
 }

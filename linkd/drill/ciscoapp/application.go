@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Options of a model application.
@@ -59,7 +60,7 @@ type Application struct {
 	o       Options
 	devices map[string]bool
 
-	mu          sync.Mutex
+	mu          iolock.Mutex
 	conn        net.Conn // nil: it isn't open
 	lost        time.Time
 	peripherals map[uint32]bool // whether they are online

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // namespace is that of the CSTA edition that the model speaks.
@@ -21,7 +22,7 @@ type link struct {
 	in      *bufio.Reader
 	heard   atomic.Bool // something, since hurry last looked
 
-	mu      sync.Mutex
+	mu      iolock.Mutex
 	last    int                       // invoke ID of a request
 	waiting map[string]func(*element) // by invoke ID
 }

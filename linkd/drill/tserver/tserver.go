@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Options of a model T-Server.
@@ -82,7 +83,7 @@ func (p *Pair) had(device, xref string) bool {
 type TServer struct {
 	o Options
 
-	mu       sync.Mutex
+	mu       iolock.Mutex
 	monitors map[string]*monitor // by device
 	byXref   map[string]*monitor
 	journal  map[string][]Entry // by device

@@ -1,11 +1,11 @@
 package driver
 
 import (
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Facts hands on what the switch says, in the order in which it spoke.
@@ -14,7 +14,7 @@ type Facts struct {
 	// is, like everything that a driver knows of the far side.
 	Sink Sink
 
-	turn  sync.Mutex
+	turn  iolock.Mutex
 	told  atomic.Uint64
 	began time.Time
 	since atomic.Int64 // something is being dealt with since then, after began; 0: nothing is

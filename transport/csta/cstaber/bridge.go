@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 
 	"github.com/holdline/holdline/transport/csta"
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Bridge is a BER connection that is read and written in the frames of CSTA XML, for simulators
@@ -28,7 +28,7 @@ type Bridge struct {
 	decoder Decoder
 	unread  []byte
 
-	mu         sync.Mutex
+	mu         iolock.Mutex
 	associated bool
 	unwritten  []byte // XML that is incomplete, or waits for the association
 	xml        csta.Decoder

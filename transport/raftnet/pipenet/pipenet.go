@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/holdline/holdline/transport/iolock"
 )
 
 // Network is a set of addresses that can reach each other.
@@ -214,8 +216,9 @@ type end struct {
 	pair        *pair
 	pipe, hole  net.Conn
 	local, peer addr
-	closed      atomic.Bool // by its owner
-	abrupt      atomic.Bool // it ends with a reset
+	writing     iolock.Mutex // net.Pipe's own is a sync.Mutex
+	closed      atomic.Bool  // by its owner
+	abrupt      atomic.Bool  // it ends with a reset
 }
 
 func newEnd(p *pair, pipe net.Conn, local, peer addr) *end {
@@ -229,6 +232,8 @@ func (e *end) Read(b []byte) (int, error) {
 }
 
 func (e *end) Write(b []byte) (n int, err error) {
+	e.writing.Lock()
+	defer e.writing.Unlock()
 	if e.pair.cut() {
 		n, err = e.hole.Write(b)
 	} else {
