@@ -42,6 +42,7 @@ func TestAsterisk(t *testing.T) {
 // A real Asterisk with a FreePBX-style dialplan and aliases, SIP phones that call, hold, transfer and
 // wait in a queue, and a cluster that is resynced and whose leader is killed again and again; at last Asterisk itself. After each, the phones, every node and
 // every T-Server say the same of every call, and no node had to make up for an event.
+// A T-Server and an application receive what they do from a control node that never fails.
 //
 // make test-asterisk runs it; ASTERISK is the program, KILLS how many leaders die (20), and
 // CALLS_PER_SECOND the traffic (5).
@@ -59,6 +60,7 @@ func TestRealAsterisk(t *testing.T) {
 	if err != nil || rate < 1 {
 		rate = 5
 	}
+	control := startControlNode(s.ctx, t, s.cluster, s.options, []string{s.pbx.AMI}, slices.Concat(s.site.Stations, []string{"7000"}))
 	s.traffic(rate)
 	s.judge("before anything is killed")
 	for i := range kills {
@@ -86,6 +88,7 @@ func TestRealAsterisk(t *testing.T) {
 	if s.judge("nobody does anything"); len(s.talks) == 0 {
 		t.Error("no call is up when Asterisk is killed")
 	}
+	control.compare(s.ctx)
 	s.pbx.Kill()
 	if err := s.pbx.Start(s.ctx); err != nil {
 		t.Fatal(err)
@@ -105,6 +108,7 @@ type switchboard struct {
 	ctx      context.Context
 	site     asterisk.Site
 	pbx      *asterisk.PBX
+	options  SceneOptions
 	cluster  *Cluster
 	tservers []*tserver.TServer
 	stop     context.CancelFunc // of the people
@@ -160,10 +164,11 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own + aliases}
-	if s.cluster, err = newCluster(o, []string{s.pbx.AMI}); err != nil {
+	s.options = SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own + aliases}
+	if s.cluster, err = newCluster(s.options, []string{s.pbx.AMI}); err != nil {
 		t.Fatal(err)
 	}
+	addAppListeners(t, s.cluster)
 	t.Cleanup(func() {
 		s.cluster.Stop()
 		if t.Failed() {

@@ -184,7 +184,11 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 	dialer := c.Platform.Dialer("")
 	c.HTTP = &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, IdleConnTimeout: time.Minute}}
 	var ids []string
-	for i := range 3 + o.Spares {
+	voters := 3
+	if o.single {
+		voters = 1
+	}
+	for i := range voters + o.Spares {
 		ids = append(ids, fmt.Sprintf("n%d", i+1))
 	}
 	if o.Edge {
@@ -248,7 +252,7 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		Secret    string
 		Links     []clusterLink
 		LastAgent int
-	}{SceneOptions: o, Peers: c.Nodes[:3], Secret: shared, LastAgent: 1000 + o.Agents - 1}
+	}{SceneOptions: o, Peers: c.Nodes[:voters], Secret: shared, LastAgent: 1000 + o.Agents - 1}
 	if o.Named {
 		for i := range o.tServers() {
 			facts.Extra += fmt.Sprintf("client \"tserver%d\" {\n  addresses = [%q]\n}\n", i+1, clientAddress(i))

@@ -61,6 +61,8 @@ type SceneOptions struct {
 	BER           bool // a CSTA switch speaks BER, and so does every second T-Server, on BERListener
 	TServerLogger hclog.Logger
 	Platform      platform.Platform // for this module's tests on virtual time; nil: this machine
+
+	single bool // the cluster has one node
 }
 
 func (o SceneOptions) tServers() int {

@@ -75,8 +75,8 @@ func followControl(ctx context.Context, sockets *stack, t *streams.Transcript) {
 	defer client.CloseIdleConnections()
 	for ; ctx.Err() == nil; time.Sleep(2 * step) {
 		readStream(ctx, client, controlIP+appPort, appevent.Cursor{}, func(_ bool, body string) {
-			if e := (appevent.Event{}); json.Unmarshal([]byte(body), &e) == nil {
-				transcribeApp(t, e)
+			if body != "" {
+				t.AddApplicationEvent(body)
 			}
 		})
 	}
@@ -169,7 +169,7 @@ func (a *appClient) streamEvent(body string) {
 	at, _ := appevent.ParseCursor(e.ID)
 	follows := at == appevent.Cursor{Origin: a.cursor.Origin, Number: a.cursor.Number + 1}
 	if a.cursor = at; a.observed.comparison != nil {
-		transcribeApp(&a.observed.Transcript, e)
+		a.observed.AddApplicationEvent(body)
 	}
 	switch c := e.Call; {
 	case err != nil:

@@ -162,7 +162,7 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 		t.Skew = time.Duration(1 << 62)
 	}
 	if !covered {
-		t.Ignored = switchStream
+		t.Ignored = streams.SwitchStream
 	}
 	if o.HasGap() && !covered {
 		t.GapFrom = w.promise(want).GapFrom

@@ -6,18 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdline/holdline/linkd/drill/ciscoapp"
-	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
 )
 
-// This file turns the messages of GED-188 and of the JSON API into the form that the control node's
+// This file turns the messages of GED-188 into the form that the control node's
 // comparison uses.
-
-// switchStream has the reports that the switch is down or up again.
-const switchStream = "switch"
 
 // Values of GED-188.
 const (
@@ -93,42 +88,4 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 	}
 	out.Text = strings.Join(text, " ")
 	t.Add(opening, out)
-}
-
-// transcribeApp notes an event of /v1/events. A cursor permits no duplicate, so all count as
-// events of one connection.
-func transcribeApp(t *streams.Transcript, e appevent.Event) {
-	if e.Type == appevent.Reset {
-		if e.Reason != appevent.ReasonStart {
-			t.NoteGap()
-		}
-		return
-	}
-	out := streams.Message{Stream: streams.Stream{Name: switchStream}}
-	takeTime := func(text *string) {
-		if at, err := time.Parse(time.RFC3339, *text); err == nil {
-			out.Times, *text = append(out.Times, at.Sub(time.Unix(0, 0))), "time"
-		}
-	}
-	takeTime(&e.Time)
-	if e.ID = ""; e.Agent != nil {
-		out.Stream.Name = "agent at " + e.Agent.DN
-	}
-	if e.Call != nil {
-		c := *e.Call
-		e.Call, out.Stream = &c, streams.Stream{Name: "call", Call: c.ID}
-		for _, id := range []*string{&c.ID, &c.Into} {
-			if *id != "" {
-				out.Calls, *id = append(out.Calls, *id), "#"
-			}
-		}
-		for _, at := range []*string{&c.Began, &c.Answered, &c.Ended} {
-			takeTime(at)
-		}
-		for _, ms := range []*int64{&c.WaitMS, &c.TalkMS, &c.HoldMS} {
-			out.Times, *ms = append(out.Times, time.Duration(*ms)*time.Millisecond), 0
-		}
-	}
-	out.Text = string(e.JSON())
-	t.Add(1, out)
 }

@@ -1,0 +1,58 @@
+package oracle
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// SwitchStream has an application's reports that the switch is down or up again.
+const SwitchStream = "switch"
+
+// AddApplicationEvent notes the body of an event of /v1/events. A cursor permits no duplicate, so all
+// events count as those of one connection.
+func (t *Transcript) AddApplicationEvent(body string) {
+	var event map[string]any
+	if err := json.Unmarshal([]byte(body), &event); err != nil {
+		t.Add(1, Message{Text: body})
+		return
+	}
+	if event["type"] == "reset" {
+		if event["reason"] != "start" {
+			t.NoteGap()
+		}
+		return
+	}
+	m := Message{Stream: Stream{Name: SwitchStream}}
+	delete(event, "id")
+	m.takeTimes(event, "time")
+	if agent, ok := event["agent"].(map[string]any); ok {
+		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
+	}
+	if call, ok := event["call"].(map[string]any); ok {
+		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}
+		m.takeTimes(call, "began", "answered", "ended", "wait_ms", "talk_ms", "hold_ms")
+		for _, field := range []string{"id", "into"} {
+			if id, ok := call[field].(string); ok {
+				m.Calls, call[field] = append(m.Calls, id), "#"
+			}
+		}
+	}
+	text, _ := json.Marshal(event) // it came from JSON
+	m.Text = string(text)
+	t.Add(1, m)
+}
+
+// takeTimes moves an object's times and durations in milliseconds to m.Times.
+func (m *Message) takeTimes(object map[string]any, fields ...string) {
+	for _, field := range fields {
+		switch value := object[field].(type) {
+		case float64:
+			m.Times, object[field] = append(m.Times, time.Duration(value)*time.Millisecond), "#"
+		case string:
+			if at, err := time.Parse(time.RFC3339, value); err == nil {
+				m.Times, object[field] = append(m.Times, at.Sub(time.Unix(0, 0))), "#"
+			}
+		}
+	}
+}

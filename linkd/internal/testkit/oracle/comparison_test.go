@@ -1,0 +1,78 @@
+package oracle
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// transcribe fills a Transcript at one message a second. A word is an event's letter and its call's
+// digit, and "|" starts a new connection.
+func transcribe(t *Transcript, text string, byCall bool) {
+	connection := 1
+	for word := range strings.FieldsSeq(text) {
+		if word == "|" {
+			connection++
+			continue
+		}
+		m := Message{Stream: Stream{Name: "1000"}, Text: word[:1], Calls: []string{word[1:]}}
+		if byCall {
+			m.Stream.Call = word[1:]
+		}
+		t.Add(connection, m)
+		time.Sleep(time.Second)
+	}
+}
+
+func TestComparison(t *testing.T) {
+	const control = "a1 b1 a2 c1 d2"
+	for name, test := range map[string]struct {
+		tested string
+		byCall bool
+		gapAt  time.Duration
+		equal  bool
+	}{
+		"other IDs":                     {tested: "a7 b7 a5 c7 d5", equal: true},
+		"replay":                        {tested: "a1 b1 a2 | b1 a2 c1 d2", equal: true},
+		"replay too long":               {tested: "a1 b1 a2 c1 | a1 b1 a2 c1 d2"},
+		"duplicate on one connection":   {tested: "a1 b1 b1 a2 c1 d2"},
+		"lost event":                    {tested: "a1 b1 | c1 d2"},
+		"invented event":                {tested: "a1 b1 a2 c1 d2 e2"},
+		"nothing":                       {},
+		"two calls under one ID":        {tested: "a1 b1 a1 c1 d1"},
+		"call gets a new ID":            {tested: "a1 b1 a2 c3 d2"},
+		"order within a monitor":        {tested: "a1 a2 b1 c1 d2"},
+		"order between calls":           {tested: "a5 a7 b7 c7 d5", byCall: true, equal: true},
+		"missing call":                  {tested: "a1 b1 c1", byCall: true},
+		"loss in the gap":               {tested: "a1 b1 x3", gapAt: 1500 * time.Millisecond, equal: true},
+		"loss before the gap":           {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond},
+		"call lost before the gap":      {tested: "a1 b1 c1", gapAt: 2500 * time.Millisecond, byCall: true},
+		"call reconstructed in the gap": {tested: "a1 b1 x3", gapAt: 1500 * time.Millisecond, byCall: true, equal: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var a, b Transcript
+			tolerance := Tolerance{Replay: 1500 * time.Millisecond}
+			if test.gapAt > 0 {
+				tolerance.GapFrom = time.Now().Add(test.gapAt)
+			}
+			go transcribe(&b, control, test.byCall)
+			transcribe(&a, test.tested, test.byCall)
+			time.Sleep(time.Minute)
+			if o := NewComparison(&a, &b).Compare(tolerance); (o.Difference == "") != test.equal {
+				t.Errorf("%s: difference %q, want equality to be %t", name, o.Difference, test.equal)
+			}
+		})
+	}
+}
+
+func TestComparisonBoundsTheSkewOfTimes(t *testing.T) {
+	for began, equal := range map[string]bool{"00.900": true, "02.500": false} {
+		var a, b Transcript
+		a.AddApplicationEvent(`{"id":"x","type":"call.started","call":{"id":"7","began":"2026-01-01T00:00:` + began + `Z"}}`)
+		b.AddApplicationEvent(`{"id":"y","type":"call.started","call":{"id":"9","began":"2026-01-01T00:00:00.000Z"}}`)
+		if o := NewComparison(&a, &b).Compare(Tolerance{Skew: time.Second}); (o.Difference == "") != equal {
+			t.Errorf("a call that began at %s: difference %q, want equality to be %t", began, o.Difference, equal)
+		}
+	}
+}
