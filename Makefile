@@ -56,7 +56,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -137,6 +137,9 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 
 simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestRandomFaults -count 1 -timeout 0 -v
+
+simulate-failovers: ## FAULTS (10000) single faults on each protocol, compared with a control node: hours
+	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestFailoverChangesNothing -count 1 -timeout 0 -v
 
 simulate-cuts: ## every combination of cuts, 20 times, with and without witness and island
 	SIM_CUTS=1280 go test ./linkd/internal/testkit/sim -run TestEveryCut -count 1 -timeout 0 -v
