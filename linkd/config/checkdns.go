@@ -52,6 +52,14 @@ func (c *Config) Warnings() (all []string) {
 	d.checkOwnersExist(c)
 	d.checkIslandsExist(c)
 	d.checkUnusedOnEdge(c)
+	for _, w := range c.Webhooks {
+		if w.IgnoresCA() {
+			d.warnf(place{}, "webhook %q ignores tls_ca, because its url is not https://: correct the url, or remove tls_ca", w.Name)
+		}
+	}
+	if c.Alarms.SyslogCA != "" && !strings.HasPrefix(c.Alarms.Syslog, "tls://") {
+		d.warnf(place{}, "alarms ignores syslog_ca, because syslog is not tls://: correct syslog, or remove syslog_ca")
+	}
 	for i := range c.Switches {
 		d.warnIgnored(&c.Switches[i])
 	}

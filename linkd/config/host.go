@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net"
 	"net/netip"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -25,6 +26,7 @@ func (d *decoder) host(c *Config) {
 	d.checkPorts(c, data.Running)
 	d.checkAdmission(c)
 	d.checkFileModes(c)
+	d.checkTokenTransport(c)
 	if dir := filepath.Dir(c.Node.APISocket); c.Node.APISocket != "" && dir != filepath.Clean(c.Node.DataDir) {
 		if _, err := os.Stat(dir); err != nil {
 			d.warnf(d.at[&c.Node.APISocket], "api_socket cannot be opened: %v: create its directory", err)
@@ -150,6 +152,22 @@ func (d *decoder) checkAdmission(c *Config) {
 	}
 }
 
+// checkTokenTransport warns of tokens that cross the network unencrypted.
+func (d *decoder) checkTokenTransport(c *Config) {
+	tokens := slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 })
+	for i := range c.Apps {
+		if l := &c.Apps[i]; tokens && l.TLS == nil && !ownHost(socketOf(l.Address).host) {
+			d.warnf(d.at[&l.Address], "app_listener %q accepts tokens from other hosts without TLS, so they can be intercepted: add a tls block, or listen on 127.0.0.1", l.Name)
+		}
+	}
+	for i := range c.Webhooks {
+		w := &c.Webhooks[i]
+		if u, err := url.Parse(w.URL); err == nil && u.Scheme == "http" && w.URLHasSecret() && !ownHost(u.Hostname()) {
+			d.warnf(d.at[&w.URL], "the url of webhook %q holds a secret, which is sent without TLS: use https://", w.Name)
+		}
+	}
+}
+
 // checkFileModes warns of secrets, keys and passwords that every user of the host can read, or that any
 // but their owner can change.
 func (d *decoder) checkFileModes(c *Config) {
@@ -180,6 +198,9 @@ func (d *decoder) checkFileModes(c *Config) {
 	}
 	for _, w := range c.Webhooks {
 		files = append(files, w.SecretFile)
+		if info, err := os.Stat(d.file); err == nil && w.URLHasSecret() && info.Mode().Perm()&0o026 != 0 {
+			d.warnf(fileStart, "the url of webhook %q holds a secret, but other users can read or change this file (mode %04o): chmod 640, with the service's group", w.Name, info.Mode().Perm())
+		}
 	}
 	for _, l := range c.SIP {
 		if l.TLS != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -65,6 +66,21 @@ func (o *Options) Check() (field any, err error) {
 		return nil, nil
 	}
 	return field, fmt.Errorf("webhook %q: %w", o.Name, err)
+}
+
+// URLHasSecret reports whether the URL has a credential: Zammad's token, a user, or a query
+// parameter that is named like one.
+func (o *Options) URLHasSecret() bool {
+	u, err := url.Parse(o.URL)
+	return o.Format == zammad || err == nil && (u.User != nil || credentialParameter.MatchString(u.RawQuery))
+}
+
+var credentialParameter = regexp.MustCompile(`(?i)(token|key|secret|password|sig|signature)=`)
+
+// IgnoresCA reports whether tls_ca is set although the URL has no TLS.
+func (o *Options) IgnoresCA() bool {
+	u, err := url.Parse(o.URL)
+	return o.CA != "" && err == nil && u.Scheme != "https"
 }
 
 // CheckFiles is Check for the files that the settings name.
