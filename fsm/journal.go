@@ -9,10 +9,11 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Limits of a node's subscriptions, and of the undelivered events below a webhook's position.
+// Limits of a node's subscriptions, and of a webhook's pending events and held lanes.
 const (
 	MaxSubscriptions = journal.MaxSubscriptions
 	MaxPending       = journal.MaxPending
+	MaxHeldLanes     = journal.MaxHeldLanes
 )
 
 // Subscriptions returns what a node has subscribed to, or nil.
@@ -68,6 +69,9 @@ func (s *State) Webhook(name string) (*fsmpb.Webhook, bool) { return dataOf(s).W
 
 // Webhooks yields the webhooks' queues by name.
 func (s *State) Webhooks() iter.Seq[*fsmpb.Webhook] { return dataOf(s).Webhooks.Values() }
+
+// Delivered is the journal entry up to which a webhook has delivered every event.
+func Delivered(w *fsmpb.Webhook) uint64 { return journal.Delivered(w) }
 
 // KeyedOutcome finds the outcome of a client's request by its idempotency key.
 func (s *State) KeyedOutcome(client, key string) (*fsmpb.KeyedOutcome, bool) {

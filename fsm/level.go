@@ -30,6 +30,7 @@ const (
 	LevelOneReplayRule = state.LevelOneReplayRule // a CSTA client resumes from its confirmed position even if its node was lost
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
+	LevelHeldLanes         = state.LevelHeldLanes         // a webhook's failed calls wait outside its window
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 	LevelClientGroups      = state.LevelClientGroups      // clients have groups
 	LevelCallIDRanges      = state.LevelCallIDRanges      // applications' call IDs start from the time of forming or of a recovery
@@ -51,7 +52,12 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelOperators
 	case *fsmpb.Command_DeleteClient:
 		return state.LevelOperators
-	case *fsmpb.Command_Subscribe, *fsmpb.Command_WebhookProgress:
+	case *fsmpb.Command_WebhookProgress:
+		if len(k.WebhookProgress.GetHeld()) > 0 {
+			return state.LevelHeldLanes
+		}
+		return state.LevelJournal
+	case *fsmpb.Command_Subscribe:
 		return state.LevelJournal
 	case *fsmpb.Command_KeyedRequest:
 		return state.LevelKeyedRequests

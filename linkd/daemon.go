@@ -312,7 +312,9 @@ func (d *Daemon) start(ctx context.Context, p *ports) error {
 	if s := d.host.Simulation; s != nil {
 		s.Started(n)
 	} else {
-		running.Go(func() { process.PaceMemory(work) })
+		running.Go(func() {
+			process.PaceMemory(work, func() uint64 { return webhook.BacklogMemory(n.Replica().View()) })
+		})
 	}
 	running.Go(func() { d.alarms.RunNoLeader(work) })
 	subscriber := d.serveApps(work, p, &running, failed)

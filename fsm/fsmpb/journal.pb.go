@@ -1282,7 +1282,8 @@ func (x *Subscription) GetBacklog() uint32 {
 	return 0
 }
 
-// Webhook is the queue of one receiver: the journal's events above position, and those in pending.
+// Webhook is the queue of one receiver: the journal's events above position, those in pending, and
+// those of the held lanes.
 // As a command it reports the leader's progress.
 type Webhook struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1290,8 +1291,11 @@ type Webhook struct {
 	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"`
 	Backlog       uint32                 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	Position      uint64                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
-	Pending       []uint64               `protobuf:"varint,5,rep,packed,name=pending,proto3" json:"pending,omitempty"` // ascending
-	Term          uint64                 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`              // only in a command
+	Pending       []uint64               `protobuf:"varint,5,rep,packed,name=pending,proto3" json:"pending,omitempty"`                  // ascending
+	Term          uint64                 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`                               // only in a command
+	Held          []*HeldLane            `protobuf:"bytes,7,rep,name=held,proto3" json:"held,omitempty"`                                // by lane; a command has only those that changed
+	HeldFrom      uint64                 `protobuf:"varint,8,opt,name=held_from,json=heldFrom,proto3" json:"held_from,omitempty"`       // the lowest from in held; not in a command
+	HeldEvents    uint64                 `protobuf:"varint,9,opt,name=held_events,json=heldEvents,proto3" json:"held_events,omitempty"` // how many events the held lanes have
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1368,6 +1372,81 @@ func (x *Webhook) GetTerm() uint64 {
 	return 0
 }
 
+func (x *Webhook) GetHeld() []*HeldLane {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *Webhook) GetHeldFrom() uint64 {
+	if x != nil {
+		return x.HeldFrom
+	}
+	return 0
+}
+
+func (x *Webhook) GetHeldEvents() uint64 {
+	if x != nil {
+		return x.HeldEvents
+	}
+	return 0
+}
+
+// HeldLane is a call or an agent whose event a receiver has failed. The lane's events are undelivered
+// from that one on.
+type HeldLane struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Lane          uint64                 `protobuf:"varint,1,opt,name=lane,proto3" json:"lane,omitempty"` // the sender derives it from an event
+	From          uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"` // 0 in a command: the lane is no longer held
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldLane) Reset() {
+	*x = HeldLane{}
+	mi := &file_journal_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldLane) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldLane) ProtoMessage() {}
+
+func (x *HeldLane) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
+func (*HeldLane) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *HeldLane) GetLane() uint64 {
+	if x != nil {
+		return x.Lane
+	}
+	return 0
+}
+
+func (x *HeldLane) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
 // Voicemail reports that a mailbox or an announcement of the switch has answered a call.
 type Voicemail struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1378,7 +1457,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1469,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1482,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -1432,7 +1511,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1523,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1536,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -1666,14 +1745,21 @@ const file_journal_proto_rawDesc = "" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\awebhook\x18\x03 \x01(\tR\awebhook\x12\x18\n" +
-	"\abacklog\x18\x04 \x01(\rR\abacklog\"\x99\x01\n" +
+	"\abacklog\x18\x04 \x01(\rR\abacklog\"\x86\x02\n" +
 	"\aWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +
 	"\abacklog\x18\x03 \x01(\rR\abacklog\x12\x1a\n" +
 	"\bposition\x18\x04 \x01(\x04R\bposition\x12\x18\n" +
 	"\apending\x18\x05 \x03(\x04R\apending\x12\x12\n" +
-	"\x04term\x18\x06 \x01(\x04R\x04term\"\x1f\n" +
+	"\x04term\x18\x06 \x01(\x04R\x04term\x12-\n" +
+	"\x04held\x18\a \x03(\v2\x19.holdline.fsm.v1.HeldLaneR\x04held\x12\x1b\n" +
+	"\theld_from\x18\b \x01(\x04R\bheldFrom\x12\x1f\n" +
+	"\vheld_events\x18\t \x01(\x04R\n" +
+	"heldEvents\"2\n" +
+	"\bHeldLane\x12\x12\n" +
+	"\x04lane\x18\x01 \x01(\x04R\x04lane\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\x1f\n" +
 	"\tVoicemail\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\"\xa3\x02\n" +
 	"\fKeyedOutcome\x12\x16\n" +
@@ -1702,7 +1788,7 @@ func file_journal_proto_rawDescGZIP() []byte {
 }
 
 var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
@@ -1719,35 +1805,37 @@ var file_journal_proto_goTypes = []any{
 	(*Subscriptions)(nil),     // 12: holdline.fsm.v1.Subscriptions
 	(*Subscription)(nil),      // 13: holdline.fsm.v1.Subscription
 	(*Webhook)(nil),           // 14: holdline.fsm.v1.Webhook
-	(*Voicemail)(nil),         // 15: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 16: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 17: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 18: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 19: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 20: holdline.fsm.v1.OutcomeResult
+	(*HeldLane)(nil),          // 15: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 16: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 17: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 18: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 19: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 20: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 21: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
 	4,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	17, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	18, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
 	3,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
-	18, // 5: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	19, // 5: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
 	2,  // 6: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
 	3,  // 7: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	19, // 8: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	20, // 8: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
 	7,  // 9: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
 	7,  // 10: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
 	3,  // 11: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
 	10, // 12: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	19, // 13: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	20, // 13: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
 	13, // 14: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	20, // 15: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	15, // 15: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	21, // 16: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -1767,7 +1855,7 @@ func file_journal_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

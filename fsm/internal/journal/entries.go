@@ -55,14 +55,6 @@ func (t *Journals) oldestNeeded(sw string, s *fsmpb.Span) bool {
 	})
 }
 
-// Delivered is the number up to which a webhook has delivered every event.
-func Delivered(w *fsmpb.Webhook) uint64 {
-	if len(w.Pending) > 0 {
-		return w.Pending[0] - 1
-	}
-	return w.Position
-}
-
 // keep stores the record of an ended call.
 func (t *Journals) keep(c *fsmpb.CallRecord) {
 	j, encoded := t.Journals.At(c.Switch), state.AppendEncoded(nil, c)

@@ -11,10 +11,9 @@ import (
 // Each node states what its listeners and webhooks need. A journal or a webhook's queue exists while
 // any member of the cluster needs it, so it outlasts restarts and a rolling change of the nodes' files.
 
-// Limits of a node's subscriptions and of a webhook's progress.
+// Limits of a node's subscriptions.
 const (
 	MaxSubscriptions = 4096
-	MaxPending       = 1000
 	maxBacklog       = 4_000_000
 )
 
@@ -137,20 +136,4 @@ func (t *Journals) close(j *fsmpb.Journal) {
 	if t.Switches.At(j.Switch) != nil {
 		t.devices.ReleaseAllLater(j.Switch)
 	}
-}
-
-// Progress stores what the present leader has delivered to a webhook.
-func (t *Journals) Progress(c *fsmpb.Webhook) state.Result {
-	w, ok := t.Webhooks.Get(c.Name)
-	inOrder := len(c.Pending) == 0 || slices.IsSorted(c.Pending) && c.Pending[0] > 0 && c.Pending[len(c.Pending)-1] <= c.Position
-	switch {
-	case !ok || w.Switch != c.Switch:
-		return state.Refuse("operation", "objectNotKnown", "progress of webhook %.40q: it has no queue", c.Name)
-	case c.Term != t.Term:
-		return state.Refuse(state.FactStale, "term", "progress of webhook %s: term %d is over", c.Name, c.Term)
-	case len(c.Pending) > MaxPending || !inOrder || c.Position > t.Journals.At(w.Switch).Events.Last:
-		return state.Refuse("operation", "valueOutOfRange", "progress of webhook %s: invalid position", c.Name)
-	}
-	t.tables.Webhooks.Edit(w, func(w *fsmpb.Webhook) { w.Position, w.Pending = c.Position, slices.Clone(c.Pending) })
-	return state.Result{}
 }

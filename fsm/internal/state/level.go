@@ -157,6 +157,9 @@ const (
 	// LevelJournal: a switch to which a node subscribes has a journal of call records and webhook queues.
 	LevelJournal = 12
 
+	// LevelHeldLanes: a webhook's queue lists the calls and agents whose events the receiver has failed.
+	LevelHeldLanes = 13
+
 	// LevelMissedEvents: clients of Asterisk and BroadWorks receive messagesLost after a gap.
 	LevelMissedEvents = 12
 

@@ -14,17 +14,21 @@ import (
 // garbage that events leave, so under load it would collect many times a second. The heap
 // may therefore grow by what the node allocates in spareFor, within bounds: a lightly
 // loaded node stays small, and a busy one collects rarely.
+//
+// A large heap may still double, except for the webhooks' backlog: that is cheap to mark, and its
+// size is a promise to the operator.
 const (
 	spareFor    = 4 * time.Second
 	spareLeast  = 32 << 20
 	spareMost   = 256 << 20
+	memoryLeast = 5    // GOGC at least
 	memoryMost  = 1600 // GOGC at most
 	memoryEvery = 500 * time.Millisecond
 )
 
 // PaceMemory sets how often garbage is collected, until ctx ends. GOGC in the
-// environment is obeyed instead.
-func PaceMemory(ctx context.Context) {
+// environment is obeyed instead. backlog returns the bytes of the heap that must not double.
+func PaceMemory(ctx context.Context, backlog func() uint64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
@@ -35,7 +39,7 @@ func PaceMemory(ctx context.Context) {
 	for now := 100; ctx.Err() == nil; clock.Sleep(ctx, memoryEvery) {
 		before := heap[1].Value.Uint64()
 		metrics.Read(heap)
-		next := gcPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64()-before)
+		next := gcPercent(heap[0].Value.Uint64(), backlog(), heap[1].Value.Uint64()-before)
 		if next < now-now/8 || next > now+now/8 {
 			now = next
 			debug.SetGCPercent(now)
@@ -43,9 +47,10 @@ func PaceMemory(ctx context.Context) {
 	}
 }
 
-// gcPercent is the GOGC for a heap with so many bytes in use, and so many allocated in the
-// last memoryEvery.
-func gcPercent(live, allocated uint64) int {
+// gcPercent is the GOGC for a heap with live bytes in use, of which some are backlog, and the bytes
+// allocated in the last memoryEvery.
+func gcPercent(live, backlog, allocated uint64) int {
 	spare := min(max(allocated*uint64(spareFor/memoryEvery), spareLeast), spareMost)
-	return int(min(max(spare*100/max(live, 1), 100), memoryMost))
+	growth := max(spare, live-min(backlog, live))
+	return int(min(max(growth*100/max(live, 1), memoryLeast), memoryMost))
 }

@@ -20,25 +20,27 @@ import (
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
 
-const maxResponse = 4 << 10 // bytes that are read of a response
-
-// message is one HTTP request.
-type message struct {
-	id   string
-	body []byte
-}
+const (
+	maxResponse       = 4 << 10 // bytes that are read of a response
+	longestRetryAfter = 5 * time.Minute
+)
 
 // response is the result of one attempt.
 type response struct {
 	err        error // nil: delivered
 	status     int   // 0: there was no response
-	body       string
+	duplicate  bool  // Zammad has the call already
+	specific   bool  // the receiver has shown that it works, so the failure is this message's
 	retryAfter time.Duration
 }
 
-// unavailable reports whether a failure is the receiver's, whatever the message.
+// unavailable reports whether a failure is probably the receiver's, whatever the message.
 func (r response) unavailable() bool {
-	return r.status == 0 || r.status == http.StatusGone || r.status == http.StatusTooManyRequests || r.status >= http.StatusBadGateway
+	switch r.status {
+	case http.StatusRequestTimeout, http.StatusGone, http.StatusTooManyRequests:
+		return true
+	}
+	return r.err != nil && r.status < http.StatusBadRequest || r.status >= http.StatusBadGateway
 }
 
 func (s *sender) newClient() *http.Client {
@@ -103,12 +105,26 @@ func (s *sender) post(ctx context.Context, client *http.Client, m message) respo
 	}
 	defer res.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(res.Body, maxResponse))
-	r := response{status: res.StatusCode, body: string(body)}
+	r := response{status: res.StatusCode, duplicate: zammadDuplicate(body)}
 	if r.status/100 != 2 {
-		seconds, _ := strconv.ParseUint(res.Header.Get("Retry-After"), 10, 16)
-		r.err, r.retryAfter = fmt.Errorf("HTTP status %d", r.status), time.Duration(seconds)*time.Second
+		r.err, r.retryAfter = fmt.Errorf("HTTP status %d", r.status), retryAfter(res.Header, time.Now())
 	}
 	return r
+}
+
+// retryAfter reads Retry-After, which is seconds or a date (RFC 9110, 10.2.3). A date counts from the
+// response's own, because the receiver's clock may differ.
+func retryAfter(h http.Header, now time.Time) time.Duration {
+	text := h.Get("Retry-After")
+	seconds, _ := strconv.ParseUint(text, 10, 16)
+	wait := time.Duration(seconds) * time.Second
+	if at, err := http.ParseTime(text); err == nil {
+		if sent, err := http.ParseTime(h.Get("Date")); err == nil {
+			now = sent
+		}
+		wait = at.Sub(now)
+	}
+	return min(max(wait, 0), longestRetryAfter)
 }
 
 // sign adds the headers of Standard Webhooks, with one signature per key.

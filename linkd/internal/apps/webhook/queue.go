@@ -1,6 +1,8 @@
 package webhook
 
 import (
+	"container/list"
+	"maps"
 	"slices"
 	"time"
 
@@ -9,143 +11,256 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 )
 
-// queue is the leader's window on a webhook's backlog: up to fsm.MaxPending undelivered messages,
-// in one lane per call, so that a call whose event is rejected holds up no other.
+// overflowEvery is the least time between two resets for dropped events.
+const overflowEvery = time.Minute
+
+// queue is the leader's index of a webhook's undelivered events.
 type queue struct {
 	o        *Options
-	position uint64  // journal entries up to here are delivered, or in a lane
-	lanes    []*lane // oldest first
-	size     int
-}
+	position uint64 // journal entries up to here are delivered, dropped, or in a lane
 
-// lane has the messages that must arrive in order.
-type lane struct {
-	key     laneKey
-	items   []item
-	sending bool
-	// Of its first item.
-	failures int
-	due      time.Time // lanes take turns in this order, so new events do not starve a retry
-	since    time.Time // the first failure
-	accepted uint64    // what the receiver had accepted at the last failure
-	strikes  int       // rejections although the receiver had accepted another message since the failure before
-}
+	window     map[uint64]*lane
+	held       map[uint64]*lane
+	size       int // events in the window
+	heldEvents uint64
 
-// laneKey is a call, an agent's DN, or as the zero value the switch.
-type laneKey struct {
-	call   uint64
-	device string
-}
+	fresh   timetable // lanes that are not known to fail
+	retries timetable
+	failing list.List // lanes with a failure, by its start
 
-type item struct {
-	number uint64 // of the journal entry
-	reset  bool
-	message
+	dirty   bool              // there is progress to commit
+	changes map[uint64]uint64 // uncommitted changes of held lanes: see fsmpb.HeldLane
+
+	dropped      uint64 // events that left the journal undelivered
+	lost         uint64 // the newest of them
+	announced    uint64 // the journal's floor when the last overflow reset was sent
+	nextOverflow time.Time
 }
 
 // newQueue continues where the last leader's committed progress ends.
 func newQueue(o *Options, v *fsm.State, w *fsmpb.Webhook) *queue {
-	q := &queue{o: o, position: w.Position}
-	j, _ := v.Journal(o.Switch)
-	if lost := slices.IndexFunc(w.Pending, func(n uint64) bool { return n <= j.Events.Floor }); lost >= 0 {
-		q.overflow(v, j, w.Pending[lost])
+	q := &queue{o: o, position: w.Position, window: map[uint64]*lane{}, held: map[uint64]*lane{}, changes: map[uint64]uint64{}}
+	for _, h := range w.Held {
+		l := &lane{id: h.Lane, entries: []uint64{h.From}, held: true}
+		q.held[l.id], q.heldEvents = l, q.heldEvents+1
+		q.retries.add(l, time.Now())
+	}
+	if len(w.Held) > 0 {
+		q.refillHeld(v, w.HeldFrom)
 	}
 	for _, n := range w.Pending {
-		for x := range v.JournalAfter(o.Switch, n-1) {
-			if x.Number == n {
-				q.add(v, x)
-			}
-			break
+		if x := entry(v, o.Switch, n); x != nil {
+			q.add(v, x)
+		} else {
+			q.lose(v, n, 1)
 		}
 	}
 	return q
 }
 
-// fill takes new entries from the journal, and returns how many the journal has dropped.
-func (q *queue) fill(v *fsm.State) (lost uint64) {
-	j, ok := v.Journal(q.o.Switch)
-	if !ok || q.size >= fsm.MaxPending {
-		return 0
+// refillHeld appends to each held lane its entries between its first one and the queue's position.
+func (q *queue) refillHeld(v *fsm.State, after uint64) {
+	for x := range v.JournalAfter(q.o.Switch, after) {
+		if x.Number > q.position {
+			break
+		}
+		e := fsm.EventOf(x)
+		if l := q.held[laneOf(e)]; l != nil && x.Number > l.entries[0] && len(q.o.events(v, x, e)) > 0 {
+			l.entries, q.heldEvents = append(l.entries, x.Number), q.heldEvents+1
+		}
 	}
-	if q.position < j.Events.Floor {
-		lost, q.position = j.Events.Floor-q.position, j.Events.Floor
-		q.overflow(v, j, q.position)
+}
+
+// entry finds a journal entry; nil: it has been dropped.
+func entry(v *fsm.State, sw string, number uint64) *fsmpb.JournalEntry {
+	for x := range v.JournalAfter(sw, number-1) {
+		if x.Number == number {
+			return x
+		}
+		break
+	}
+	return nil
+}
+
+func (q *queue) full() bool { return q.size >= fsm.MaxPending }
+
+// fill takes new entries from the journal while the window has room.
+func (q *queue) fill(v *fsm.State) {
+	j, ok := v.Journal(q.o.Switch)
+	if !ok || q.full() {
+		return
+	}
+	if floor := j.Events.Floor; q.position < floor {
+		q.lose(v, floor, floor-q.position)
+		q.position, q.dirty = floor, true
 	}
 	for x := range v.JournalAfter(q.o.Switch, q.position) {
-		if q.size >= fsm.MaxPending {
+		if q.full() {
 			break
 		}
 		q.add(v, x)
-		q.position = x.Number
+		q.position, q.dirty = x.Number, true
 	}
-	return lost
 }
 
-// overflow queues the reset for dropped entries. It stays pending under the number of one of them,
-// so that the next leader finds the loss too.
-func (q *queue) overflow(v *fsm.State, j *fsmpb.Journal, number uint64) {
-	id := appevent.Cursor{Origin: appevent.Origin(v, q.o.Switch, j.Epoch), Number: number}.String() + "-lost"
-	q.push(v, laneKey{}, number, &appevent.Event{ID: id, Type: appevent.Reset, Time: appevent.Time(v.WallMS(v.TimeMS())), Switch: q.o.Switch, Reason: appevent.ReasonOverflow})
-}
-
+// add queues an entry, if the webhook wants it.
 func (q *queue) add(v *fsm.State, x *fsmpb.JournalEntry) {
-	e := fsm.EventOf(x)
-	key := laneKey{call: e.Call.GetId()}
-	if e.Agent != nil {
-		key.device = e.Device
-	}
-	viewer := appevent.Viewer{Switch: q.o.Switch, Rights: q.o.DNs}
-	for _, event := range viewer.Events(v, appevent.Cursor{Origin: appevent.Origin(v, x.Switch, x.Epoch), Number: x.Number}, e) {
-		q.push(v, key, x.Number, event)
+	if e := fsm.EventOf(x); len(q.o.events(v, x, e)) > 0 {
+		q.push(laneOf(e), x.Number, time.Now())
 	}
 }
 
-// push queues an event, if the webhook wants it.
-func (q *queue) push(v *fsm.State, key laneKey, number uint64, e *appevent.Event) {
-	var body []byte
-	if q.o.Format == zammad {
-		body = zammadBody(v.ClusterID(), e)
-	} else if len(q.o.Events) == 0 || e.Type == appevent.Reset || slices.Contains(q.o.Events, e.Type) {
-		body = e.JSON()
+// push appends an entry to a lane. A new lane starts at due.
+func (q *queue) push(id, number uint64, due time.Time) *lane {
+	l := q.lane(id)
+	if l == nil {
+		l = &lane{id: id, entries: []uint64{number}}
+		q.window[id] = l
+		q.fresh.add(l, due)
+	} else {
+		l.entries = append(l.entries, number)
 	}
-	if body == nil {
+	if l.held {
+		q.heldEvents++
+	} else {
+		q.size++
+	}
+	return l
+}
+
+func (q *queue) lane(id uint64) *lane {
+	if l := q.window[id]; l != nil {
+		return l
+	}
+	return q.held[id]
+}
+
+// lose counts dropped events up to a number, and queues the reset for them unless one covers them.
+// The reset is committed under that number, so that the next leader finds the loss too.
+func (q *queue) lose(v *fsm.State, number, count uint64) {
+	q.dropped, q.lost = q.dropped+count, max(q.lost, number)
+	if q.lost > q.announced && q.lane(overflowLane) == nil {
+		q.hold(v, q.push(overflowLane, q.lost, latest(time.Now(), q.nextOverflow)))
+	}
+}
+
+// hold moves a lane out of the window, if the state can list it. The last place is the overflow lane's.
+func (q *queue) hold(v *fsm.State, l *lane) {
+	if l.held || v.Level() < fsm.LevelHeldLanes || len(q.held) >= fsm.MaxHeldLanes-1 && l.id != overflowLane {
 		return
 	}
-	i := slices.IndexFunc(q.lanes, func(l *lane) bool { return l.key == key })
-	if i < 0 {
-		i, q.lanes = len(q.lanes), append(q.lanes, &lane{key: key, due: time.Now()})
-	}
-	q.lanes[i].items = append(q.lanes[i].items, item{number, e.Type == appevent.Reset, message{e.ID, body}})
-	q.size++
+	delete(q.window, l.id)
+	q.held[l.id], l.held = l, true
+	q.size, q.heldEvents = q.size-len(l.entries), q.heldEvents+uint64(len(l.entries))
+	q.changed(l)
 }
 
-// waits reports whether a lane's next message is a reset, and another lane has an older one that the
-// receiver may accept. The receiver replaces its state at a reset, so no older event should follow it.
-func (q *queue) waits(l *lane) bool {
-	older := func(o *lane) bool { return o.strikes == 0 && o.items[0].number < l.items[0].number }
-	return l.items[0].reset && slices.ContainsFunc(q.lanes, older)
-}
-
-// pop removes a lane's first item.
-func (q *queue) pop(l *lane) {
-	*l = lane{key: l.key, items: l.items[1:], due: time.Now()}
-	if q.size--; len(l.items) == 0 {
-		q.lanes = slices.DeleteFunc(q.lanes, func(o *lane) bool { return o == l })
+// changed notes a change of a lane's first entry.
+func (q *queue) changed(l *lane) {
+	switch q.dirty = true; {
+	case l.held && len(l.entries) > 0:
+		q.changes[l.id] = l.entries[0]
+	case l.held:
+		q.changes[l.id] = 0
 	}
 }
 
-// progress is what the next leader needs to continue.
-func (q *queue) progress() *fsmpb.Webhook {
-	w := &fsmpb.Webhook{Name: q.o.Name, Switch: q.o.Switch, Position: q.position}
-	for _, l := range q.lanes {
-		for _, i := range l.items {
-			w.Pending = append(w.Pending, i.number)
+// first returns the next event of a lane that was taken from its timetable. It skips the entries
+// that the journal has dropped, and returns nil if none is left.
+func (q *queue) first(v *fsm.State, l *lane) *appevent.Event {
+	j, _ := v.Journal(q.o.Switch)
+	for len(l.entries) > 0 {
+		var events []*appevent.Event
+		number := l.entries[0]
+		x := entry(v, q.o.Switch, number)
+		if l.id == overflowLane {
+			events, q.announced, q.nextOverflow = q.o.overflow(v, j), j.Events.Floor, time.Now().Add(overflowEvery)
+		} else if x != nil {
+			events = q.o.events(v, x, fsm.EventOf(x))
 		}
+		if l.parts = len(events); l.part < l.parts {
+			return events[l.part]
+		}
+		if q.pop(l); x == nil && l.id != overflowLane {
+			q.lose(v, number, 1)
+		}
+	}
+	return nil
+}
+
+// finish ends a lane's first message, and schedules its next one.
+func (q *queue) finish(v *fsm.State, l *lane) {
+	q.clearFailure(l)
+	if l.part++; l.part == l.parts {
+		q.pop(l)
+	}
+	if len(l.entries) > 0 {
+		q.fresh.add(l, time.Now())
+	} else if l.id == overflowLane {
+		q.lose(v, 0, 0) // more may have been dropped while it was sent
+	}
+}
+
+// pop removes a lane's first entry, and the lane with its last one.
+func (q *queue) pop(l *lane) {
+	q.clearFailure(l)
+	l.entries, l.part = l.entries[1:], 0
+	if l.held {
+		q.heldEvents--
+	} else {
+		q.size--
+	}
+	if q.changed(l); len(l.entries) == 0 {
+		delete(q.window, l.id)
+		delete(q.held, l.id)
+	}
+}
+
+func (q *queue) clearFailure(l *lane) {
+	if l.failure != nil {
+		q.failing.Remove(l.failure.place)
+		l.failure = nil
+	}
+}
+
+// precedes reports whether an event that the receiver may accept is older than a lane's reset. The
+// receiver replaces its state at a reset, so no older event should follow it.
+func (q *queue) precedes(v *fsm.State, reset *lane) bool {
+	j, _ := v.Journal(q.o.Switch)
+	floor := j.Events.Floor
+	for _, lanes := range []map[uint64]*lane{q.window, q.held} {
+		for _, l := range lanes {
+			next := 0
+			if !l.sending { // its dropped entries will not be sent
+				next, _ = slices.BinarySearch(l.entries, floor+1)
+			}
+			if !l.rejected() && next < len(l.entries) && l.entries[next] < max(reset.entries[0], floor+1) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// takeProgress returns what the next leader needs to continue. The caller must commit it.
+func (q *queue) takeProgress() *fsmpb.Webhook {
+	w := &fsmpb.Webhook{Name: q.o.Name, Switch: q.o.Switch, Position: q.position, HeldEvents: q.heldEvents}
+	for _, l := range q.window {
+		w.Pending = append(w.Pending, l.entries...)
 	}
 	slices.Sort(w.Pending)
 	w.Pending = slices.Compact(w.Pending)
-	if len(w.Pending) > fsm.MaxPending { // a reset can exceed the window
-		w.Position, w.Pending = w.Pending[fsm.MaxPending]-1, w.Pending[:fsm.MaxPending]
+	for _, id := range slices.Sorted(maps.Keys(q.changes)) {
+		w.Held = append(w.Held, &fsmpb.HeldLane{Lane: id, From: q.changes[id]})
 	}
+	clear(q.changes)
+	q.dirty = false
 	return w
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }

@@ -2,7 +2,7 @@ package webhook
 
 import (
 	"context"
-	"slices"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,15 +10,18 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
 const (
-	firstPause, longestPause = 500 * time.Millisecond, 30 * time.Second
-	longestRetryAfter        = 5 * time.Minute
-	commitEvery              = 100 * time.Millisecond // bounds the duplicates after a failover
-	zammadStrikes            = 2
+	commitEvery = 100 * time.Millisecond // bounds the duplicates after a failover
+	resetPoll   = 100 * time.Millisecond // how often a reset checks whether older events are left
+	// maxChanges bounds a commit: no request starts while so many changes of held lanes are uncommitted.
+	maxChanges = 1000
+	namedLanes = 5 // in a report
 )
 
 // sender delivers one webhook's queue during one term.
@@ -27,29 +30,32 @@ type sender struct {
 	d          Deps
 	log        hclog.Logger
 	deliveries *prometheus.CounterVec
-	failure    *atomic.Pointer[failure]
+	report     *atomic.Pointer[report]
 
 	queue    *queue
+	breaker  breaker
 	sending  int
+	retrying int  // how many of those are retries
+	retried  bool // the last request was a retry
 	accepted uint64
-	// While the receiver seems to be down, one message at a time probes it.
-	failures int
-	resume   time.Time
-	lastErr  error
+	logged   time.Time // when dropped events were last logged
 }
 
-// failure is why, and since when, the oldest failing message has not been delivered.
-type failure struct {
-	since time.Time
-	err   error
+// report describes the failing lanes for an operator.
+type report struct {
+	since    time.Time // of the oldest failure
+	err      error
+	subjects []string // the oldest lanes; none if the receiver is down
+	more     int
 }
 
+// attempt is one delivery of a lane's first message.
 type attempt struct {
-	lane *lane
+	lane    *lane
+	event   *appevent.Event
+	isRetry bool
 	response
 }
-
-func pause(failures int) time.Duration { return min(firstPause<<min(failures-1, 10), longestPause) }
 
 // run delivers until ctx ends or the queue is deleted.
 func (s *sender) run(ctx context.Context, term uint64) {
@@ -61,56 +67,56 @@ func (s *sender) run(ctx context.Context, term uint64) {
 	s.queue = newQueue(s.o, v, committed)
 	client := s.newClient()
 	defer client.CloseIdleConnections()
-	defer s.failure.Store(nil)
+	defer s.report.Store(nil)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 
-	attempts, commits := make(chan attempt, s.o.Concurrency), make(chan *fsmpb.Webhook)
-	running.Go(func() { s.commit(ctx, term, commits) })
+	attempts, commits := make(chan *attempt, s.o.Concurrency), make(chan struct{}, 1)
+	committing := false
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	progress, position := (*fsmpb.Webhook)(nil), s.queue.position
+	var settled *attempt
 	for {
 		changed, v := s.d.Replica.Changed(), s.d.Replica.View()
-		if !s.hasQueue(v) {
+		if ctx.Err() != nil || !s.hasQueue(v) {
 			return
 		}
-		if lost := s.queue.fill(v); lost > 0 {
-			s.log.Warn("webhook backlog exceeded: events dropped", "events", lost)
+		if settled != nil {
+			s.settle(v, settled)
 		}
-		if s.queue.position != position {
-			progress, position = s.queue.progress(), s.queue.position
+		for a := s.next(v); a != nil; a = s.next(v) {
+			m := s.o.message(v, a.event)
+			running.Go(func() {
+				a.response = s.deliver(ctx, client, m)
+				attempts <- a
+			})
+		}
+		s.publish()
+		if s.queue.dirty && !committing {
+			progress := s.queue.takeProgress()
+			progress.Term, committing = term, true
+			running.Go(func() {
+				s.commit(ctx, progress)
+				commits <- struct{}{}
+			})
 		}
 		timer.Stop()
-		for l, wait := s.next(); l != nil; l, wait = s.next() {
-			if wait > 0 {
-				timer.Reset(wait)
-				break
-			}
-			l.sending, s.sending = true, s.sending+1
-			m := l.items[0].message
-			running.Go(func() { attempts <- attempt{l, s.post(ctx, client, m)} })
+		if due, ok := s.nextDue(); ok {
+			timer.Reset(time.Until(due))
 		}
-		commit := commits
-		if progress == nil {
-			commit = nil
-		}
-		if s.queue.size >= fsm.MaxPending {
+		if s.queue.full() {
 			changed = nil
 		}
+		settled = nil
 		select {
-		case a := <-attempts:
-			if ctx.Err() == nil && s.settle(a) {
-				progress = s.queue.progress()
-			}
-		case commit <- progress:
-			progress = nil
+		case settled = <-attempts:
+		case <-commits:
+			committing = false
 		case <-changed:
 		case <-timer.C:
 		case <-ctx.Done():
-			return
 		}
 	}
 }
@@ -120,102 +126,171 @@ func (s *sender) hasQueue(v *fsm.State) bool {
 	return w.GetSwitch() == s.o.Switch
 }
 
-// commit proposes each progress that it receives, and then pauses.
-func (s *sender) commit(ctx context.Context, term uint64, commits <-chan *fsmpb.Webhook) {
+// commit proposes progress until it is applied, because the next one builds on it, and then pauses.
+func (s *sender) commit(ctx context.Context, w *fsmpb.Webhook) {
+	for done := false; !done && ctx.Err() == nil; clock.Sleep(ctx, commitEvery) {
+		_, err := s.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_WebhookProgress{WebhookProgress: w}})
+		if done = err == nil; !done {
+			s.log.Debug("webhook progress not committed", "error", err)
+		}
+	}
+}
+
+func (s *sender) deliver(ctx context.Context, client *http.Client, m message) response {
+	post := func(m message) response { return s.post(ctx, client, m) }
+	if s.o.Format == zammad {
+		return deliverToZammad(post, m)
+	}
+	return post(m)
+}
+
+// timetables are those from which a request may start, in order of preference. Retries alternate
+// with first attempts and get half of the requests at most, so that neither starves the other.
+func (s *sender) timetables() []*timetable {
+	q := s.queue
+	switch {
+	case s.sending >= s.o.Concurrency, s.breaker.open() && s.sending > 0, len(q.changes) >= maxChanges:
+		return nil
+	case s.retrying >= max(s.o.Concurrency/2, 1):
+		return []*timetable{&q.fresh}
+	case s.retried:
+		return []*timetable{&q.fresh, &q.retries}
+	}
+	return []*timetable{&q.retries, &q.fresh}
+}
+
+// nextDue is when a request can start, unless that depends on a response or a commit.
+func (s *sender) nextDue() (due time.Time, ok bool) {
+	for _, t := range s.timetables() {
+		if len(*t) > 0 && (!ok || (*t)[0].due.Before(due)) {
+			due, ok = (*t)[0].due, true
+		}
+	}
+	return latest(due, s.breaker.resume()), ok
+}
+
+// next starts an attempt, or returns nil if none is due.
+func (s *sender) next(v *fsm.State) *attempt {
+	q, now := s.queue, time.Now()
 	for {
-		select {
-		case w := <-commits:
-			w.Term = term
-			if _, err := s.d.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_WebhookProgress{WebhookProgress: w}}); err != nil {
-				s.log.Debug("webhook progress not committed", "error", err)
-			}
-		case <-ctx.Done():
-			return
+		q.fill(v)
+		l, from := s.take(now)
+		if l == nil {
+			return nil
 		}
-		select {
-		case <-time.After(commitEvery):
-		case <-ctx.Done():
+		e := q.first(v, l)
+		switch {
+		case e == nil:
+		case e.Type == appevent.Reset && q.precedes(v, l):
+			from.add(l, now.Add(resetPoll))
+		default:
+			l.sending, s.sending, s.retried = true, s.sending+1, from == &q.retries
+			if s.retried {
+				s.retrying++
+			}
+			return &attempt{lane: l, event: e, isRetry: s.retried}
 		}
 	}
 }
 
-// next returns the lane to send from next and how long until then, or nil if none can.
-func (s *sender) next() (next *lane, wait time.Duration) {
-	if s.sending >= s.o.Concurrency || s.failures > 0 && s.sending > 0 {
-		return nil, 0
+// take removes a lane that is due from its timetable.
+func (s *sender) take(now time.Time) (*lane, *timetable) {
+	if now.Before(s.breaker.resume()) {
+		return nil, nil
 	}
-	for _, l := range s.queue.lanes {
-		if !l.sending && (next == nil || l.due.Before(next.due)) && !s.queue.waits(l) {
-			next = l
+	for _, t := range s.timetables() {
+		if l := t.take(now); l != nil {
+			return l, t
 		}
 	}
-	if next == nil {
-		return nil, 0
-	}
-	return next, max(time.Until(next.due), time.Until(s.resume))
+	return nil, nil
 }
 
-// settle takes an attempt's response, and reports whether its message has left the queue.
-func (s *sender) settle(a attempt) bool {
-	l, now := a.lane, time.Now()
-	l.sending, s.sending = false, s.sending-1
-	defer s.report()
-	if a.err == nil || s.hopeless(a) {
-		result := "delivered"
-		if a.err != nil {
-			result = "skipped"
-		} else {
-			s.accepted++
-		}
-		s.deliveries.WithLabelValues(result).Inc()
-		s.queue.pop(l)
-		if s.failures > 1 { // the receiver is back, so no lane needs to sit out its pause
-			for _, l := range s.queue.lanes {
-				l.due = time.Time{}
-			}
-		}
-		s.failures, s.resume = 0, time.Time{}
-		return true
+// settle takes an attempt's response.
+func (s *sender) settle(v *fsm.State, a *attempt) {
+	q, l, now := s.queue, a.lane, time.Now()
+	if l.sending, s.sending = false, s.sending-1; a.isRetry {
+		s.retrying--
+	}
+	if a.err == nil {
+		s.deliveries.WithLabelValues("delivered").Inc()
+		q.finish(v, l)
+		s.endOutage(now)
+		s.accepted++
+		return
+	}
+	f := s.noteFailure(a, now)
+	s.breaker.fail(f, now)
+	if s.o.Format == zammad && zammadNeverAccepts(a.response, f.strikes) {
+		s.deliveries.WithLabelValues("skipped").Inc()
+		q.finish(v, l)
+		return
 	}
 	s.deliveries.WithLabelValues("failed").Inc()
-	if l.failures++; l.failures == 1 {
-		l.since = now
+	longest := rejectedPause
+	if a.unavailable() {
+		longest = outagePause
 	}
-	l.due, l.accepted, s.lastErr = now.Add(pause(l.failures)), s.accepted, a.err
-	// A receiver may well take other messages if it has failed only one, or responds and fails the same again.
-	othersFail := slices.ContainsFunc(s.queue.lanes, func(o *lane) bool { return o != l && o.failures > 0 })
-	if othersFail && (l.failures == 1 || a.unavailable()) && !now.Before(s.resume) {
-		s.failures++
-		s.resume = now.Add(pause(s.failures))
-	}
-	if until := now.Add(min(a.retryAfter, longestRetryAfter)); a.retryAfter > 0 && until.After(s.resume) {
-		s.resume = until
-	}
-	return false
+	q.hold(v, l)
+	q.retries.add(l, now.Add(max(pause(f.count, longest), a.retryAfter+jitter(a.retryAfter))))
 }
 
-// hopeless counts a lane's strikes, and reports whether Zammad will never accept its message: it says
-// so, or it keeps rejecting that one while it accepts others.
-func (s *sender) hopeless(a attempt) bool {
-	if s.o.Format == zammad && !zammadRejects(a.response) {
-		return false
+func (s *sender) noteFailure(a *attempt, now time.Time) *failure {
+	f := a.lane.failure
+	switch {
+	case f == nil:
+		f = &failure{subject: subject(a.event), since: now, place: s.queue.failing.PushBack(a.lane)}
+		a.lane.failure = f
+	case a.status == http.StatusTooManyRequests, s.o.Format == zammad && !zammadRejects(a.response):
+	case a.specific || s.accepted > f.accepted:
+		if f.singledOut = true; !f.early {
+			f.strikes++
+		}
 	}
-	if a.lane.failures > 0 && s.accepted > a.lane.accepted {
-		a.lane.strikes++
+	if !f.early {
+		f.accepted = s.accepted
 	}
-	return s.o.Format == zammad && (zammadExplains(a.response) || a.lane.strikes >= zammadStrikes)
+	f.count, f.last, f.early = f.count+1, a.response, false
+	return f
 }
 
-// report publishes the oldest failure, and logs when delivery starts or stops failing.
-func (s *sender) report() {
-	var oldest *failure
-	if failing := slices.DeleteFunc(slices.Clone(s.queue.lanes), func(l *lane) bool { return l.failures == 0 }); len(failing) > 0 {
-		oldest = &failure{slices.MinFunc(failing, func(a, b *lane) int { return a.since.Compare(b.since) }).since, s.lastErr}
+// endOutage follows an accepted message. The lanes that have failed repeatedly since the one before
+// may have met an outage, and are retried at once.
+func (s *sender) endOutage(now time.Time) {
+	s.breaker.close()
+	for e := s.queue.failing.Back(); e != nil; e = e.Prev() {
+		l := e.Value.(*lane)
+		f := l.failure
+		if f.sawAccepted {
+			break
+		}
+		f.sawAccepted, f.early = true, !l.sending && f.count > 1 && f.last.retryAfter == 0
+		if f.early {
+			s.queue.retries.advance(l, now)
+		}
 	}
-	switch was := s.failure.Swap(oldest); {
-	case was == nil && oldest != nil:
-		s.log.Warn("webhook delivery failing: retrying with back-off", "error", oldest.err)
-	case was != nil && oldest == nil:
+}
+
+// publish updates the report, and logs dropped events and when delivery starts or stops failing.
+func (s *sender) publish() {
+	q := s.queue
+	if q.dropped > 0 && time.Since(s.logged) >= overflowEvery {
+		s.log.Warn("webhook backlog exceeded: events dropped", "events", q.dropped)
+		q.dropped, s.logged = 0, time.Now()
+	}
+	var r *report
+	if e := q.failing.Front(); e != nil {
+		oldest := e.Value.(*lane).failure
+		r = &report{since: oldest.since, err: oldest.last.err}
+		for ; e != nil && len(r.subjects) < namedLanes && !s.breaker.open(); e = e.Next() {
+			r.subjects = append(r.subjects, e.Value.(*lane).failure.subject)
+			r.more = q.failing.Len() - len(r.subjects)
+		}
+	}
+	switch was := s.report.Swap(r); {
+	case was == nil && r != nil:
+		s.log.Warn("webhook delivery failing: retrying with back-off", "error", r.err)
+	case was != nil && r == nil:
 		s.log.Info("webhook delivery resumed")
 	}
 }

@@ -36,15 +36,20 @@ type rig struct {
 	respond  func(w http.ResponseWriter, body string) bool // true: it has failed the request
 	bodies   []string                                      // that were accepted
 	attempts int
+	delay    time.Duration // until a request is handled
 }
 
 func inBubble(t *testing.T, change func(*Options), test func(*rig)) {
+	atLevel(t, fsm.MaxLevel, change, test)
+}
+
+func atLevel(t *testing.T, level uint32, change func(*Options), test func(*rig)) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		r, pipes := &rig{PBX: instant.NewPBX(t, fsm.MaxLevel, fsm.MaxLevel, "1001")}, instant.NewPipes()
+		r, pipes := &rig{PBX: instant.NewPBX(t, level, level, "1001")}, instant.NewPipes()
 		o := setting.Of[Options](nil)
 		o.Name, o.Switch, o.URL, o.SecretFile = "crm", instant.Switch, "http://receiver/SECRET", secret
 		change(&o)
@@ -73,6 +78,14 @@ func (r *rig) lead() {
 
 func (r *rig) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	body, _ := io.ReadAll(req.Body)
+	r.mu.Lock()
+	delay := r.delay
+	r.mu.Unlock()
+	select {
+	case <-time.After(delay):
+	case <-req.Context().Done():
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.attempts++; req.URL.Path != "/SECRET" {
@@ -130,7 +143,7 @@ func defaults(*Options) {}
 func TestSignatureIsThatOfStandardWebhooks(t *testing.T) {
 	key, _ := base64.StdEncoding.DecodeString("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
 	h := make(http.Header)
-	sign(h, message{"msg_p5jXN8AQM9LWM0D4loKWxJek", []byte(`{"test": 2432232314}`)}, time.Unix(1614265330, 0), [][]byte{key, key})
+	sign(h, message{id: "msg_p5jXN8AQM9LWM0D4loKWxJek", body: []byte(`{"test": 2432232314}`)}, time.Unix(1614265330, 0), [][]byte{key, key})
 	const want = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
 	if got := h.Get("webhook-signature"); got != want+" "+want {
 		t.Errorf("got %s", got)
@@ -222,15 +235,6 @@ func TestSingleDNsAreHeld(t *testing.T) {
 	}
 }
 
-func TestRetryIsNotStarvedByNewEvents(t *testing.T) {
-	now := time.Now()
-	s := &sender{o: &Options{Concurrency: 1}, queue: &queue{o: new(Options), lanes: []*lane{{items: make([]item, 1), failures: 1, due: now.Add(-time.Second)}}}}
-	s.queue.push(fsm.New().View(), laneKey{call: 2}, 2, new(appevent.Event))
-	if l, wait := s.next(); l.failures != 1 || wait > 0 {
-		t.Errorf("next is %+v, in %s", l, wait)
-	}
-}
-
 func TestOverflowIsReported(t *testing.T) {
 	inBubble(t, func(o *Options) { o.Backlog, o.Events = 50_000, []string{appevent.Ended} }, func(r *rig) {
 		r.stop()
@@ -287,8 +291,8 @@ func TestZammadGetsItsEventsDespiteADuplicate(t *testing.T) {
 		r.after(time.Second)
 		const call = `"callId":"1@c","from":"5550100","to":"1001","direction":"in"`
 		want := `{"event":"newCall",` + call + "}\n" +
-			`{"event":"answer",` + call + `,"user":["1001"],"answeringNumber":"1001"}` + "\n" +
-			`{"event":"hangup",` + call + `,"user":["1001"],"answeringNumber":"1001","cause":"normalClearing"}`
+			`{"event":"answer",` + call + `,"user":"1001","answeringNumber":"1001"}` + "\n" +
+			`{"event":"hangup",` + call + `,"user":"1001","answeringNumber":"1001","cause":"normalClearing"}`
 		if got := strings.Join(r.bodies, "\n"); got != want {
 			t.Errorf("got\n%s", got)
 		}
@@ -303,7 +307,7 @@ func TestZammadGetsItsEventsDespiteADuplicate(t *testing.T) {
 			t.Errorf("an event was skipped although Zammad may have been up only briefly: %q", r.bodies)
 		}
 		r.call("last")
-		r.after(2 * time.Minute)
+		r.after(rejectedPause)
 		if last := r.bodies[len(r.bodies)-1]; len(r.bodies) != 11 || !strings.Contains(last, `"hangup","callId":"2@`) {
 			t.Errorf("got %q", r.bodies)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,13 +38,13 @@ type Deps struct {
 type Webhooks struct {
 	all        []Options
 	d          Deps
-	failures   []atomic.Pointer[failure]
+	failures   []atomic.Pointer[report]
 	deliveries *prometheus.CounterVec
 }
 
 // New registers the webhooks' metrics.
 func New(all []Options, d Deps) (*Webhooks, error) {
-	w := &Webhooks{all: all, d: d, failures: make([]atomic.Pointer[failure], len(all)), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+	w := &Webhooks{all: all, d: d, failures: make([]atomic.Pointer[report], len(all)), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "holdline", Subsystem: "webhook", Name: "attempts_total", Help: "Attempts to deliver a webhook, by result.",
 	}, []string{"webhook", "result"})}
 	err := d.Metrics.Register(w.deliveries)
@@ -64,7 +65,22 @@ func backlog(v *fsm.State, name string) uint64 {
 		return 0
 	}
 	j, _ := v.Journal(w.Switch)
-	return j.Events.Last - max(w.Position, j.Events.Floor) + uint64(len(w.Pending))
+	return j.Events.Last - max(w.Position, j.Events.Floor) + uint64(len(w.Pending)) + w.HeldEvents
+}
+
+// entryOverhead is about what a journal entry needs in memory beside its event, in bytes.
+const entryOverhead = 256
+
+// BacklogMemory estimates the bytes of memory that the journals of the webhooks' switches occupy.
+func BacklogMemory(v *fsm.State) (total uint64) {
+	counted := make(map[string]bool)
+	for w := range v.Webhooks() {
+		if j, ok := v.Journal(w.Switch); ok && !counted[w.Switch] {
+			counted[w.Switch] = true
+			total += j.Events.Bytes + (j.Events.Last-j.Events.Floor)*entryOverhead
+		}
+	}
+	return total
 }
 
 // Lead sends the webhooks until ctx ends. It is a duty of the leader of a term.
@@ -75,7 +91,7 @@ func (w *Webhooks) Lead(ctx context.Context, term uint64) error {
 		running.Go(func() {
 			for ctx.Err() == nil {
 				deliveries := w.deliveries.MustCurryWith(prometheus.Labels{"webhook": o.Name})
-				s := &sender{o: o, d: w.d, log: w.d.Logger.With("webhook", o.Name), deliveries: deliveries, failure: &w.failures[i]}
+				s := &sender{o: o, d: w.d, log: w.d.Logger.With("webhook", o.Name), deliveries: deliveries, report: &w.failures[i]}
 				s.run(ctx, term)
 			}
 		})
@@ -102,6 +118,12 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 			all = append(all, Trouble{o.Name, fmt.Sprintf("has webhook %s for switch %s, which is not configured in the cluster", o.Name, o.Switch), "add the switch with linkctl apply, or correct the webhook block"})
 		case f != nil && time.Since(f.since) >= alarmAfter:
 			condition := fmt.Sprintf("cannot deliver webhook %s (%v)", o.Name, f.err)
+			if len(f.subjects) > 0 {
+				condition += ": the receiver fails events of " + strings.Join(f.subjects, ", ")
+			}
+			if f.more > 0 {
+				condition += fmt.Sprintf(" and %d more", f.more)
+			}
 			if q != nil && overflowed(v, q) {
 				condition += ", and its backlog has dropped events"
 			}
@@ -125,7 +147,7 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 
 func overflowed(v *fsm.State, w *fsmpb.Webhook) bool {
 	j, _ := v.Journal(w.Switch)
-	return w.Position < j.Events.Floor
+	return fsm.Delivered(w) < j.Events.Floor
 }
 
 // delayed reports whether the first event that a webhook has not taken up has waited for maxDelay.
