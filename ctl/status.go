@@ -136,7 +136,14 @@ func (v *statusView) text(s *screen) {
 		s.linef("edges %s", v.EdgeHealth)
 	}
 	s.linef("calls %d  sessions %d  monitors %d  intents %d", v.Calls, v.Sessions, v.Monitors, v.Intents)
-	s.linef("reported by %s at Raft index %d, %s; version %s", v.applied.Node, v.applied.Index, v.applied.Time.local(), versionInEffect(v.Version, uint64(v.Level)))
+	at, version := fmt.Sprint(v.applied.Index), v.Version
+	if when := v.applied.Time.local(); when != "" {
+		at += ", " + when
+	}
+	if v.Leader != "" && v.applied.ClusterID != "" { // otherwise the node's level may be outdated
+		version = versionInEffect(version, uint64(v.Level))
+	}
+	s.linef("reported by %s at Raft index %s; version %s", v.applied.Node, at, version)
 	s.gap()
 	membersTable(s, v.Members)
 	if len(v.Switches) > 0 {

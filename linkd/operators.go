@@ -15,6 +15,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/internal/diagnose"
+	"github.com/holdline/holdline/linkd/node"
 	"github.com/holdline/holdline/linkd/operator"
 	"github.com/holdline/holdline/linkd/page"
 	"github.com/holdline/holdline/transport/api"
@@ -33,7 +34,7 @@ func (d *Daemon) operators(others *others) *operator.Service {
 	return operator.New(operator.Options{
 		NodeID: d.c.Node.ID, Edge: d.c.IsEdge(), Version: Version(), BootID: n.Port().BootID(), Replica: served{d}, Log: served{d}, Raft: func() operator.Raft { return d.plane.Load().group.Late() }, Leading: func() bool { return d.plane.Load().group.Role().Leading() },
 		CutOff:  func() bool { return d.node.Role().Isolated() && d.alone() == nil },
-		Members: d.members, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
+		Members: d.members, Formed: n.Formed, Stranded: node.Stranded, Remove: d.node.Members().Remove, Probe: d.probe, Ready: d.notReady, Findings: func() []*apipb.Finding { return d.checks.Findings() }, NoLeader: func() *apipb.AlarmInfo { return d.alarms.NoLeader() },
 		Links: d.linkInfos, SwitchLink: func(link string) error { return d.plane.Load().links.Switch(link) }, RestartLink: func(link string) error { return d.plane.Load().links.Restart(link) }, Failover: d.failover.Last,
 		Timing: d.c.Node.Timing, Placement: d.c.Cluster.Placement, PreferredSite: d.c.Cluster.PreferredSite,
 		Trace: d.trace, Logbook: d.book, Files: d.files, NotApplied: d.c.NotApplied,

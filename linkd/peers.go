@@ -96,7 +96,7 @@ func (d *Daemon) handOver(ctx context.Context, node string) error {
 
 // members are those of the cluster; before it is formed, those who are to form it.
 func (d *Daemon) members() []raft.Server {
-	all := d.node.Configuration().Servers
+	all := d.node.KnownMembers()
 	if len(all) > 0 {
 		return all
 	}

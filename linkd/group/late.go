@@ -54,8 +54,8 @@ func (l *LateRaft) Apply(data []byte, timeout time.Duration) raft.ApplyFuture {
 	return l.node.Load().Apply(data, timeout)
 }
 
-// VerifyLeader asks a majority whether this node still leads.
-func (l *LateRaft) VerifyLeader() raft.Future { return l.raft.Load().VerifyLeader() }
+// VerifyLeader asks a majority of the voters whether this node still leads.
+func (l *LateRaft) VerifyLeader() raft.Future { return consensus.Done{Err: l.node.Load().Verify()} }
 
 // LeadershipTransfer is Group.Transfer to any voter.
 func (l *LateRaft) LeadershipTransfer() raft.Future {

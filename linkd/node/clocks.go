@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 const (
@@ -36,7 +34,7 @@ func (n *Node) Clocks() map[string]time.Duration {
 // agreedTime asks the voters for their wall clocks, and returns as soon as a majority of
 // them agrees within clockOff. A lone voter has no clock to check its own against.
 func (n *Members) agreedTime(ctx context.Context) (time.Time, bool) {
-	voters := slices.DeleteFunc(slices.Clone(n.Configuration().Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+	voters := votersOf(n.Configuration().Servers)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	ctx, cancel := context.WithTimeout(ctx, n.o.Timing.Lease)

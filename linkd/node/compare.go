@@ -54,9 +54,12 @@ var (
 	errDisputed = errors.New("state hashes differ, and there is no majority for any of them: start the missing nodes")
 )
 
-// judge tells what the answers of other voters say of this one's hash.
-func judge(own uint64, others map[string]hashed, voters int) error {
-	count := map[uint64]int{own: 1}
+// judge compares this node's hash with the other voters'. Its own counts only if it votes.
+func judge(own uint64, votes bool, others map[string]hashed, voters int) error {
+	count := make(map[uint64]int)
+	if votes {
+		count[own] = 1
+	}
 	var differ []string
 	for id, o := range others {
 		if count[o.Hash]++; o.Hash != own {
@@ -84,12 +87,13 @@ func (n *Node) compare(ctx context.Context) {
 		if !ok {
 			continue
 		}
-		others, voters := n.hashes(ctx, own.Index)
+		voters := votersOf(n.Configuration().Servers)
+		others := n.hashes(ctx, voters, own.Index)
 		if len(others) == 0 {
 			continue
 		}
 		n.compared.Add(1)
-		n.Replica().SetDoubt(judge(own.Hash, others, voters))
+		n.Replica().SetDoubt(judge(own.Hash, hasMember(voters, n.o.ID), others, len(voters)))
 		now := n.Doubt()
 		switch {
 		case now == nil && before != nil:
@@ -122,19 +126,17 @@ func (n *Node) StateStats() StateStats {
 	return s
 }
 
-// hashes asks the other voters for their hash after the entry at index. Voters is how
-// many there are with this node.
-func (n *Node) hashes(ctx context.Context, index uint64) (others map[string]hashed, voters int) {
+// hashes asks the other voters for their hash after the entry at index.
+func (n *Node) hashes(ctx context.Context, voters []raft.Server, index uint64) map[string]hashed {
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
 	var mu sync.Mutex
 	var asked sync.WaitGroup
-	others, voters = make(map[string]hashed), 1
-	for _, s := range n.Configuration().Servers {
-		if s.Suffrage != raft.Voter || string(s.ID) == n.o.ID {
+	others := make(map[string]hashed)
+	for _, s := range voters {
+		if string(s.ID) == n.o.ID {
 			continue
 		}
-		voters++
 		asked.Go(func() {
 			var h hashed
 			answer, err := n.port.Call(ctx, string(s.Address), methodHash, strconv.AppendUint(nil, index, 10))
@@ -147,7 +149,7 @@ func (n *Node) hashes(ctx context.Context, index uint64) (others map[string]hash
 		})
 	}
 	asked.Wait()
-	return others, voters
+	return others
 }
 
 // yield hands leadership to a voter whose state nothing speaks against. Until one is up to

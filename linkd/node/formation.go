@@ -23,6 +23,9 @@ const methodStanding = "standing"
 
 // standing is what a node says of itself and its cluster to one that starts.
 type standing struct {
+	ID      string // empty before release 0.13, which also added Edge and Out
+	Edge    bool
+	Out     bool // a leader has rejected its data
 	Disk    string
 	Blank   bool          // it has no part in any cluster
 	Joins   bool          // it had data: it forms no cluster
@@ -39,8 +42,8 @@ type founded struct {
 }
 
 func (n *place) standing() standing {
-	s := standing{Disk: n.disk, Blank: n.o.Store.Blank(), Joins: n.o.Store.Joins, Peers: n.peers(), Members: n.Configuration().Servers}
-	s.Leader = n.Role().Leader()
+	s := standing{Disk: n.disk, Blank: n.o.Store.Blank(), Joins: n.o.Store.Joins, Peers: n.peers(), Members: n.KnownMembers()}
+	s.ID, s.Edge, s.Out, s.Leader = n.o.ID, n.o.Self.GetEdge(), n.isBarred(), n.Role().Leader()
 	s.Last, _ = n.o.Store.Logs.LastIndex()
 	if len(s.Members) == 0 {
 		n.founded.mu.Lock()
@@ -86,6 +89,7 @@ func (n *place) form(ctx context.Context) error {
 		case slices.ContainsFunc(members, n.isThisDisk):
 			return nil // they count on it, and bring it all that it lacks
 		default:
+			n.found.Store(true)
 			if err = n.apply(ctx, false); err == nil {
 				return nil
 			} else if r := refusal(err); r != nil {
@@ -132,11 +136,7 @@ func (n *place) ask(ctx context.Context) (all map[string]standing, err error) {
 			continue
 		}
 		asked.Go(func() {
-			var s standing
-			data, failed := n.port.Call(ctx, n.whereIs(p), methodStanding, nil)
-			if failed == nil {
-				failed = json.Unmarshal(data, &s)
-			}
+			s, failed := n.standingAt(ctx, n.whereIs(p))
 			if failed != nil {
 				failures[i] = fmt.Errorf("query node %s at %s: %w", p.ID, n.whereIs(p), failed)
 				return
@@ -148,8 +148,7 @@ func (n *place) ask(ctx context.Context) (all map[string]standing, err error) {
 	}
 	for _, at := range n.o.Known {
 		asked.Go(func() {
-			var s standing
-			if data, err := n.port.Call(ctx, at, methodStanding, nil); err == nil && json.Unmarshal(data, &s) == nil {
+			if s, err := n.standingAt(ctx, at); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				all[at] = s // whose ID the cluster knows
@@ -158,6 +157,14 @@ func (n *place) ask(ctx context.Context) (all map[string]standing, err error) {
 	}
 	asked.Wait()
 	return all, errors.Join(failures...)
+}
+
+func (n *Node) standingAt(ctx context.Context, address string) (s standing, err error) {
+	data, err := n.port.Call(ctx, address, methodStanding, nil)
+	if err == nil {
+		err = json.Unmarshal(data, &s)
+	}
+	return s, err
 }
 
 // survey finds the members of the cluster; none if every peer is without one.

@@ -106,7 +106,7 @@ func (n *Node) Others() (all []string) {
 		add(raft.ServerID(p.ID), raft.ServerAddress(p.Address))
 		add(raft.ServerID(p.ID), raft.ServerAddress(n.whereIs(p)))
 	}
-	for _, m := range n.Configuration().Servers {
+	for _, m := range n.KnownMembers() {
 		add(m.ID, m.Address)
 		if at, err := n.ServerAddr(m.ID); err == nil {
 			add(m.ID, at)

@@ -78,6 +78,7 @@ func (n *Members) admit(ctx context.Context, a applicant) error {
 		if err := n.Raft().Barrier(settle).Error(); err != nil {
 			return fmt.Errorf("check whether node %s is a member: %w", a.ID, err)
 		}
+		n.rejected.note(a)
 		return fmt.Errorf("node %s: %w; %s", a.ID, errOut, howToRejoin)
 	}
 	if old := n.olderNodes(members, a.ID); len(old) > 0 {
@@ -234,6 +235,26 @@ func (n *Members) letGo(ctx context.Context, members []raft.Server, i int, index
 	n.log.Warn("member is setting its data aside to rejoin", "member", a.ID)
 	return nil
 }
+
+func votersOf(members []raft.Server) []raft.Server {
+	return slices.DeleteFunc(slices.Clone(members), func(m raft.Server) bool { return m.Suffrage != raft.Voter })
+}
+
+func hasMember(members []raft.Server, id string) bool {
+	return slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == id })
+}
+
+// KnownMembers are the cluster's members as far as this node knows them: Raft's, or before Raft
+// runs, those in its data. It has none if its data directory is empty.
+func (n *Node) KnownMembers() []raft.Server {
+	if members := n.Configuration().Servers; len(members) > 0 {
+		return members
+	}
+	return n.stored
+}
+
+// Formed reports whether this node knows that its cluster exists, from its data or from a peer.
+func (n *Node) Formed() bool { return n.found.Load() || len(n.KnownMembers()) > 0 }
 
 // known is what the state has of a member.
 func known(v *fsm.State, m raft.Server) *fsm.Node {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -91,21 +90,24 @@ type Node struct {
 	disk      string        // its name
 	age       atomic.Uint64 // of it
 	gone      bool          // its log is
+	stored    []raft.Server // the members in its data when it was opened
+	found     atomic.Bool   // a peer has reported a cluster
 	founded   founded
 	compared  atomic.Uint64          // states with others'
 	outside   atomic.Pointer[string] // why the cluster does without this node
 	waits     atomic.Pointer[string] // why it has none yet
 
-	verdict atomic.Pointer[string] // the cluster's on this disk, see join.go
-	asking  chan struct{}          // one slot: whether it may go on with its data
-	vetted  atomic.Bool            // a leader has said so
-	heard   sync.Map               // where members say that they are: raft.ServerAddress by raft.ServerID
-	members *Members
-	place   *place
-	clocks  sync.Map // offClock by node
-	lost    sync.Map // emptyDisk, by the ID of the node that asked to join with it
-	seen    ages
-	rival   atomic.Pointer[string] // that leads another cluster
+	verdict  atomic.Pointer[string] // the cluster's on this disk, see join.go
+	asking   chan struct{}          // one slot: whether it may go on with its data
+	vetted   atomic.Bool            // a leader has said so
+	heard    sync.Map               // where members say that they are: raft.ServerAddress by raft.ServerID
+	members  *Members
+	place    *place
+	clocks   sync.Map // offClock by node
+	lost     sync.Map // emptyDisk, by the ID of the node that asked to join with it
+	seen     ages
+	rejected rejections
+	rival    atomic.Pointer[string] // that leads another cluster
 }
 
 // New opens the port and the state machine; Start starts Raft.
@@ -130,6 +132,9 @@ func New(o Options) (*Node, error) {
 	}
 	if n.gone, err = o.Store.LogIsGone(); err != nil {
 		return nil, err
+	}
+	if n.stored, err = consensus.StoredMembers(o.Store.Logs, o.Store.Snapshots); err != nil {
+		n.log.Debug("no members read from the data directory", "error", err) // vet and Start deal with such data
 	}
 	verdict, err := o.Store.Verdict()
 	if err != nil {
@@ -311,5 +316,5 @@ func (n *Node) plug() {
 // yet who does.
 func (n *Node) isMember(id string) bool {
 	members := n.Configuration().Servers
-	return len(members) == 0 && n.o.Store.Blank() || slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == id })
+	return len(members) == 0 && n.o.Store.Blank() || hasMember(members, id)
 }

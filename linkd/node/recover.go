@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,8 +19,15 @@ import (
 
 // A cluster that lost a majority of its disks for good can't agree on anything any more. A
 // person begins it anew with what one node has: two entries at the end of its log, one by
-// which the state begins a new generation, and one by which this node is the only member.
+// which the state begins a new generation, and one by which this node is the only voter.
 // Its disk gets another name, so that nothing reaches it that nodes of before may still send.
+
+// strandedDisk is the disk name of an edge after a recovery. No disk has it, so the edge's data
+// receives no entries, and the edge stays listed until it rejoins or is removed.
+const strandedDisk = "stranded"
+
+// Stranded reports whether a node is an edge that has not rejoined since a recovery.
+func Stranded(n *fsm.Node) bool { return n.GetDisk() == strandedDisk }
 
 // Remains are what a disk has of its cluster.
 type Remains struct {
@@ -94,61 +102,124 @@ func (n *Node) Recover(r *Remains) error {
 	entry := &fsmpb.Entry{TimeMs: r.State.TimeMS(), Level: fsm.LevelMembers, Commands: []*fsmpb.Command{
 		{Kind: &fsmpb.Command_Recover{Recover: recovery}},
 	}}
+	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
+	members := []raft.Server{{ID: raft.ServerID(n.o.ID), Address: raft.ServerAddress(raftnet.JoinDisk(address, disk))}}
+	for _, m := range r.Members {
+		if was := known(r.State, m); was.GetEdge() && was.Id != n.o.ID {
+			at, _ := raftnet.SplitDisk(string(m.Address))
+			edge := &fsmpb.Node{Id: was.Id, Edge: true, Disk: strandedDisk, Level: was.Level, RaftAddress: at}
+			entry.Level, entry.Commands = fsm.LevelEdges, append(entry.Commands, &fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: edge}}})
+			members = append(members, raft.Server{ID: m.ID, Address: raft.ServerAddress(raftnet.JoinDisk(at, strandedDisk)), Suffrage: raft.Nonvoter})
+		}
+	}
 	data, err := entry.MarshalVT()
 	if err != nil {
 		return err
 	}
-	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
-	alone := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.o.ID), Address: raft.ServerAddress(raftnet.JoinDisk(address, disk))}}}
 	return s.Logs.StoreLogs([]*raft.Log{
 		{Index: r.last.Index + 1, Term: r.last.Term, Type: raft.LogCommand, Data: data},
-		{Index: r.last.Index + 2, Term: r.last.Term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(alone)},
+		{Index: r.last.Index + 2, Term: r.last.Term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: members})},
 	})
 }
 
-// Lost fails if the cluster's majority isn't lost, as far as those say that answer now. If it
-// is, others are told with what is known of them.
+// Survivor is another node of the cluster, as a recovery finds it.
+type Survivor struct {
+	ID     string
+	Edge   bool
+	Blank  bool   // it responds, with an empty data directory
+	Report string // a sentence about it
+}
+
+// Lost is Survey with only the reports.
 func (n *Node) Lost(ctx context.Context, r *Remains) (others []string, err error) {
-	said, _ := n.place.ask(ctx)
-	voters, well := 0, 0
-	for _, m := range r.Members {
-		vote := 0
-		if m.Suffrage == raft.Voter {
-			vote = 1
-		}
-		voters += vote
-		id := string(m.ID)
-		address, disk := raftnet.SplitDisk(string(m.Address))
-		at, answers := said[id]
-		switch {
-		case id == n.o.ID:
-			well += vote
-		case !answers:
-			others = append(others, fmt.Sprintf("%s at %s does not respond", id, address))
-		case at.Leader != "":
-			return nil, fmt.Errorf("the cluster is running: node %s is in contact with the leader %s; start linkd on this host", id, at.Leader)
-		case at.Disk != disk || at.Blank:
-			others = append(others, id+" has a new, empty data directory")
-		default:
-			well += vote
-			others = append(others, fmt.Sprintf("%s responds, and its Raft log ends at entry %d", id, at.Last))
-			if at.Last > r.last.Index {
-				err = fmt.Errorf("node %s has a longer Raft log (to entry %d; this node's ends at %d): run linkd recover there", id, at.Last, r.last.Index)
-			}
-		}
-	}
-	if 2*well > voters {
-		return nil, fmt.Errorf("quorum is not lost: %d of %d voters have their data; start linkd on this host", well, voters)
+	all, err := n.Survey(ctx, r)
+	for _, s := range all {
+		others = append(others, s.Report)
 	}
 	return others, err
 }
 
-// findRival looks whether a node of the file leads another cluster: one that was begun anew while
+// Survey queries every other node that the data, the file or a responding node knows. It fails if
+// the cluster has a leader or a quorum, or if a node that can lead has a longer Raft log.
+func (n *Node) Survey(ctx context.Context, r *Remains) (others []Survivor, err error) {
+	c, err := n.leaderlessCensus(ctx, r.Members)
+	if err != nil {
+		return nil, err
+	}
+	if err := n.checkQuorumLost(c, r.Members); err != nil {
+		return nil, err
+	}
+	longest := r.last.Index
+	for _, id := range slices.Sorted(maps.Keys(c.addresses)) {
+		s, responds := c.responses[id]
+		o := Survivor{ID: id, Edge: s.Edge || r.State.IsEdge(id), Blank: s.Blank, Report: id}
+		if o.Edge {
+			o.Report = "edge " + id
+		}
+		switch {
+		case !responds:
+			o.Report += " at " + c.addresses[id] + " does not respond"
+		case s.Blank:
+			o.Report += " has a new, empty data directory"
+		case s.Out:
+			o.Report += " responds, but the cluster has rejected its data"
+		default:
+			o.Report += fmt.Sprintf(" responds, and its Raft log ends at entry %d", s.Last)
+			if err := n.checkQuorumLost(c, s.Members); err != nil && s.Last > r.last.Index { // its members are newer
+				return nil, err
+			}
+			if !o.Edge && s.Last > longest {
+				longest = s.Last
+				err = fmt.Errorf("node %s has a longer Raft log (to entry %d; this node's ends at %d): run linkd recover there", id, s.Last, r.last.Index)
+			}
+		}
+		others = append(others, o)
+	}
+	return others, err
+}
+
+// leaderlessCensus fails if a node is in contact with a leader. One that has just lost its leader
+// gets the time to notice.
+func (n *Node) leaderlessCensus(ctx context.Context, members []raft.Server) (census, error) {
+	for end := time.Now().Add(n.o.Timing.Isolation()); ; clock.Sleep(ctx, n.o.Timing.Lease) {
+		c, follower := n.takeCensus(ctx, members, func(raft.ServerID) bool { return false }), ""
+		if ctx.Err() != nil { // the census may lack running nodes
+			return c, context.Cause(ctx)
+		}
+		for _, id := range slices.Sorted(maps.Keys(c.responses)) {
+			if leader := c.responses[id].Leader; leader != "" && (follower == "" || leader == id) {
+				follower = id
+			}
+		}
+		if follower == "" {
+			return c, nil
+		}
+		if leader := c.responses[follower].Leader; leader == follower || time.Now().After(end) {
+			return c, fmt.Errorf("the cluster is running: node %s reports that %s leads; start linkd on this host", follower, leader)
+		}
+	}
+}
+
+// checkQuorumLost fails if most voters of a configuration still have their data.
+func (n *Node) checkQuorumLost(c census, members []raft.Server) error {
+	voters, intact := votersOf(members), 0
+	for _, m := range voters {
+		_, disk := raftnet.SplitDisk(string(m.Address))
+		if s, responds := c.responses[string(m.ID)]; n.place.isThisDisk(m) || responds && !s.Blank && !s.Out && s.Disk == disk {
+			intact++
+		}
+	}
+	if 2*intact > len(voters) {
+		return fmt.Errorf("quorum is not lost: %d of %d voters have their data; start linkd on this host", intact, len(voters))
+	}
+	return nil
+}
+
+// findRival looks whether a node leads another cluster: one that was begun anew while
 // the old one's majority lived, and was only cut off. Which one is to go on a person decides.
 func (n *Members) findRival(ctx context.Context) {
-	said, _ := n.place.ask(ctx)
-	for id, s := range said {
-		if id == n.o.ID || s.Leader != id || slices.ContainsFunc(s.Members, n.place.isThisDisk) {
+	for id, s := range n.takeCensus(ctx, n.Configuration().Servers, n.isEdge).responses {
+		if s.Leader != id || slices.ContainsFunc(s.Members, n.place.isThisDisk) {
 			continue
 		}
 		if before := n.rival.Swap(&id); before == nil {

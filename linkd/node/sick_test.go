@@ -270,7 +270,7 @@ func TestJudge(t *testing.T) {
 		for i, h := range x.others {
 			others[fmt.Sprint("n", i+2)] = hashed{Hash: h}
 		}
-		if err := judge(1, others, x.voters); !errors.Is(err, x.want) || (err == nil) != (x.want == nil) {
+		if err := judge(1, true, others, x.voters); !errors.Is(err, x.want) || (err == nil) != (x.want == nil) {
 			t.Errorf("%d voters, the others have %d: %v, want %v", x.voters, x.others, err, x.want)
 		}
 	}

@@ -9,7 +9,12 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-var errLostEdge = errors.New("the leader cannot reach it")
+var (
+	errLostEdge = errors.New("the leader cannot reach it")
+	errStranded = errors.New("it has not rejoined since the recovery")
+)
+
+func (s *Service) stranded(n *fsm.Node) bool { return s.o.Stranded != nil && s.o.Stranded(n) }
 
 // isLostEdge reports whether a node is an edge that the leader has lost. Status does not wait for it.
 func isLostEdge(n *fsm.Node) bool { return n.GetEdge() && n.GetCutOff() }
@@ -23,6 +28,10 @@ func (j *judgement) edge(m *apipb.Member, v *fsm.State) {
 		j.say(m.Id, f)
 	}
 	remove := "if it is permanently gone, run linkctl members remove " + m.Id
+	if m.Error == errStranded.Error() {
+		say(NodeOutside.Finding(Degraded, m.Id, "run linkd rejoin on its host; "+remove, "(edge) is out of service: %v", errStranded))
+		return
+	}
 	if text := cmp.Or(j.contact(m), j.unreachedVoter(m)); text != "" {
 		say(EdgeUnreachable.Finding(Degraded, m.Id, remedy(text, "check that linkd is running there, and that it and the voters can reach each other's Raft ports; "+remove), "(edge) %s", text))
 	}

@@ -26,9 +26,10 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 	j := &judgement{r}
 	r.Health = OK
 	if r.Applied.ClusterId == "" {
-		j.unformed()
-		r.Health = leaderless
-		return
+		defer func() { r.Health = leaderless }()
+		if j.unloaded(s.o) {
+			return
+		}
 	}
 	all := r.Members
 	r.Members = slices.DeleteFunc(slices.Clone(all), (*apipb.Member).GetEdge) // the cluster's health is theirs alone
@@ -106,23 +107,58 @@ func (j *judgement) say(node string, f *apipb.Finding) {
 	if f.Edge {
 		health = &j.EdgeHealth
 	}
-	if f.Health == Unhealthy || *health == OK {
+	if f.Health == Unhealthy || *health == OK || *health == "" {
 		*health = f.Health
 	}
 }
 
-// unformed says whom a new cluster waits for.
-func (j *judgement) unformed() {
-	for _, m := range j.Members { // there may well be a cluster, and this node is not in it
-		for _, f := range m.Findings {
-			if f.Name == kinds[NodeOutside].name {
-				j.say(m.Id, NodeOutside.Finding(Unhealthy, m.Id, f.Todo, "%s", f.Text))
+// unloaded explains why this node has no state, and reports whether that is all there is to say. A
+// restarted node may have none before a leader commits: without a leader, that is a quorum loss.
+func (j *judgement) unloaded(o Options) bool {
+	formed, all := o.Formed != nil && o.Formed(), j.Members
+	if o.Findings != nil && !slices.ContainsFunc(all, func(m *apipb.Member) bool { return m.Id == o.NodeID }) { // a new spare or edge
+		all = append(slices.Clone(all), &apipb.Member{Id: o.NodeID, Findings: o.Findings()})
+	}
+	find := func(k Kind) *apipb.Finding {
+		for _, m := range all {
+			if i := slices.IndexFunc(m.Findings, func(f *apipb.Finding) bool { return f.Name == kinds[k].name }); i >= 0 {
+				return k.Finding(Unhealthy, m.Id, m.Findings[i].Todo, "%s", m.Findings[i].Text)
 			}
 		}
+		return nil
 	}
-	if len(j.Findings) > 0 {
-		return
+	voters, lost := j.voters()
+	switch outside, joining := find(NodeOutside), find(NotFormed); {
+	case formed && joining != nil:
+		j.say(joining.Object, joining)
+	case formed && j.Leader == "" && (outside == nil || 2*lost >= voters):
+		j.say(o.NodeID, NodeNotReady.Finding(Degraded, o.NodeID, "", "has the cluster's data, and loads it once a quorum of voters is up"))
+		return false
+	case outside != nil:
+		j.say(outside.Object, outside)
+	case formed:
+		j.say(o.NodeID, NodeNotReady.Finding(Degraded, o.NodeID, "", "is loading the cluster's state"))
+	default:
+		j.unformed()
 	}
+	return true
+}
+
+// voters counts the voters, and those of them that are unreachable.
+func (j *judgement) voters() (all, lost int) {
+	for _, m := range j.Members {
+		if m.Voter {
+			all++
+		}
+		if m.Voter && m.Error != "" {
+			lost++
+		}
+	}
+	return all, lost
+}
+
+// unformed says whom a new cluster waits for.
+func (j *judgement) unformed() {
 	for _, m := range j.Members {
 		for _, u := range m.Unreached {
 			j.say(u.Id, NotFormed.Finding(Unhealthy, u.Id, remedy(u.Error, "check that linkd is running there with that node.id, and that every node's configuration file lists the same peers"),
@@ -142,27 +178,21 @@ func (j *judgement) unformed() {
 }
 
 func (j *judgement) members() {
-	voters, lost, doubted := 0, 0, false
+	doubted := false
 	for _, m := range j.Members {
-		if m.Voter {
-			voters++
-		}
-		if m.Voter && m.Error != "" {
-			lost++
-		}
 		if text := j.contact(m); text != "" {
 			j.say(m.Id, NodeUnreachable.Finding(Degraded, m.Id, remedy(text, "check that linkd is running there, and that the nodes can reach each other's Raft and API ports"), "%s", text))
 		}
 		for _, f := range m.Findings {
-			j.say(m.Id, &apipb.Finding{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo})
+			j.say(m.Id, &apipb.Finding{Name: f.Name, Object: f.Object, Health: f.Health, Text: f.Text, Todo: f.Todo, Edge: f.Edge})
 			doubted = doubted || f.Name == kinds[StatesDiffer].name
 		}
 		if m.Error == "" && m.Behind >= farBehind {
 			j.say(m.Id, NodeBehind.Finding(Degraded, m.Id, "linkctl members shows whether it is catching up", "is %d entries behind", m.Behind))
 		}
 	}
-	if lost*2 >= voters && voters > 0 {
-		j.say("", NoMajority.Finding(Unhealthy, "", "", "%d of %d voters are unreachable: quorum may be lost", lost, voters))
+	if voters, lost := j.voters(); lost*2 >= voters && voters > 0 {
+		j.say("", NoMajority.Finding(Unhealthy, "", "start them; only if their data is permanently lost, see docs/guides/backup-restore.md", "%d of %d voters are unreachable: quorum may be lost", lost, voters))
 	}
 	if differ := j.diverged(); differ != "" && !doubted {
 		j.say("", StatesDiffer.Finding(Unhealthy, "", "", "state hash mismatch: %s", differ))

@@ -63,6 +63,10 @@ type Options struct {
 	CutOff func() bool
 	// Members are those of the cluster, or those who are to form it.
 	Members func() []raft.Server
+	// Formed reports whether the cluster exists, even if the state is not loaded yet. Nil: the state says.
+	Formed func() bool
+	// Stranded reports whether a node is an edge that must rejoin after a recovery. Nil: none is.
+	Stranded func(*fsm.Node) bool
 	// Remove takes a member out, on the leader. Its refusal is for safety; force overrides it.
 	Remove func(ctx context.Context, id string, force bool) error
 	// Probe tries another member's Raft port.

@@ -129,6 +129,8 @@ func (s *Service) everybody(ctx context.Context) (said map[string]*apipb.StatusR
 		switch {
 		case id == s.o.NodeID:
 			answer.Msg = s.own(ctx, true)
+		case s.stranded(n):
+			err = errStranded
 		case isLostEdge(n):
 			err = errLostEdge
 		case n.GetApiAddress() == "":
@@ -157,6 +159,9 @@ func (s *Service) own(ctx context.Context, probe bool) *apipb.StatusResponse {
 	r := &apipb.StatusResponse{
 		Applied: s.applied(v), Leader: string(leader), Calls: uint64(v.CallCount()), Level: v.Level(), Version: s.o.Version,
 		Switches: switches(v), Counters: counters(v), NotReady: s.o.Ready(),
+	}
+	if v.ClusterID() == "" {
+		r.Level = 0 // unknown
 	}
 	r.Ready = len(r.NotReady) == 0
 	if s.cutOff() {
@@ -221,7 +226,7 @@ func (s *Service) unreached(ctx context.Context) (out []*apipb.Unreached) {
 	v := s.o.Replica.View()
 	others := slices.DeleteFunc(slices.Clone(s.o.Members()), func(m raft.Server) bool {
 		n, _ := v.Node(string(m.ID))
-		return string(m.ID) == s.o.NodeID || isLostEdge(n) || s.o.Edge && n.GetEdge() // edges need no path to each other
+		return string(m.ID) == s.o.NodeID || isLostEdge(n) || s.stranded(n) || s.o.Edge && n.GetEdge() // edges need no path to each other
 	})
 	atOnce(slices.Values(others), func(m raft.Server) func() {
 		err := s.o.Probe(ctx, m)

@@ -31,6 +31,15 @@ func (d *Checks) membership() (out []*apipb.Finding) {
 		say(operator.PeerUnknown, operator.OK, "run linkd rejoin on their hosts, or remove them from the file if they are permanently gone",
 			"has peer blocks for nodes that are not members: %s", strings.Join(strangers, " and "))
 	}
+	for _, r := range d.Node.Rejected() {
+		health, what := operator.OK, "node"
+		if r.Edge {
+			health, what = operator.Degraded, "edge"
+		}
+		f := operator.NodeOutside.Finding(health, r.ID, "run linkd rejoin on the host of "+r.ID+", or stop linkd there",
+			"(leader) rejects %s %s, whose data is from before a restore, a recovery or its removal", what, r.ID)
+		f.Edge, out = r.Edge, append(out, f)
+	}
 	if d.Node.Drained(id) {
 		say(operator.NodeDrained, operator.OK, "linkctl members undrain "+id+" returns it to service", "is drained: it neither leads nor serves clients")
 	}

@@ -6,6 +6,7 @@
 //   - inbound.go: received entries are verified, and only matched entries are committed.
 //   - install.go: snapshot installation survives a stale log tail (#697) and a lost sender.
 //   - snapshot.go: a node's own snapshot never replaces a later one from the leader (#248).
+//   - verify.go: only voters confirm the leader, and only after it has asked.
 //   - membership.go: the latest configuration is known with its index.
 //   - followers.go: replication to a returning follower resumes without back-off, in bounded appends.
 //   - pipeline.go: distant followers get a pipeline that cannot block, and commit notices.

@@ -73,10 +73,13 @@ func (f *followers) get(term uint64, id raft.ServerID) (state follower, known bo
 
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	if isHeartbeat(q) {
-		began := time.Now()
+		began, round := time.Now(), t.n.confirmed.advance(0)
 		err := t.Transport.AppendEntries(id, to, q, a)
 		if err == nil {
 			t.n.followers.measured(id, time.Since(began))
+		}
+		if err == nil && a.Success {
+			t.n.confirmed.accepted(id, round)
 		}
 		return err
 	}

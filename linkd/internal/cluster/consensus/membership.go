@@ -22,6 +22,13 @@ func (n *Node) Membership() Membership {
 	return n.members.latest
 }
 
+// StoredMembers returns the latest configuration in a store on which no Raft runs.
+func StoredMembers(logs raft.LogStore, snaps raft.SnapshotStore) ([]raft.Server, error) {
+	var m memberships
+	err := m.load(logs, snaps)
+	return m.latest.Servers, err
+}
+
 // memberships follows the configurations in the log as Raft does. Only the latest can be
 // uncommitted, so a truncation goes back by one at most.
 type memberships struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Node is a running Raft instance with the workarounds in place. Use its Apply and Transfer
-// instead of Raft's Apply and LeadershipTransfer.
+// Node is a running Raft instance with the workarounds in place. Use its Apply, Verify and
+// Transfer instead of Raft's Apply, VerifyLeader and LeadershipTransfer.
 type Node struct {
 	config raft.Config
 	logs   raft.LogStore
@@ -26,6 +26,7 @@ type Node struct {
 	pipelines sync.Map                                 // *pipeline keys
 	notified  atomic.Pointer[func(raft.ServerID) bool] // see NotifyOfCommits
 	gate      gate
+	confirmed confirmations
 	members   memberships
 
 	completing chan struct{} // one slot: the snapshot that is being completed or installed

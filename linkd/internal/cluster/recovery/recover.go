@@ -42,7 +42,7 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	}
 	defer port.Close()
 	defer func() { err = errors.Join(err, n.Stop()) }()
-	others, err := n.Lost(ctx, has)
+	others, err := n.Survey(ctx, has)
 	if err != nil {
 		return err
 	}
@@ -50,11 +50,11 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	fmt.Fprintf(out, "%s has the cluster's state as of %s, %s ago: Raft log entry %d, %d calls, %d client sessions.\n",
 		c.Node.ID, at.UTC().Format("2006-01-02 15:04:05 MST"), time.Since(at).Round(time.Second), has.State.Index(), has.State.CallCount(), count(has.State.Sessions()))
 	for _, o := range others {
-		fmt.Fprintf(out, "  %s\n", o)
+		fmt.Fprintf(out, "  %s\n", o.Report)
 	}
-	fmt.Fprintf(out, "\nThe cluster will restart with this node as its only member. Calls are resynced from the switch; other later changes are lost.\n"+
-		"Make sure that the other nodes are stopped. If they are only unreachable, they may still be serving, which would cause a split brain.\n"+
-		"Afterwards, run linkd rejoin on each of their hosts.\n")
+	fmt.Fprintf(out, "\nThe cluster will restart with this node as its only voter. Calls are resynced from the switch; other later changes are lost.\n"+
+		"Make sure that the other voters and spares are stopped. If they are only unreachable, they may still be serving, which would cause a split brain.\n"+
+		"Afterwards, run linkd rejoin on each of their hosts, and on each edge.\n")
 	if !confirm() {
 		return errors.New("nothing was changed")
 	}
@@ -64,18 +64,26 @@ func Recover(ctx context.Context, c *config.Config, open func(*store.Store) (*no
 	if err := n.Recover(has); err != nil {
 		return fmt.Errorf("recover the cluster: %w", err)
 	}
-	fmt.Fprintf(out, "Done. Start linkd on this host, then run linkd rejoin on %s.\n", strings.Join(otherPeers(c), " and "))
+	fmt.Fprintf(out, "Done. %s\n", nextSteps(others))
 	return nil
 }
 
-// otherPeers are the nodes in the file but this one.
-func otherPeers(c *config.Config) (ids []string) {
-	for _, p := range c.Cluster.Peers {
-		if p.ID != c.Node.ID {
-			ids = append(ids, p.ID)
+// nextSteps names every node that must rejoin.
+func nextSteps(others []node.Survivor) string {
+	var names []string
+	for _, o := range others {
+		switch {
+		case o.Blank: // it joins by itself
+		case o.Edge:
+			names = append(names, "edge "+o.ID)
+		default:
+			names = append(names, o.ID)
 		}
 	}
-	return ids
+	if len(names) == 0 {
+		return "Start linkd on this host."
+	}
+	return "Start linkd on this host, then run linkd rejoin on " + strings.Join(names, " and ") + "."
 }
 
 func count[T any](all func(func(T) bool)) (n int) {

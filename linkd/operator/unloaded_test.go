@@ -1,0 +1,67 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+	"github.com/hashicorp/raft"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/api/apipb"
+)
+
+// alone returns the status of n1, which reaches no other member.
+func alone(t *testing.T, o Options, leader raft.ServerID, members ...raft.Server) (r *apipb.StatusResponse, findings []string) {
+	t.Helper()
+	o.NodeID, o.Raft, o.Members = "n1", with(&fakeRaft{self: "n1", leader: leader}), func() []raft.Server { return members }
+	o.Probe = func(context.Context, raft.Server) error { return errors.New("connection refused") }
+	o.Ready, o.Links = func() []string { return nil }, func() []*apipb.LinkInfo { return nil }
+	response, err := New(o).Status(t.Context(), connect.NewRequest(new(apipb.StatusRequest)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range response.Msg.Findings {
+		findings = append(findings, strings.TrimSpace(f.Name+" "+f.Object))
+	}
+	return response.Msg, findings
+}
+
+func TestStatusOfANodeWithoutState(t *testing.T) {
+	for name, c := range map[string]struct {
+		formed bool
+		own    []*apipb.Finding
+		want   []string
+	}{
+		"a new cluster":         {false, nil, []string{"not_formed n2", "not_formed n3"}},
+		"after a power failure": {true, nil, []string{"no_majority", "no_leader", "node_not_ready n1", "node_unreachable n2", "node_unreachable n3"}},
+		"with a replaced disk":  {true, []*apipb.Finding{NotFormed.Finding(Degraded, "n1", "", "")}, []string{"not_formed n1"}},
+		"behind NAT":            {true, []*apipb.Finding{NodeOutside.Finding(Degraded, "n1", "", "")}, []string{"no_majority", "no_leader", "node_not_ready n1", "node_outside n1", "node_unreachable n2", "node_unreachable n3"}},
+	} {
+		o := Options{Replica: fixed{fsm.New()}, Formed: func() bool { return c.formed }, Findings: func() []*apipb.Finding { return c.own }}
+		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
+		if r.Health != leaderless || r.Level != 0 || !slices.Equal(got, c.want) {
+			t.Errorf("%s: health %s, level %d, findings %q, want %q", name, r.Health, r.Level, got, c.want)
+		}
+	}
+}
+
+func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
+	rejected := NodeOutside.Finding(Degraded, "e2", "run linkd rejoin", "")
+	rejected.Edge = true
+	m := machine(t, []*fsmpb.Node{{Id: "n1"}, {Id: "e1", Edge: true}})
+	o := Options{Replica: fixed{m}, Stranded: (*fsm.Node).GetEdge, Findings: func() []*apipb.Finding { return []*apipb.Finding{rejected} }}
+	r, _ := alone(t, o, "n1", raft.Server{ID: "n1"}, raft.Server{ID: "e1", Suffrage: raft.Nonvoter})
+	var named []string
+	for _, f := range r.Findings {
+		if f.Edge && strings.Contains(f.Todo, "linkd rejoin") {
+			named = append(named, f.Object)
+		}
+	}
+	if r.EdgeHealth != Degraded || !slices.Equal(named, []string{"e1", "e2"}) {
+		t.Errorf("edges %s, findings %v", r.EdgeHealth, r.Findings)
+	}
+}
