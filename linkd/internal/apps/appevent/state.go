@@ -17,8 +17,15 @@ type State struct {
 
 // State returns the present state.
 func (w Viewer) State(v *fsm.State) *State {
+	return &State{SwitchUp: w.switchUp(v), Calls: w.Calls(v), Agents: w.LoggedOn(v)}
+}
+
+// switchUp agrees with the journal's last event about the link, so it stays true during a failover,
+// which no switch.up follows. A switch's first link and an island start without such an event.
+func (w Viewer) switchUp(v *fsm.State) bool {
 	sw, _ := v.Switch(w.Switch)
-	return &State{SwitchUp: sw.GetLinkUp(), Calls: w.Calls(v), Agents: w.LoggedOn(v)}
+	j, _ := v.Journal(w.Switch)
+	return sw.GetLinkUp() || !j.GetDown() && sw.GetEpoch() != 0 && v.Island() == nil
 }
 
 // StateAtGap returns the state at the journal entry of a gap, however far the journal has advanced since:
@@ -51,8 +58,7 @@ func (w Viewer) StateAtGap(v *fsm.State, gap uint64) *State {
 			calls[c.Id] = c
 		}
 	}
-	sw, _ := v.Switch(w.Switch)
-	s := &State{SwitchUp: sw.GetLinkUp(), Calls: []*Call{}, Agents: w.loggedOn(v, agents)}
+	s := &State{SwitchUp: w.switchUp(v), Calls: []*Call{}, Agents: w.loggedOn(v, agents)}
 	if up != nil {
 		s.SwitchUp = *up
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -80,6 +81,7 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 			r.want(r.do(makeCall, token, "Idempotency-Key: "+want), first, want)
 		}
 		r.Lose()
+		pass(2 * time.Second) // longer than a failover
 		r.want(r.do(makeCall, token, "Idempotency-Key: late"), "503", "not executed")
 		r.Claim()
 		response, _ := r.control(succeeded(), makeCall, token, "Idempotency-Key: late")

@@ -49,6 +49,7 @@ func TestLateReaderGetsTheStateAtEachGap(t *testing.T) {
 		r.event(fsmpb.EventType_ESTABLISHED, "starts", "1001")
 		r.agent("1001", fsmpb.EventType_AGENT_LOGGED_OFF)
 		r.Lose()
+		pass(2 * time.Second)
 		for filter, rd := range live {
 			rd.brief()
 			want, _ := json.Marshal(rd.events[1:])
@@ -71,6 +72,17 @@ func TestLateReaderGetsTheStateAtEachGap(t *testing.T) {
 			}
 		}
 		r.want(fmt.Sprintf("%q", states), `["true 1:ringing 2:ringing 3:connected 1001:ready" "true 2:ringing 3:connected 4:ringing 1001:not_ready 1002:logged_on"]`)
+	})
+}
+
+func TestStateShowsNoOutageDuringAFailover(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.Lose()
+		during := r.stream("")
+		pass(2 * time.Second)
+		r.wantEvents(during, "reset:start switch.down:")
+		r.want(during.text, `"switch_up":true`)
+		r.want(r.stream("").text, `"switch_up":false`)
 	})
 }
 

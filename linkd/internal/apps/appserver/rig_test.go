@@ -48,6 +48,7 @@ func inBubble(t *testing.T, test func(*rig)) {
 			DisableKeepAlives: true,
 			DialContext:       func(context.Context, string, string) (net.Conn, error) { return pipes.Dial("10.0.0.9"), nil },
 		}}
+		r.expire(0) // Lose finds its deadline only in the first batch
 		test(r)
 	})
 }
