@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 var (
@@ -29,7 +30,8 @@ type activeLink struct {
 	sw       string
 	link     *link
 	conn     driver.Conn
-	settings Settings // at the time of the claim; see current
+	proof    standbyproof.Continuity // of conn
+	settings Settings                // at the time of the claim; see current
 	log      hclog.Logger
 
 	sink    *factSink
@@ -56,9 +58,9 @@ type activeLink struct {
 	stuckCalls stuckCalls
 }
 
-func newActiveLink(s *switchLeader, l *link, conn driver.Conn, settings Settings) *activeLink {
+func newActiveLink(s *switchLeader, l *link, conn driver.Conn, proof standbyproof.Continuity, settings Settings) *activeLink {
 	a := &activeLink{
-		mailbox: newMailbox(), m: s.m, leader: s, sw: s.sw, link: l, conn: conn, settings: settings,
+		mailbox: newMailbox(), m: s.m, leader: s, sw: s.sw, link: l, conn: conn, proof: proof, settings: settings,
 		log: s.m.log.With("switch", s.sw, "link", l.name), resumed: make(chan struct{}),
 	}
 	a.requests.a = a

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -44,11 +45,11 @@ func TestSettled(t *testing.T) {
 			told = nil
 		}
 		open := func() *factSink {
-			o := newFactSink(n.links, "l1", setting.Of[Settings](nil))
+			o := newFactSink(n.links, "l1", n.idleProof(1), setting.Of[Settings](nil))
 			o.Fact(fact()) // kept until the claim
 			o.Settled(tell)
 			want("before the claim")
-			o.open(claim(), nil, fact(), 10)
+			o.open(claim(), n.View(), standbyproof.Claim{}, fact(), 10)
 			want("at once")
 			time.Sleep(11 * time.Millisecond)
 			want("once it is committed", true)

@@ -109,11 +109,13 @@ func (s *switchLeader) pick(all []*link, late bool) *link {
 
 // continuesWithoutGap reports whether the link has anchored every device, or is still being read.
 func (l *link) continuesWithoutGap() bool {
+	if _, works := l.path(false); !works {
+		return false
+	}
 	l.mu.Lock()
-	read := l.draining != nil
+	proof, read := l.vitals.proof, l.draining != nil
 	l.mu.Unlock()
-	p, works := l.path(true)
-	return works && (read || p.Proven)
+	return read || proof.Continues(l.m.o.Replica.View())
 }
 
 // withoutLink is what there is to do for a switch that no link leads to: the log must
@@ -215,7 +217,7 @@ func (l *link) acquire(s *switchLeader) *activeLink {
 	if l.conn == nil || !operational(l.conn) || l.driven && l.draining == nil {
 		return nil
 	}
-	a := newActiveLink(s, l, l.conn, l.config.Load().settings)
+	a := newActiveLink(s, l, l.conn, l.vitals.proof, l.config.Load().settings)
 	if l.draining != nil {
 		a.before = l.draining.sink
 		close(l.draining.resumed)
@@ -226,7 +228,7 @@ func (l *link) acquire(s *switchLeader) *activeLink {
 		h.cancel() // its responses wait in the mailbox, in case it resumes
 		l.standby = nil
 	} else {
-		a.sink = newFactSink(s.m, l.name, a.settings)
+		a.sink = newFactSink(s.m, l.name, a.proof, a.settings)
 	}
 	l.driven, l.vitals.sink = true, a.sink
 	return a

@@ -1,17 +1,16 @@
 package links
 
 import (
-	"context"
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/links/mirror"
-	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/switchsim"
 )
 
@@ -21,52 +20,20 @@ func deliveredAt(device string, epoch uint64) *fsmpb.Fact {
 	}}}
 }
 
-// makeOverdue commits an event of a device, and discards its credit before a copy has arrived.
-func makeOverdue(m *mirror.Mirror, device string, epoch uint64) {
-	m.Commit(deliveredAt(device, epoch))
-	m.Forget()
+// idleProof is the proof of a connection of link l1 that no test uses. It keeps limit events.
+func (n *rigNode) idleProof(limit int) standbyproof.Continuity {
+	l := n.links.link("l1")
+	return l.newProof(idleConn{}, &config{Link: l.config.Load().Link, settings: Settings{HandoverEvents: limit}})
 }
 
-// deviceStream records the monitored device of each call event that is sent.
-type deviceStream struct {
-	proposer.Stream
-	devices []string
-}
+type idleConn struct{ driver.Conn }
 
-func (s *deviceStream) Err() error { return nil }
-
-func (s *deviceStream) Send(_ context.Context, build func(uint64) *fsmpb.Command, _ []byte) error {
-	s.devices = append(s.devices, build(1).GetFact().GetCall().GetVia())
-	return nil
-}
-
-func TestOverdueCopiesAreDroppedUntilTheFence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := stillRig(t, nil, "a")
-		defer r.close()
-		r.nodes["a"].start()
-		synctest.Wait() // a sink needs a running manager
-		s, sent := newFactSink(r.nodes["a"].links, "l1", Settings{}), new(deviceStream)
-		defer s.cancel()
-		m := &mirrored{Mirror: mirror.New("l1", 100), sink: s}
-		s.buffer = m
-		m.Keep(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
-		time.Sleep(mirror.Quiet)
-		makeOverdue(m.Mirror, "1905", 1)
-		s.stream, s.cover.reported = sent, true
-		close(s.opened)
-		s.Fact(deliveredAt("1905", 0))
-		s.Fact(deliveredAt("1906", 0))
-		s.fence()
-		s.Fact(deliveredAt("1905", 0))
-		if want := []string{"1906", "1905"}; !slices.Equal(sent.devices, want) {
-			t.Errorf("sent events of %v, want %v", sent.devices, want)
-		}
-	})
-}
+func (idleConn) Redelivers() bool { return false }
+func (idleConn) AskStatus(func()) {}
 
 // A claim is followed by messagesLost exactly if events may be missing, with anchors and with the mirror.
 func TestGapsAreReported(t *testing.T) {
+	var applied func(*fsmpb.Fact) // shows node b's standby a committed fact
 	crash := func(r *rig) { r.nodes["a"].kill() }
 	switchover := func(r *rig) { r.nodes["a"].resign() }
 	for name, test := range map[string]struct {
@@ -84,7 +51,8 @@ func TestGapsAreReported(t *testing.T) {
 			l.mu.Lock()
 			h := l.standby
 			l.mu.Unlock()
-			h.sink.withMirror(func(m *mirrored) { makeOverdue(m.Mirror, "1905", r.epoch()) })
+			applied(deliveredAt("1905", r.epoch()))
+			h.sink.Fact(driver.LostFact("", "the copy is dropped"))
 			time.Sleep(3 * mirror.Quiet)
 			crash(r)
 		}, false},
@@ -102,6 +70,10 @@ func TestGapsAreReported(t *testing.T) {
 					r := stillRigAt(t, level, func(o *switchsim.Options) { o.Agents = 40 }, "a", "b")
 					defer r.close()
 					r.configure("standby", string(test.standby))
+					r.nodes["b"].adjust = func(o *Options) {
+						watch := o.Applied
+						o.Applied = func(f func(*fsmpb.Fact)) func() { applied = f; return watch(f) }
+					}
 					for _, n := range r.nodes {
 						n.start()
 					}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 // hotStandby keeps a connection's monitors what the state wants, while another
@@ -37,8 +37,6 @@ type hotStandby struct {
 	up             int    // jobs whose monitor is up
 	first          int    // jobs that wait for their first response
 
-	mismatches uint64 // that were reported
-
 	lostSince  time.Time // since when the driven link seems to have lost its monitors
 	reported   uint64    // epoch in which that was last reported
 	reportedAt time.Time
@@ -53,10 +51,9 @@ const (
 	standbyGapEach = 20 * time.Microsecond
 )
 
-func newHotStandby(ctx context.Context, l *link, conn driver.Conn, s Settings) *hotStandby {
-	h := &hotStandby{mailbox: newMailbox(), l: l, conn: conn, sink: newFactSink(l.m, l.name, s), jobs: make(jobs)}
-	h.sink.hot = true
-	h.sink.startBuffer(l, conn)
+func newHotStandby(ctx context.Context, l *link, conn driver.Conn, proof standbyproof.Continuity, s Settings) *hotStandby {
+	h := &hotStandby{mailbox: newMailbox(), l: l, conn: conn, sink: newFactSink(l.m, l.name, proof, s), jobs: make(jobs)}
+	proof.Start(h.sink.ctx, true)
 	conn.Lead(h.sink)
 	h.start(ctx)
 	return h
@@ -126,9 +123,7 @@ func (h *hotStandby) run(ctx context.Context) {
 		case <-sweep.C:
 			v := replica.View()
 			h.watchDriven(v)
-			h.sink.beforeClaim(func(b buffer) { b.Sweep(v) })
-			h.tendMirror(v)
-			h.countMismatches()
+			h.countMismatches(h.sink.proof.Sweep(v))
 		case <-ctx.Done():
 			return
 		}
@@ -136,12 +131,7 @@ func (h *hotStandby) run(ctx context.Context) {
 }
 
 // countMismatches puts new mismatches into the metrics and the log.
-func (h *hotStandby) countMismatches() {
-	var more uint64
-	h.sink.beforeClaim(func(b buffer) {
-		more = b.Mismatches() - h.mismatches
-		h.mismatches += more
-	})
+func (h *hotStandby) countMismatches(more uint64) {
 	if more == 0 {
 		return
 	}
@@ -287,7 +277,7 @@ func (h *hotStandby) noteComplete(hears bool) {
 	}
 	if h.complete.IsZero() {
 		if h.complete = time.Now(); !hears {
-			h.complete = h.complete.Add(-mirror.Quiet)
+			h.complete = h.complete.Add(-standbyproof.Trusted)
 		}
 	}
 }
@@ -301,10 +291,10 @@ func (l *link) aligned() bool {
 	switch {
 	case l.conn == nil || l.normal.IsZero():
 		return false
-	case c.settings.Standby != Hot || l.conn.Redelivers():
+	case c.settings.Standby != Hot || !l.vitals.proof.Traits().OwnMonitors:
 		return true
 	}
-	return l.standby != nil && !l.standby.complete.IsZero() && time.Since(l.standby.complete) >= mirror.Quiet
+	return l.standby != nil && !l.standby.complete.IsZero() && time.Since(l.standby.complete) >= standbyproof.Trusted
 }
 
 // patience is how long a standby that is to be opened anew goes on before: the nodes that follow
@@ -322,7 +312,7 @@ func (l *link) patience() (wait time.Duration) {
 			return wait
 		case driven.GetNode():
 		default:
-			wait += 2 * mirror.Quiet
+			wait += 2 * standbyproof.Trusted
 		}
 	}
 	return wait

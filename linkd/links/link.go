@@ -328,10 +328,11 @@ func (l *link) denied() bool {
 // hold keeps a connection until it is lost (the error says why) or isn't wanted
 // any more (nil).
 func (l *link) hold(ctx context.Context, conn driver.Conn, opened *config) error {
+	proof := l.newProof(conn, opened)
 	l.set(StandingBy, 0) // before the leader can acquire it
 	l.mu.Lock()
 	l.conn, l.opened, l.driven, l.draining, l.tried, l.fault, l.rush = conn, opened, false, nil, false, nil, false
-	l.vitals = &vitals{answered: time.Now()}
+	l.vitals = &vitals{proof: proof, answered: time.Now()}
 	l.mu.Unlock()
 	l.m.log.Info("link associated", "link", l.name, "status", conn.Status())
 	defer func() {
@@ -409,8 +410,8 @@ func (l *link) standBy(ctx context.Context, conn driver.Conn) {
 	s := l.config.Load().settings
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.m.current.Load() && s.Standby == Hot && !conn.Redelivers() && l.hot && !l.driven && l.standby == nil {
-		l.standby = newHotStandby(ctx, l, conn, s)
+	if l.m.current.Load() && s.Standby == Hot && l.vitals.proof.Traits().OwnMonitors && l.hot && !l.driven && l.standby == nil {
+		l.standby = newHotStandby(ctx, l, conn, l.vitals.proof, s)
 		l.vitals.sink = l.standby.sink
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 // A keepalive needs 30 s to find a dead path, because the switch may only be slow. Another link
@@ -35,15 +35,14 @@ var errPathDead = errors.New("the switch does not respond on this link, but does
 
 // vitals is the evidence that a link's connection is alive. The link's lock guards it.
 type vitals struct {
-	sink     *factSink // receives the connection's events; nil: it has no monitors
-	standing time.Time // since when its hot standby has had monitors; zero: it has not
-	limited  bool      // that standby lacks a monitor that it was refused or has released
-	answered time.Time // the last probe, or the association
-	asked    time.Time // the first probe since then; zero: none
+	proof    standbyproof.Continuity // never changes, so it may be called without the lock
+	sink     *factSink               // receives the connection's events; nil: it has no monitors
+	standing time.Time               // since when its hot standby has had monitors; zero: it has not
+	limited  bool                    // that standby lacks a monitor that it was refused or has released
+	answered time.Time               // the last probe, or the association
+	asked    time.Time               // the first probe since then; zero: none
 	probing  bool
 	rtts     []time.Duration
-
-	overlapped bool // the connection has been active or, below fsm.LevelNotes, was open while an active link worked
 
 	checked       time.Time
 	behind, muted int // surveys in a row
@@ -78,7 +77,7 @@ func (l *link) probe() {
 	began := time.Now()
 	l.mu.Lock()
 	conn, v := l.conn, l.vitals
-	if conn == nil || conn.Redelivers() || v.probing {
+	if conn == nil || !v.proof.Traits().Probed || v.probing {
 		l.mu.Unlock()
 		return
 	}
@@ -91,14 +90,13 @@ func (l *link) probe() {
 		took := time.Since(began)
 		l.m.wg.Go(func() { // a driver's callback must not wait for the link's lock
 			l.mu.Lock()
-			sink := v.sink
 			if v.probing = false; answered {
 				v.answered, v.asked = time.Now(), time.Time{}
 				v.rtts = append(v.rtts[max(0, len(v.rtts)+1-rttSamples):], max(took, 1))
 			}
 			l.mu.Unlock()
-			if answered && sink != nil {
-				sink.withMirror(func(m *mirrored) { m.Probed(began) })
+			if answered {
+				v.proof.Probed(began)
 			}
 		})
 	})
@@ -156,33 +154,23 @@ func (l *link) path(needed bool) (p placement.Path, ok bool) {
 	if !v.standing.IsZero() {
 		p.Standby = time.Since(v.standing)
 	}
-	keeper, keeps := l.conn.(driver.Keeper)
-	if keeps {
-		p.Standby = max(time.Since(l.normal), 1)
-		p.Overlapped = needed && v.overlapped
-	}
-	p.Limited = l.standby != nil && v.limited
-	sink, ok := v.sink, !v.mute()
+	p.Limited, ok = l.standby != nil && v.limited, !v.mute()
 	l.mu.Unlock()
-	if needed && keeps {
-		p.Overlapped = p.Overlapped || keeper.Overlapped()
-		p.Gap = !p.Overlapped
-		if oldest := keeper.Uncommitted(); !oldest.IsZero() {
-			p.Uncommitted = max(time.Since(oldest), 1)
-		}
-	}
-	if needed && sink != nil {
-		sink.beforeClaim(func(b buffer) {
-			if oldest := b.Oldest(); !oldest.IsZero() {
-				p.Uncommitted = max(time.Since(oldest), 1)
-			}
-			_, anchored := b.(*anchor.Buffer)
-			v := l.m.o.Replica.View()
-			p.Gap = !b.Covers(v)
-			p.Proven = anchored && !p.Gap && v.Demand(l.config.Load().Switch).Count > 0
-		})
-	}
+	v.proof.Describe(l.m.o.Replica.View(), &p, needed)
 	return p, ok
+}
+
+// overlaps notes that the active link works, and last received something heard ago.
+func (l *link) overlaps(heard time.Duration) {
+	l.mu.Lock()
+	v, open, standing := l.vitals, l.conn != nil, time.Time{}
+	if l.standby != nil {
+		standing = v.standing
+	}
+	l.mu.Unlock()
+	if open {
+		v.proof.Overlaps(heard, standing)
+	}
 }
 
 func age(t time.Time) time.Duration {

@@ -33,7 +33,7 @@ func (h *hotStandby) watchDriven(v *fsm.State) {
 	l, ok := v.Link(sw.GetLink())
 	unheard := 0
 	if ok && sw.LinkUp && sw.Ready && l.Epoch == sw.Epoch && l.Reason == "" && m.o.Follows() {
-		h.sink.beforeClaim(func(b buffer) { unheard = b.Unheard(time.Now().Add(-lostAfter)) })
+		unheard = h.sink.proof.Unheard(time.Now().Add(-lostAfter))
 	}
 	if unheard < lostDevices {
 		h.lostSince = time.Time{}

@@ -35,11 +35,13 @@ type limitRefusal struct {
 }
 
 // withholdsRefusal notes what became of a MonitorStart of the active link, and reports whether it
-// is a refusal that stays out of the Raft log. The caller holds mu.
+// is a refusal that stays out of the Raft log.
 func (s *factSink) withholdsRefusal(m *fsmpb.UpstreamMonitor) bool {
 	if m == nil || m.Unanswered {
 		return false
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if m.Value != objectLimit && m.Value != overallLimit && m.Value != resourceLimit {
 		delete(s.refusals, m.Device)
 		return false

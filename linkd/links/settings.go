@@ -84,7 +84,6 @@ const (
 	retryMin        = 250 * time.Millisecond // the shortest wait between two tries while no link works
 	handoverWait    = 250 * time.Millisecond // a new leader waits so long for word from a living old one before it claims
 	handoverTimeout = 20 * time.Second       // then so long for its own monitors while the old one still reads
-	handoverSettle  = 300 * time.Millisecond // and so long again, up to maxSettle times if it is behind, for what the old one had read before
 	drainTimeout    = 30 * time.Second       // the old leader reads on so long until its link is claimed
 )
 

@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 	"github.com/holdline/holdline/linkd/proposer"
 )
 
@@ -20,22 +22,18 @@ type factSink struct {
 	m      *Manager
 	link   string
 	limit  int
-	hot    bool            // it stands by for as long as it may take
-	ctx    context.Context // ends when the facts are of no use any more
+	proof  standbyproof.Continuity // of the connection, which can have several sinks in turn
+	ctx    context.Context         // ends when the facts are of no use any more
 	cancel context.CancelFunc
 
 	mu       sync.Mutex
-	buffer   buffer        // nil: no other connection's events can be copies of this one's
-	unwatch  func()        // ends the buffer's view of the Raft log
-	kept     []*fsmpb.Fact // without a buffer
+	kept     []*fsmpb.Fact // before the claim, unless the proof keeps them
 	resumed  *fsmpb.Fact   // the inheritance of a connection that was driven before; else nil
-	copies   buffer        // what such a connection had yet to skip; may be nil
 	opened   chan struct{} // closed when all that was kept is on its way
 	overflow chan struct{} // closed when more than limit facts are kept
 	epoch    uint64
 	stream   proposer.Stream // nil before the claim
 	waiters  waiters
-	cover    cover
 	refusals map[string]limitRefusal // by device
 
 	// These are read under the link's lock, which must not wait for mu.
@@ -44,8 +42,8 @@ type factSink struct {
 	sending   atomic.Int32 // calls of Fact that wait for the Raft log
 }
 
-func newFactSink(m *Manager, link string, s Settings) *factSink {
-	f := &factSink{m: m, link: link, limit: s.HandoverEvents, unwatch: func() {}, opened: make(chan struct{}), overflow: make(chan struct{}), began: time.Now()}
+func newFactSink(m *Manager, link string, proof standbyproof.Continuity, s Settings) *factSink {
+	f := &factSink{m: m, link: link, limit: s.HandoverEvents, proof: proof, opened: make(chan struct{}), overflow: make(chan struct{}), began: time.Now()}
 	f.refusals = make(map[string]limitRefusal)
 	f.ctx, f.cancel = context.WithCancel(m.run)
 	return f
@@ -69,7 +67,10 @@ func (s *factSink) Fact(f *fsmpb.Fact) {
 }
 
 func (s *factSink) sendUnlessCopy(f *fsmpb.Fact) {
-	before, f := s.judge(f)
+	if s.withholdsRefusal(f.GetMonitor()) {
+		return
+	}
+	before, f := s.proof.Judge(f)
 	if before != nil {
 		s.send(before)
 	}
@@ -87,9 +88,8 @@ func (s *factSink) afterClaim(f *fsmpb.Fact) {
 	}
 }
 
-// keep keeps a fact if it is not yet time to send it and there is room. A buffer always takes it, because
-// a reader that waits would block the requests that precede the claim: a hot standby makes room, and
-// any other sink has the link claimed at once.
+// keep keeps a fact if it is not yet time to send it and there is room. A full sink has the link
+// claimed at once.
 func (s *factSink) keep(f *fsmpb.Fact) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,21 +99,16 @@ func (s *factSink) keep(f *fsmpb.Fact) bool {
 	if s.stream != nil {
 		return false
 	}
-	switch {
-	case s.buffer == nil && len(s.kept) < s.limit:
-		s.kept = append(s.kept, f)
-		return true
-	case s.buffer == nil:
-		s.signalOverflow()
-		return false
-	case !s.buffer.Full():
-	case s.hot:
-		s.buffer.Forget()
-	default:
+	kept, full := s.proof.Keep(f)
+	if !kept {
+		if full = len(s.kept) >= s.limit; !full {
+			s.kept, kept = append(s.kept, f), true
+		}
+	}
+	if full {
 		s.signalOverflow()
 	}
-	s.buffer.Add(f)
-	return true
+	return kept
 }
 
 // signalOverflow closes overflow once. The caller holds mu.
@@ -127,9 +122,7 @@ func (s *factSink) signalOverflow() {
 
 // FactUnread implements driver.UnreadSink.
 func (s *factSink) FactUnread(u driver.Unread) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.buffer == nil || s.stream != nil || s.buffer.Full() || !s.buffer.AddUnread(u) {
+	if !s.proof.KeepUnread(u) {
 		return false
 	}
 	s.noteEvent(u.At)
@@ -164,42 +157,35 @@ func (s *factSink) eventAt() time.Time {
 // backlog reports whether the connection is not being read because the sink is full.
 func (s *factSink) backlog() bool { return s.sending.Load() > 0 }
 
-// open starts the epoch: first says what stands before everything kept. It returns how many wanted
-// monitors of the state before the claim its buffer has left with a gap, and whether it had a buffer.
-func (s *factSink) open(epoch uint64, before *fsm.State, first *fsmpb.Fact, unapplied int) (gaps int, buffered bool) {
+// open starts the epoch: first says what stands before everything kept. before is the state before
+// the claim. It returns how many monitored devices are left with a gap.
+func (s *factSink) open(epoch uint64, before *fsm.State, c standbyproof.Claim, first *fsmpb.Fact, unapplied int) (gaps int) {
 	s.mu.Lock()
 	s.epoch = epoch
 	s.stream = s.m.o.Log.Stream("events of link "+s.link, unapplied)
-	inherited, left := s.resumed, s.kept
-	if buffered = s.buffer != nil; buffered {
-		_, gaps = s.buffer.Coverage(before)
-		inherited, left = s.inherit()
-	}
-	gap := s.gap()
-	s.cover.reported = gap != ""
-	forward := s.send
-	if s.copies != nil {
-		s.buffer, s.copies, forward = s.copies, nil, s.sendUnlessCopy
-	}
+	o, kept := s.proof.Open(before, c), s.kept
 	s.mu.Unlock()
-	if gap != "" {
-		s.m.log.Warn("events may have been lost before the link became active: clients receive messagesLost", "link", s.link, "reason", gap)
-		s.send(driver.LostFact("", gap))
+	if o.Lost != "" {
+		s.m.log.Warn("events may have been lost before the link became active: clients receive messagesLost", "link", s.link, "reason", o.Lost)
+		s.send(driver.LostFact("", o.Lost))
 	}
-	if inherited != nil {
+	if inherited := cmp.Or(o.Inheritance, s.resumed); inherited != nil {
 		s.send(inherited)
 	}
 	s.send(first)
-	for i, f := range left {
-		forward(f)
+	for _, f := range o.Backlog {
+		s.send(f)
+	}
+	for i, f := range kept {
+		s.sendUnlessCopy(f)
 		s.place(i + 1)
 	}
 	s.mu.Lock()
 	s.kept = nil
 	close(s.opened)
 	s.mu.Unlock()
-	s.place(len(left))
-	return gaps, buffered
+	s.place(len(kept))
+	return o.Gaps
 }
 
 // send numbers a fact and puts it on its way.
@@ -225,7 +211,6 @@ func (s *factSink) send(f *fsmpb.Fact) {
 // close forgets what did not take effect.
 func (s *factSink) close() {
 	s.cancel()
-	s.stopBuffer()
 	if s.stream != nil {
 		s.stream.Close()
 	}

@@ -119,7 +119,7 @@ const firstWait = time.Second
 // so that devices with live calls really are the first. That pays where monitors are there
 // already, inherited from the leader before.
 func (s *snapshots) waitForMonitors(v *fsm.State) bool {
-	if !s.a.conn.Redelivers() {
+	if s.a.proof.Traits().OwnMonitors {
 		return false
 	}
 	if s.began.IsZero() {

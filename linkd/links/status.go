@@ -53,7 +53,7 @@ func (m *Manager) Status() (all []LinkInfo) {
 	for _, l := range m.all() {
 		n := l.status()
 		if n.State == StandingBy {
-			n.Standby, n.Covered = l.cover(n.Monitors)
+			n.Standby, n.Covered = l.cover()
 		}
 		if n.State == StandingBy && leading {
 			n.State = Spare
@@ -66,22 +66,21 @@ func (m *Manager) Status() (all []LinkInfo) {
 	return all
 }
 
-// cover returns the mode and the covered devices of a standby that has some number of monitors.
-func (l *link) cover(monitors int) (mode Standby, covered int) {
+// cover returns the mode and the covered devices of a standby.
+func (l *link) cover() (mode Standby, covered int) {
+	mode = l.config.Load().settings.Standby
 	l.mu.Lock()
-	h, redelivers := l.standby, l.conn != nil && l.conn.Redelivers()
-	l.mu.Unlock()
-	c := l.config.Load()
-	v := l.m.o.Replica.View()
-	monitored := v.Census(c.Switch).Monitored
-	switch {
-	case redelivers:
-		return c.settings.Standby, monitored
-	case h == nil || monitors == 0 && monitored > 0:
-		return Warm, 0
+	v, open := l.vitals, l.conn != nil
+	if l.standby != nil { // also until a change of the setting has reopened it
+		mode = Hot
 	}
-	h.sink.beforeClaim(func(b buffer) { covered, _ = b.Coverage(v) })
-	return Hot, covered
+	l.mu.Unlock()
+	if open {
+		if covered, ok := v.proof.Covered(l.m.o.Replica.View()); ok {
+			return mode, covered
+		}
+	}
+	return Warm, 0
 }
 
 func (l *link) status() LinkInfo {

@@ -147,3 +147,17 @@ func aged(r placement.Report, by time.Duration) placement.Report {
 	}
 	return out
 }
+
+// drivenSwitches returns how long ago each active link of a term received anything.
+func (m *Manager) drivenSwitches(term uint64) map[string]time.Duration {
+	heard, v := make(map[string]time.Duration), m.o.Replica.View()
+	for sw := range v.Switches() {
+		claimed, _ := v.Link(sw.Link)
+		if l := m.link(sw.Link); l != nil && sw.Ready && claimed.GetTerm() == term {
+			if p, ok := l.path(false); ok && !l.doubted() {
+				heard[sw.Name] = p.Heard
+			}
+		}
+	}
+	return heard
+}

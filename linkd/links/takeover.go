@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/crash"
 	"github.com/holdline/holdline/linkd/failover"
-	"github.com/holdline/holdline/linkd/links/mirror"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
 )
 
 // HandingOver is the reason of the LinkReport by which an old leader says that it
@@ -38,9 +38,9 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	all := a.leader.complete // that the old epoch's connection was read until the claim, or its end
 	if old, ok := v.Link(sw.Link); ok && old.Up && old.Epoch == sw.Epoch && sw.Epoch != 0 {
 		reader = old.Node
-		if a.before == nil && (!a.conn.Redelivers() || a.keptTooLittle()) && a.m.mayRead(old) {
-			if !a.reading && !a.conn.Redelivers() { // else it stood by hot, or its driver keeps the events
-				a.sink.startBuffer(a.link, a.conn)
+		if a.before == nil && a.proof.NeedsOverlap() && a.m.mayRead(old) {
+			if !a.reading && a.proof.Traits().OwnMonitors { // else it stood by hot, or its driver keeps the events
+				a.proof.Start(a.sink.ctx, false)
 				a.read()
 			}
 			var err error
@@ -49,12 +49,12 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 			}
 		}
 	}
-	a.sink.withMirror(func(*mirrored) { a.sink.cover.all = all })
-	if err := a.consult(ctx); err != nil {
+	a.proof.Prepare(a.previous(a.m.o.Replica.View(), all))
+	if err := a.consult(ctx, all); err != nil {
 		return err
 	}
-	a.needCover()
 	before := a.m.o.Replica.View() // monitors may have started or ended during the overlap
+	previous := a.previous(before, all)
 	claim, err := a.m.propose(ctx, "claim link", &fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{
 		Switch: a.sw, Link: a.link.name, Node: a.m.o.NodeID, Term: a.leader.term,
 	}}})
@@ -63,18 +63,14 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	}
 	a.epoch, a.leader.complete = claim.ID, false
 	a.inheritResumed(v, sw, claim.Replaced)
-	gaps, buffered := a.sink.open(a.epoch, before, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
-	a.reportOutage(v, sw)
+	gaps := a.sink.open(a.epoch, before, previous, &fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: a.conn.Status()}}}, unappliedFacts)
 	a.read() // not before: what a driver kept may be more than the sink keeps
 	a.m.o.Mark(failover.Claimed, a.sw)
 	a.claimed = a.sink.Last()
 	a.fence()
 	a.monitors.retryNow()
-	switch {
-	case sw.Epoch == 0 || a.sink.resumed != nil || a.conn.Redelivers():
+	if sw.Epoch == 0 || a.sink.resumed != nil {
 		gaps = 0
-	case !buffered:
-		gaps = wantedMonitors(before, a.sw)
 	}
 	if a.m.o.Gaps != nil {
 		a.m.o.Gaps(a.sw, gaps)
@@ -83,17 +79,31 @@ func (a *activeLink) takeOver(ctx context.Context) error {
 	return nil
 }
 
+// previous describes the previous active link in state v.
+func (a *activeLink) previous(v *fsm.State, complete bool) standbyproof.Claim {
+	sw, _ := v.Switch(a.sw)
+	old, _ := v.Link(sw.GetLink())
+	return standbyproof.Claim{Resumed: a.before != nil, HandedOver: a.handedOver, StillRead: old.GetUp() && a.m.mayRead(old), Complete: complete}
+}
+
+// inheritResumed keeps the monitors and call IDs of a connection that this node also drove in the
+// epoch that the claim has replaced. v and sw are from before the claim, so they may lack a late claim
+// of a former leader.
+func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch, replaced uint64) {
+	if a.before != nil && a.before.epoch == replaced && v.Level() >= fsm.LevelInheritance {
+		a.sink.resumed = &fsmpb.Fact{Body: &fsmpb.Fact_Inheritance{Inheritance: &fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)}}}
+	}
+}
+
 // consult lets the placement policy move leadership before a claim that could lose events, which
 // another node's hot standby may have. After the claim they would belong to an old epoch.
-func (a *activeLink) consult(ctx context.Context) error {
+func (a *activeLink) consult(ctx context.Context, complete bool) error {
 	p, v := a.m.placer.Load(), a.m.o.Replica.View()
 	sw, _ := v.Switch(a.sw)
 	if p == nil || sw.GetEpoch() == 0 || a.settings.Standby != Hot {
 		return nil
 	}
-	own, _ := a.link.path(true)
-	unanchored := own.Gap && a.m.anchors(v) && a.before == nil && !a.conn.Redelivers() // whatever the old leader has offered
-	if own.Proven || (a.continues(v) && !unanchored || own.Standby >= mirror.Quiet && !own.Gap) && !a.keptTooLittle() {
+	if own, _ := a.link.path(true); !a.proof.MayLose(v, a.previous(v, complete), own) {
 		return nil
 	}
 	if err := p.consult(ctx, sw, a.handedOver); err != nil {
@@ -115,7 +125,6 @@ func (a *activeLink) resume(ctx context.Context) error {
 	if !a.before.flush(ctx) {
 		return errBehind
 	}
-	a.sink.keepSkipping(a.before)
 	return nil
 }
 
@@ -133,7 +142,7 @@ func (a *activeLink) read() {
 // event that a device with a gap may mistake for a copy.
 func (a *activeLink) fence() {
 	a.conn.AskStatus(func() {
-		a.sink.fence()
+		a.proof.Fence()
 		last := a.sink.Last()
 		a.post(func() { a.fenced, a.claimed, a.monitors.answered = true, last, time.Now() })
 	})
@@ -174,7 +183,7 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 	began := time.Now()
 	var up time.Time // when the last monitor came up; zero: some are missing
 	handingOver, wait := false, handoverWait
-	if own, _ := a.link.path(false); a.settings.Standby == Hot && own.Standby < mirror.Quiet {
+	if own, _ := a.link.path(false); a.settings.Standby == Hot && own.Standby < standbyproof.Trusted {
 		wait = uncoveredWait
 	}
 	for {
@@ -190,7 +199,7 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 			return false, nil // no word of it will come
 		}
 		due := began.Add(wait)
-		if started := a.conn.Redelivers() || a.monitors.startAll(v); handingOver {
+		if started := !a.proof.Traits().OwnMonitors || a.monitors.startAll(v); handingOver {
 			due = due.Add(handoverTimeout)
 			if started && up.IsZero() {
 				up = time.Now()
@@ -228,15 +237,13 @@ func (a *activeLink) overlap(ctx context.Context, old *fsm.Link) (all bool, err 
 const maxSettle = 10
 
 // settledAt is when to claim, by limit, given since when all monitors are up. Only the old leader has
-// the events from before that, so the claim waits until the buffer finds them in the Raft log.
+// the events from before that, so the claim waits until the proof finds them in the Raft log.
 func (a *activeLink) settledAt(up, limit time.Time) time.Time {
 	now := time.Now()
-	due := up.Add(handoverSettle)
-	a.sink.beforeClaim(func(b buffer) {
-		if !now.Before(due) && now.Before(up.Add(maxSettle*handoverSettle+a.settings.MonitorLag)) && b.Unsettled() {
-			due = now.Add(10 * time.Millisecond)
-		}
-	})
+	due := up.Add(standbyproof.Settle)
+	if !now.Before(due) && now.Before(up.Add(maxSettle*standbyproof.Settle+a.settings.MonitorLag)) && a.proof.Unsettled() {
+		due = now.Add(10 * time.Millisecond)
+	}
 	if limit.Before(due) {
 		return limit
 	}

@@ -88,9 +88,9 @@ func TestFullBufferDoesNotBlockItsReader(t *testing.T) {
 		defer r.close()
 		r.nodes["a"].start()
 		synctest.Wait() // a sink needs a running manager
-		s := newFactSink(r.nodes["a"].links, "l1", Settings{HandoverEvents: 1})
+		s := newFactSink(r.nodes["a"].links, "l1", r.nodes["a"].idleProof(1), Settings{HandoverEvents: 1})
 		defer s.cancel()
-		s.buffer = anchor.New(nil, "l1", s.limit, 0)
+		s.proof.Start(s.ctx, false)
 		s.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "1905", Up: true}}})
 		for i := range 3 {
 			if !s.keep(deliveredAt("1905", 0)) {

@@ -1,4 +1,4 @@
-package links
+package standbyproof
 
 import (
 	"slices"
@@ -12,47 +12,38 @@ const namesPerFact = 256
 
 // inherit lists what the buffer brings into a new epoch: the inheritance, if the cluster's feature
 // level has one, and the facts that follow it. The caller holds mu.
-func (s *factSink) inherit() (first *fsmpb.Fact, left []*fsmpb.Fact) {
-	v := s.m.o.Replica.View()
-	l, _ := v.Link(s.link)
+func (a *anchors) inherit() (first *fsmpb.Fact, left []*fsmpb.Fact) {
+	v := a.link.View()
+	l, _ := v.Link(a.link.Name)
 	sw, ok := v.Switch(l.GetSwitch())
 	if !ok {
 		return nil, nil
 	}
-	h, left, events := s.buffer.Inherit(v, sw)
+	h, left, events := a.buffer.Inherit(v, sw)
 	if h == nil { // the monitors carry the call IDs
-		for i, k := range s.knownCalls(v, sw.Name) {
+		for i, k := range a.knownCalls(v, sw.Name) {
 			u := left[i%len(left)].GetMonitor()
 			u.Calls = append(u.Calls, k)
 		}
 		return nil, append(left, events...)
 	}
 	if h.NameEpoch == 0 {
-		for calls := range slices.Chunk(s.knownCalls(v, sw.Name), namesPerFact) {
+		for calls := range slices.Chunk(a.knownCalls(v, sw.Name), namesPerFact) {
 			left = append(left, inheritanceFact(&fsmpb.Inheritance{Calls: calls}))
 		}
-		for calls := range slices.Chunk(s.knownRelayed(v, sw.Name), namesPerFact) {
+		for calls := range slices.Chunk(a.knownRelayed(v, sw.Name), namesPerFact) {
 			left = append(left, inheritanceFact(&fsmpb.Inheritance{RelayedCalls: calls}))
 		}
 	}
 	return inheritanceFact(h), append(left, events...)
 }
 
-// inheritResumed keeps the monitors and call IDs of a connection that this node also drove in the
-// epoch that the claim has replaced. v and sw are from before the claim, so they may lack a late claim
-// of a former leader.
-func (a *activeLink) inheritResumed(v *fsm.State, sw *fsm.Switch, replaced uint64) {
-	if a.before != nil && a.before.epoch == replaced && v.Level() >= fsm.LevelInheritance {
-		a.sink.resumed = inheritanceFact(&fsmpb.Inheritance{MonitorEpoch: fsm.MonitorEpoch(sw), NameEpoch: fsm.NameEpoch(sw)})
-	}
-}
-
 // inheritLate returns the fact for a call ID that the buffer has learnt from a copy after the
 // claim; nil if there is none. The caller holds mu.
-func (s *factSink) inheritLate(device, own string) *fsmpb.Fact {
-	v := s.m.o.Replica.View()
-	c, ok := v.CallByName(s.buffer.Theirs(own))
-	if !ok || len(c.Names) == 0 || v.Level() < fsm.LevelInheritance || s.buffer.Name(device, c.Names[0]) != own {
+func (a *anchors) inheritLate(device, own string) *fsmpb.Fact {
+	v := a.link.View()
+	c, ok := v.CallByName(a.buffer.Theirs(own))
+	if !ok || len(c.Names) == 0 || v.Level() < fsm.LevelInheritance || a.buffer.Name(device, c.Names[0]) != own {
 		return nil
 	}
 	return inheritanceFact(&fsmpb.Inheritance{Calls: []*fsmpb.KnownCall{{Call: c.Id, Name: own}}})
@@ -64,8 +55,8 @@ func inheritanceFact(h *fsmpb.Inheritance) *fsmpb.Fact {
 
 // knownCalls lists the live calls whose IDs on this connection the buffer has learnt: from the
 // monitor of a party, or from any while the call is on its way to its next device.
-func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
-	if !s.buffer.Monitors("") {
+func (a *anchors) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
+	if !a.buffer.Monitors("") {
 		return nil
 	}
 	wanted := func(x *fsm.Connection) bool {
@@ -78,12 +69,12 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 		}
 		own, monitored := "", false
 		for _, x := range c.Connections {
-			if own == "" && s.buffer.Monitors(x.Device) {
-				own, monitored = s.ownID(x.Device, c), true
+			if own == "" && a.buffer.Monitors(x.Device) {
+				own, monitored = a.ownID(x.Device, c), true
 			}
 		}
 		if !monitored && !slices.ContainsFunc(c.Connections, wanted) {
-			own = s.ownID("", c)
+			own = a.ownID("", c)
 		}
 		if own != "" {
 			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
@@ -93,9 +84,9 @@ func (s *factSink) knownCalls(v *fsm.State, sw string) (known []*fsmpb.KnownCall
 }
 
 // ownID returns a call's ID on this connection, by the newest of its IDs that the buffer has paired.
-func (s *factSink) ownID(device string, c *fsm.Call) string {
+func (a *anchors) ownID(device string, c *fsm.Call) string {
 	for _, theirs := range c.Names {
-		if own := s.buffer.Name(device, theirs); own != "" {
+		if own := a.buffer.Name(device, theirs); own != "" {
 			return own
 		}
 	}
@@ -103,12 +94,12 @@ func (s *factSink) ownID(device string, c *fsm.Call) string {
 }
 
 // knownRelayed is knownCalls for the relayed calls that the model does not have.
-func (s *factSink) knownRelayed(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
-	if !s.buffer.Monitors("") {
+func (a *anchors) knownRelayed(v *fsm.State, sw string) (known []*fsmpb.KnownCall) {
+	if !a.buffer.Monitors("") {
 		return nil
 	}
 	for c := range v.Unmodelled(sw) {
-		if own := s.buffer.Name("", c.Name); own != "" {
+		if own := a.buffer.Name("", c.Name); own != "" {
 			known = append(known, &fsmpb.KnownCall{Call: c.Id, Name: own})
 		}
 	}

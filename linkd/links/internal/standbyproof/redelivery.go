@@ -1,0 +1,43 @@
+package standbyproof
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// redelivery is the proof for a switch that resends an event, on any connection, until it is
+// acknowledged. A standby has nothing to keep or to wait for. The state machine drops duplicates by
+// their event IDs, and the driver reports the gaps in its switch's sequence numbers.
+type redelivery struct{ link Link }
+
+func newRedelivery(l Link) Continuity {
+	if !l.Conn.Redelivers() {
+		return nil
+	}
+	return redelivery{l}
+}
+
+func (r redelivery) Covered(v *fsm.State) (int, bool) { return v.Census(r.link.Switch).Monitored, true }
+
+func (redelivery) Traits() Traits                                 { return Traits{} }
+func (redelivery) Describe(*fsm.State, *placement.Path, bool)     {}
+func (redelivery) Continues(*fsm.State) bool                      { return false }
+func (redelivery) Start(context.Context, bool)                    {}
+func (redelivery) Keep(*fsmpb.Fact) (kept, full bool)             { return false, false }
+func (redelivery) KeepUnread(driver.Unread) bool                  { return false }
+func (redelivery) Probed(time.Time)                               {}
+func (redelivery) Overlaps(time.Duration, time.Time)              {}
+func (redelivery) Unheard(time.Time) int                          { return 0 }
+func (redelivery) Sweep(*fsm.State) uint64                        { return 0 }
+func (redelivery) NeedsOverlap() bool                             { return false }
+func (redelivery) Unsettled() bool                                { return false }
+func (redelivery) Prepare(Claim)                                  {}
+func (redelivery) MayLose(*fsm.State, Claim, placement.Path) bool { return false }
+func (redelivery) Open(*fsm.State, Claim) Opening                 { return Opening{} }
+func (redelivery) Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact) { return nil, f }
+func (redelivery) Fence()                                         {}

@@ -1,0 +1,67 @@
+package standbyproof
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdline/holdline/linkd/clock"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
+)
+
+// Rounds of probes anchor a standby's devices (see package anchor). They follow each other quickly
+// while a device is not covered, then once a second until all anchors are final, and then stop.
+const (
+	quickRoundGap = anchor.MinAgreement
+	slowRoundGap  = time.Second
+	// quickRounds bounds the quick rounds that cover no further device.
+	quickRounds = 4
+)
+
+// runRounds runs rounds until ctx ends.
+func (a *anchors) runRounds(ctx context.Context) {
+	var last time.Time // end of the last round
+	quick, before := 0, 0
+	for clock.Sleep(ctx, quickRoundGap); ctx.Err() == nil; clock.Sleep(ctx, quickRoundGap) {
+		provisional, uncovered := 0, 0
+		a.beforeClaim(func(buffer) { provisional, uncovered = a.anchored.Searching() })
+		if uncovered != before {
+			quick, before = quickRounds, uncovered
+		}
+		if due := uncovered > 0 && quick > 0 || provisional > 0 && time.Since(last) >= slowRoundGap; due && a.round(ctx) {
+			quick, last = quick-1, time.Now()
+		}
+	}
+}
+
+// round sends probes A, L and B. It reports whether it sent any.
+func (a *anchors) round(ctx context.Context) bool {
+	probeActive := a.link.ActiveProber()
+	if probeActive == nil {
+		return false
+	}
+	var r *anchor.Round
+	if a.probe(ctx, func() { r = a.anchored.Begin() }) && probeActive(ctx, r) {
+		v := a.link.View()
+		a.probe(ctx, func() { a.anchored.Finish(r, v) })
+	}
+	return true
+}
+
+// probe runs f under the lock, in the place of the response to a probe on the standby's connection.
+// It reports whether f ran.
+func (a *anchors) probe(ctx context.Context, f func()) bool {
+	done := make(chan bool, 1)
+	a.link.AskStatus(func(responded bool) {
+		ran := false
+		if responded {
+			a.beforeClaim(func(buffer) { f(); ran = true })
+		}
+		done <- ran
+	})
+	select {
+	case ran := <-done:
+		return ran
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,130 @@
+package links
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/anchor"
+	"github.com/holdline/holdline/linkd/links/internal/standbyproof"
+)
+
+// newProof returns the proof that a new connection continues the active link.
+func (l *link) newProof(conn driver.Conn, c *config) standbyproof.Continuity {
+	return standbyproof.New(standbyproof.Link{
+		Name: l.name, Switch: c.Switch, Conn: conn, Limit: c.settings.HandoverEvents, MonitorLag: c.settings.MonitorLag,
+		Surveys: l.m.o.Survey != nil, Node: proofNode{l, conn},
+	})
+}
+
+// proofNode implements standbyproof.Node for one connection.
+type proofNode struct {
+	l    *link
+	conn driver.Conn
+}
+
+func (n proofNode) View() *fsm.State                 { return n.l.m.o.Replica.View() }
+func (n proofNode) Late() time.Duration              { return n.l.m.o.Late() }
+func (n proofNode) Go(task func())                   { n.l.m.wg.Go(task) }
+func (n proofNode) Probe()                           { n.l.probe() }
+func (n proofNode) AskStatus(f func(responded bool)) { n.l.askStatus(n.conn, f) }
+
+func (n proofNode) Watch(f func(*fsmpb.Fact)) (stop func()) {
+	ofSwitch := n.l.switchFilter()
+	return n.l.m.o.Applied(func(fact *fsmpb.Fact) { // which holds the replica's lock
+		if fact == nil || ofSwitch(fact) {
+			f(fact)
+		}
+	})
+}
+
+// switchFilter returns a test for the applied facts of l's switch, to be called by one goroutine. It
+// asks the state once per link and epoch, because l's configuration may not list a new link yet.
+func (l *link) switchFilter() func(*fsmpb.Fact) bool {
+	foreign := make(map[string]uint64) // the epoch in which a link was found to be another switch's
+	return func(f *fsmpb.Fact) bool {
+		if l.sibling(f.Link) {
+			return true
+		}
+		if foreign[f.Link] != f.Epoch {
+			if other, _ := l.m.o.Replica.View().Link(f.Link); other.GetSwitch() == l.config.Load().Switch {
+				return true
+			}
+			foreign[f.Link] = f.Epoch
+		}
+		return false
+	}
+}
+
+func (n proofNode) ActiveProber() func(context.Context, *anchor.Round) bool {
+	m, c, v := n.l.m, n.l.config.Load(), n.View()
+	sw, _ := v.Switch(c.Switch)
+	active, ok := v.Link(sw.GetLink())
+	if !ok || !sw.LinkUp || active.Node != m.o.NodeID && m.o.Ended(active.Node) {
+		return nil
+	}
+	return func(ctx context.Context, r *anchor.Round) bool {
+		ctx, cancel := context.WithTimeout(ctx, c.settings.RequestTimeout)
+		defer cancel()
+		// A new epoch will not log this round's probe.
+		m.wg.Go(func() {
+			_, _ = m.o.Replica.WaitFor(ctx, func(v *fsm.State) bool {
+				now, _ := v.Switch(c.Switch)
+				return now.GetEpoch() != sw.Epoch
+			})
+			cancel()
+		})
+		if !m.requestProbe(ctx, active.Node, &placement.Round{Switch: c.Switch, Number: r.Number}) {
+			return false
+		}
+		select {
+		case <-r.Logged:
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// askStatus calls f in the place of the switch's response, or when none can be expected any more.
+func (l *link) askStatus(conn driver.Conn, f func(responded bool)) {
+	timeout, sent := l.config.Load().settings.RequestTimeout, time.Now()
+	conn.AskStatus(func() { f(time.Since(sent) < timeout && conn.Err() == nil) })
+}
+
+// requestProbe asks the node with the active link for probe L, and reports whether it was asked.
+func (m *Manager) requestProbe(ctx context.Context, node string, r *placement.Round) bool {
+	if node == m.o.NodeID {
+		m.logProbe(r)
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, surveyLimit)
+	defer cancel()
+	_, err := m.survey(ctx, node, placement.Survey{Round: r})
+	return err == nil
+}
+
+// logProbe sends probe L on the switch's active link, if this node reads it. A former leader does
+// so until its successor's claim.
+func (m *Manager) logProbe(r *placement.Round) {
+	for _, l := range m.all() {
+		l.mu.Lock()
+		conn, reads := l.conn, l.conn != nil && l.driven && l.info.Epoch != 0
+		var sink *factSink
+		if reads {
+			sink = l.vitals.sink
+		}
+		l.mu.Unlock()
+		if !reads || l.config.Load().Switch != r.Switch {
+			continue
+		}
+		l.askStatus(conn, func(responded bool) {
+			if responded {
+				sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Probe{Probe: &fsmpb.Probe{Round: r.Number}}})
+			}
+		})
+	}
+}
