@@ -107,7 +107,7 @@ func (s *switchLeader) pick(all []*link, late bool) *link {
 	return best
 }
 
-// continuesWithoutGap reports whether the link has anchored every device, or is still being read.
+// continuesWithoutGap reports whether the link is proven to continue the active one, or is still being read.
 func (l *link) continuesWithoutGap() bool {
 	if _, works := l.path(false); !works {
 		return false

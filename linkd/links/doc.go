@@ -5,7 +5,7 @@
 // puts what the switch says into the log.
 //
 // A Manager (links.go) has a link (link.go) for each one that is provisioned: it keeps
-// the connection open, and on a follower standing by (hotstandby.go). Each connection
+// the connection open, and on a follower standing by (follow.go, hotstandby.go). Each connection
 // has a proof that it can replace the active link (proof.go, internal/standbyproof).
 // While the node leads, each switch has a switchLeader (lead.go). It chooses a link
 // (choose.go), takes it over (takeover.go), drives it (drive.go) and changes over to a

@@ -22,7 +22,7 @@ type State string
 // The states of a link on a node.
 const (
 	Disabled   State = "disabled"   // by provisioning
-	Idle       State = "idle"       // not wanted on this node now: a standby holds only links of the highest priority
+	Idle       State = "idle"       // not wanted on this node now: a follower stands by on the link in use
 	Connecting State = "connecting" // connecting or associating
 	Down       State = "down"       // waiting to try again
 	StandingBy State = "standby"    // open on a follower, with the leader's monitors or without

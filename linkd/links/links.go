@@ -175,6 +175,8 @@ func (m *Manager) Run(ctx context.Context) error {
 	m.mu.Lock()
 	m.run = ctx
 	m.mu.Unlock()
+	check := time.NewTicker(followCheck)
+	defer check.Stop()
 	for first := true; ; first = false {
 		own, applied := m.change(), m.o.Replica.Changed()
 		m.provision(ctx, m.o.Replica.View())
@@ -190,6 +192,7 @@ func (m *Manager) Run(ctx context.Context) error {
 		select {
 		case <-own:
 		case <-applied:
+		case <-check.C:
 		case <-ctx.Done():
 			m.wg.Wait()
 			return nil
@@ -226,7 +229,6 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 		}
 		seen[p.Name] = true
 		siblings := ofSwitch[p.Switch]
-		highest := !slices.ContainsFunc(siblings, func(o *fsm.Link) bool { return !o.Disabled && o.Priority > p.Priority })
 		l := m.link(p.Name)
 		if l != nil {
 			l.configure(sw, p, siblings)
@@ -238,9 +240,12 @@ func (m *Manager) provision(ctx context.Context, v *fsm.State) {
 			m.mu.Unlock()
 			m.wg.Go(func() { l.run(ctx) })
 		}
-		open, hot := highest && !l.cold() && m.reaches(sw), highest
+		var open, hot bool
 		if m.leads() {
 			open, hot = m.planned(l, p.Switch)
+		} else {
+			hot = l.followed(v)
+			open = hot && !l.cold() && m.reaches(sw)
 		}
 		l.want(!p.Disabled && open, hot)
 	}

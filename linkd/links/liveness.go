@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/linkd/internal/cluster/placement"
@@ -43,6 +44,8 @@ type vitals struct {
 	asked    time.Time               // the first probe since then; zero: none
 	probing  bool
 	rtts     []time.Duration
+
+	established atomic.Bool // see link.established
 
 	checked       time.Time
 	behind, muted int // surveys in a row

@@ -20,7 +20,7 @@ const (
 	// says while nobody leads is lost.
 	Hot Standby = "hot"
 	// Warm keeps an associated connection without monitors: on followers to the
-	// links of the highest priority, on the leader to every link.
+	// link in use, on the leader to every link.
 	Warm Standby = "warm"
 	// Cold keeps none, for switches that allow one association only.
 	Cold Standby = "cold"

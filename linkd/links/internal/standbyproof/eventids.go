@@ -45,6 +45,8 @@ func (e *eventIDs) Describe(_ *fsm.State, p *placement.Path, needed bool) {
 	}
 }
 
+func (e *eventIDs) Continues(*fsm.State) bool { return e.hasOverlapped() }
+
 func (e *eventIDs) Overlaps(time.Duration, time.Time) {
 	if e.link.View().Level() < fsm.LevelNotes {
 		e.overlapped.Store(true)

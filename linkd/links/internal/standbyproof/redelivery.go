@@ -24,9 +24,15 @@ func newRedelivery(l Link) Continuity {
 
 func (r redelivery) Covered(v *fsm.State) (int, bool) { return v.Census(r.link.Switch).Monitored, true }
 
+// Continues is true only for the link in use. Any other would do as well, but none is a reason not to
+// wait for a better one.
+func (r redelivery) Continues(v *fsm.State) bool {
+	sw, _ := v.Switch(r.link.Switch)
+	return sw.GetLink() == r.link.Name
+}
+
 func (redelivery) Traits() Traits                                 { return Traits{} }
 func (redelivery) Describe(*fsm.State, *placement.Path, bool)     {}
-func (redelivery) Continues(*fsm.State) bool                      { return false }
 func (redelivery) Start(context.Context, bool)                    {}
 func (redelivery) Keep(*fsmpb.Fact) (kept, full bool)             { return false, false }
 func (redelivery) KeepUnread(driver.Unread) bool                  { return false }
