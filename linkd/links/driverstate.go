@@ -31,6 +31,9 @@ func (s driverState) DN(name string) string { return s.device(name).GetId() }
 // Routes is for driver.Routes.
 func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
+// Level is for driver.Level.
+func (s driverState) Level() uint32 { return s.view().Level() }
+
 // Attachment implements driver.Sessions.
 func (s driverState) Attachment(session uint64) uint64 {
 	own, _ := s.view().Session(session)

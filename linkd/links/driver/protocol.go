@@ -199,6 +199,14 @@ func Routes(s State) bool {
 	return ok && r.Routes()
 }
 
+// Level returns the cluster's feature level; 0 if the State does not tell it.
+func Level(s State) uint32 {
+	if l, ok := s.(interface{ Level() uint32 }); ok {
+		return l.Level()
+	}
+	return 0
+}
+
 // Place is where a device's events stand, where the switch numbers them.
 type Place struct {
 	Subscription string

@@ -91,6 +91,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 		if begins = sink != nil && c.inbox.ledAt.IsZero(); begins {
 			c.inbox.ledAt = time.Now()
 			c.inheritGuests()
+			c.inbox.restoreNotes()
 		}
 		c.inbox.releaseHeld()
 	})

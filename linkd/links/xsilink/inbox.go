@@ -48,10 +48,12 @@ type inbox struct {
 	known  recent               // events that were dealt with here
 	orders map[string]*ordering // by device, or by extra.key
 	signs  signs
+
+	written map[string]*deviceNotes // by device
 }
 
 func newInbox(l *link, s *subscriptions, v *views) *inbox {
-	return &inbox{link: l, subs: s, views: v, acks: &acks{link: l}, orders: make(map[string]*ordering)}
+	return &inbox{link: l, subs: s, views: v, acks: &acks{link: l}, orders: make(map[string]*ordering), written: make(map[string]*deviceNotes)}
 }
 
 // deliver takes what came on a channel.

@@ -19,8 +19,8 @@ import (
 // until those have had time enough and count as lost. Where a leader before left off is
 // in the state.
 //
-// A number that is ahead may also be from before an Application Server restarted its count, which only
-// the leader of that time has seen. So a gap is first probed with a refresh: its snapshot has a higher
+// A number that is ahead may also be from before an Application Server restarted its count.
+// So a gap is first probed with a refresh: its snapshot has a higher
 // number than every event of the present count that arrived before the request.
 
 const (
@@ -42,6 +42,14 @@ type ordering struct {
 	former       uint32             // last, when the count restarted; 0: unknown
 	droppedAt    time.Time          // when a snapshot outside the count was last dropped
 	droppedAfter uint32             // last, at that time
+	inherited    bool               // it is from the notes, and this link has had no event of it
+}
+
+func newOrdering(key, subscription string, last uint32) *ordering {
+	return &ordering{
+		key: key, subscription: strings.Clone(subscription), last: last,
+		waiting: make(map[uint32]arrival), lower: make(map[uint32]arrival), skipped: make(map[uint32]bool),
+	}
 }
 
 // holds reports whether an event is already waiting under its number.
@@ -107,7 +115,7 @@ func (i *inbox) enter(a arrival) {
 			return
 		}
 		key, a.extra = extra{device, p}.key(), true
-	case i.replaced(device, a.event.SubscriptionID):
+	case i.replaced(device, a.event.SubscriptionID), i.heardAll(id): // whatever its number seems to say
 		i.dismiss(a)
 		return
 	}
@@ -127,8 +135,8 @@ func (i *inbox) enter(a arrival) {
 	case ahead > 0 && snapshot && !some && o.probing():
 		i.closeGaps(device, o, n, a)
 	case ahead == 1:
-		i.event(device, a, false)
 		o.last = n
+		i.event(device, a, false)
 		i.drain(device, o)
 	case ahead > 1 && len(o.waiting) < maxWaiting:
 		o.waiting[n] = a
@@ -231,8 +239,12 @@ func (i *inbox) closeGaps(device string, o *ordering, n uint32, snapshot arrival
 	}
 }
 
-// dropOutsider drops an event whose number is outside the count.
+// dropOutsider drops an event whose number is outside the count. The state remembers its ID, or the next
+// leader could take it for the event of that number.
 func (i *inbox) dropOutsider(o *ordering, a arrival) {
+	if i.keepsNotes() {
+		i.Tell(&fsmpb.Fact{Event: strings.Clone(a.event.EventID), Part: 1, Last: true})
+	}
 	if a.event.Data.EventType().IsSnapshot() {
 		o.droppedAt, o.droppedAfter = time.Now(), o.last
 	}
@@ -274,6 +286,7 @@ func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 	old := i.orders[key]
 	if old != nil {
 		if old.subscription == subscription {
+			old.inherited = false
 			return old
 		}
 		for _, a := range old.waiting {
@@ -283,11 +296,8 @@ func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 			i.dismiss(a)
 		}
 	}
-	o := &ordering{
-		key: key, subscription: strings.Clone(subscription), last: before(n),
-		waiting: make(map[uint32]arrival), lower: make(map[uint32]arrival), skipped: make(map[uint32]bool),
-	}
-	if _, subscribed := i.subs.askedAt[device]; key == device && old == nil && !subscribed && i.subs.isReplacement(device, subscription) {
+	o, first := newOrdering(key, subscription, before(n)), old == nil || old.inherited
+	if _, subscribed := i.subs.askedAt[device]; key == device && first && !subscribed && i.subs.isReplacement(device, subscription) {
 		i.Tell(driver.MissedFact(device, "the subscription of device "+device+" was replaced"))
 	}
 	switch p := i.o.State.Last(device); {
@@ -320,8 +330,8 @@ func (i *inbox) drain(device string, o *ordering) {
 			return
 		}
 		delete(o.waiting, next)
-		i.event(device, a, false)
 		o.last = next
+		i.event(device, a, false)
 	}
 }
 
@@ -436,7 +446,7 @@ func (i *inbox) event(device string, a arrival, restarted bool) {
 }
 
 // repeat deals with an event that a leader before may have got into the state only in
-// part. What is known of the device is further already, and stays as it is.
+// part, and whose device had no notes. What is known of the device is further already, and stays as it is.
 func (i *inbox) repeat(device string, a arrival) {
 	var facts []*fsmpb.Fact
 	if !a.event.Data.EventType().IsSnapshot() {
@@ -462,6 +472,8 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 		if !a.extra {
 			f.Subscription, f.Sequence = subscription, uint32(max(a.event.SequenceNumber, 0))
 		}
+	}
+	for _, f := range i.withNotes(device, facts) {
 		i.Tell(f)
 	}
 	i.known.set(id, eventPending)

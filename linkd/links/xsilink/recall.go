@@ -7,9 +7,9 @@ import (
 	"github.com/holdline/holdline/linkd/links/driver"
 )
 
-// A new leader has no view of a user until the user's first snapshot. Where an event's meaning depends
-// on the call's past, the replicated state supplies it. If the state is ambiguous, the event counts as
-// lost.
+// After a gap, and after a failover below fsm.LevelUserViews, a user's view is incomplete until its next
+// snapshot. Where an event's meaning depends on the call's past, the replicated calls supply it. If
+// they are ambiguous, the event counts as lost.
 
 // recall sets how a half was before its far end redirected the call, unless the view had it. Only a
 // transfer changes the tracking ID; its call is then one that no known half accounts for.

@@ -226,6 +226,7 @@ func (m *mapping) conferenceOfSupervisor(x *xsi.Conference) bool {
 // join takes a supervisor's leg into an agent's call, which the state knows by the tracking ID call.
 func (m *mapping) join(agent supervised, call, supervisor string, leg *half) {
 	v := m.of(supervisor)
+	m.changed[agent.device] = true
 	own, joined := leg.tracking, leg.joined
 	if leg.supervises != "" { // clients have received nothing of it, but perhaps of the first leg
 		own = ""
@@ -251,6 +252,7 @@ func (m *mapping) join(agent supervised, call, supervisor string, leg *half) {
 // supervisor's call, if clients have received that.
 func (m *mapping) conferenced(agent supervised, call, supervisor, ownCall string) {
 	delete(m.barged, agent.tracking)
+	m.changed[agent.device] = true
 	e := &fsmpb.CallEvent{
 		Type: fsmpb.EventType_CONFERENCED, Via: agent.device, Subject: &fsmpb.SwitchConn{Call: call, Device: agent.device}, Device: named(agent.device),
 		Linkage: call, Other: named(supervisor), Cause: "singleStepConference",
@@ -313,9 +315,10 @@ func (m *mapping) endLegs(legs ...*half) {
 	}
 	if h := legs[0]; h.joined && len(m.v.legs(h.supervises)) == 0 {
 		m.facts = append(m.facts, clearedFact(h.supervises, m.device, m.device))
-		for _, v := range m.byDevice {
+		for device, v := range m.byDevice {
 			for _, o := range v.halves {
 				if slices.Contains(o.supervisors, m.device) {
+					m.changed[device] = true
 					o.supervisors = slices.DeleteFunc(slices.Clone(o.supervisors), func(d string) bool { return d == m.device })
 				}
 			}

@@ -15,6 +15,7 @@ type views struct {
 	*link
 	subs     *subscriptions
 	byDevice map[string]*view
+	changed  map[string]bool    // devices whose views may differ from their notes
 	services map[serviceOf]bool // an event told of it
 	looking  map[serviceOf]bool // a query is queued, for a gap
 	moves    moves
@@ -25,13 +26,14 @@ type views struct {
 }
 
 func newViews(l *link, s *subscriptions) *views {
-	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), services: make(map[serviceOf]bool), looking: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
+	vs := &views{link: l, subs: s, byDevice: make(map[string]*view), changed: make(map[string]bool), services: make(map[serviceOf]bool), looking: make(map[serviceOf]bool), merging: make(map[string]bool), barged: make(map[string]barge)}
 	s.extraReplaced = vs.missed
 	return vs
 }
 
-// of finds what is known of a device; there is a view of it from here on.
+// of returns a device's view for a change, and makes one if there is none.
 func (vs *views) of(device string) *view {
+	vs.changed[device] = true
 	v := vs.byDevice[device]
 	if v == nil {
 		v = new(view)
@@ -43,6 +45,7 @@ func (vs *views) of(device string) *view {
 // forget is for a device that isn't told of any more.
 func (vs *views) forget(device string) {
 	delete(vs.byDevice, device)
+	vs.changed[device] = true
 	vs.forgetServices(device)
 }
 
@@ -64,9 +67,9 @@ func (vs *views) missed(device, reason string) {
 
 // markOld notes that the calls that are known now are from before a failover.
 func (vs *views) markOld() {
-	for _, v := range vs.byDevice {
+	for device, v := range vs.byDevice {
 		for _, h := range v.halves {
-			h.old = true
+			h.old, vs.changed[device] = true, true
 		}
 	}
 }
@@ -213,8 +216,8 @@ func (vs *views) leg(x *fsmpb.SwitchConn) (*fsmpb.SwitchConn, *half) {
 }
 
 // view is what BroadWorks last told of one device. Its events tell states, not
-// changes: what changed is found by comparing. A link that just began to lead has
-// none, and says what it can until a snapshot brings one.
+// changes: what changed is found by comparing. A new leader takes the views from
+// the state (notes.go). A field that affects facts must have its place there.
 type view struct {
 	halves     []*half     // oldest first
 	conference *conference // that the device controls
@@ -263,6 +266,7 @@ type half struct {
 
 // lasting is what only the sequence of a half's events shows. A snapshot leaves it unchanged.
 type lasting struct {
+	rank    int  // grows with the half's place in its view; 0: it has no note yet
 	treated bool // the call has left its queue, and hears a policy's announcement
 	failed  bool // the user's own connection has failed, and hears a treatment
 
