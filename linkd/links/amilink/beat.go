@@ -33,6 +33,7 @@ func (c *Conn) heartbeat(passed func(error)) error {
 		if c.Sink == nil {
 			limit += silent
 			c.catchUp()
+			c.followRevision(func() {})
 			c.Uncommitted() // notes what is committed while the state still has its ID
 		} else {
 			c.guardTaps()

@@ -41,6 +41,9 @@ type checkpoint struct {
 	written map[string]string // the state's notes once this link's facts are applied; nil: not read yet
 	claim   uint64            // of the switch, when written was last compared with the state
 	pending bool              // checkpointDelay is running
+
+	revision string // the note of revisionKey that the picture includes
+	revised  bool   // the lists have corrected the active link's picture since its last checkpoint
 }
 
 // origin is all that a connection has received.
@@ -107,10 +110,11 @@ func (c *Conn) catchUp() {
 // awaitCheckpoint lets a connection that is about to lead receive the checkpoint's event, if that is
 // still on its way.
 func (c *Conn) awaitCheckpoint() {
+	c.awaitRevision()
 	needed := false
 	c.InTurn(func() {
 		c.catchUp()
-		needed = c.checkpoint.origin.Load() != nil && c.notebook.Note(positionKey) != ""
+		needed = !c.checkpoint.taken && c.checkpoint.origin.Load() != nil && c.notebook.Note(positionKey) != ""
 	})
 	passed := make(chan struct{})
 	if needed && c.fence(func(error) { close(passed) }) == nil {
@@ -126,11 +130,12 @@ func (c *Conn) takeCheckpoint() {
 	if !c.checkpoint.taken && c.notebook != nil {
 		c.applyCheckpoint(c.notebook.Notes())
 	}
+	c.checkpoint.origin.Store(nil) // of a revision
 }
 
 func (c *Conn) applyCheckpoint(notes map[string]string) {
 	o, own := c.checkpoint.origin.Load(), c.picture
-	c.checkpoint.taken = true
+	c.checkpoint.taken, c.checkpoint.revision = true, notes[revisionKey]
 	defer c.checkpoint.origin.Store(nil) // not before kept has the proof of an overlap
 	if notes[positionKey] == "" {
 		return
@@ -155,7 +160,9 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 	} else {
 		p.takeRetrievals(known)
 		p.keepHolds(known)
-		p.takeCalls(known, p.confirmed(known))
+		confirmed := p.confirmed(known)
+		c.checkpoint.revised = c.Sink != nil && slices.ContainsFunc(slices.Collect(maps.Keys(known.channels)), func(id string) bool { return !confirmed(id) })
+		p.takeCalls(known, confirmed)
 	}
 	p.tell, c.picture = c.told, p
 	c.kept.restart(exact)
@@ -251,6 +258,10 @@ func (c *Conn) nextCheckpoint(move bool) (batches [][]*fsmpb.Note) {
 		k.compareWritten(c.notebook.Notes())
 	}
 	notes := c.picture.takeNotes(k.written)
+	if k.revised && driver.Level(c.o.State) >= fsm.LevelRevisions {
+		k.revised, k.revision = false, eventID(k.last)
+		notes[revisionKey] = k.revision
+	}
 	if len(notes) == 0 && !move {
 		return nil
 	}

@@ -9,7 +9,7 @@
 // has a copy of each fact. A snapshot of a device is read off it; Asterisk is asked for its lists
 // again only if somebody wants to know whether the picture is right (look.go, load.go,
 // reconcile.go, combine.go). The lists hold less than the events did, so the active link replicates its
-// picture, and a connection that starts later takes it from there (checkpoint.go, notes.go).
+// picture, and a connection that starts later takes it from there (checkpoint.go, notes.go, revision.go).
 //
 // A call that Asterisk makes for a client has the intent's number as its first channel's ID
 // (makecall.go): a second one with the same ID isn't made while the first lives. Requests of several

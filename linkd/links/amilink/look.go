@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -12,6 +13,7 @@ import (
 // reading is one pass over Asterisk's lists. Only one is under way at a time.
 type reading struct {
 	whole   bool // channels, bridges and devices as well as queues
+	revises bool // it follows a revision, so the checkpoint is taken again
 	span    []*ami.Message
 	waiting []func(error)
 }
@@ -94,7 +96,7 @@ func (c *Conn) looked(l lists, err error) {
 		err = errSpan
 	}
 	if err == nil {
-		if c.listed.IsZero() && c.notebook != nil {
+		if (c.listed.IsZero() || r.revises && c.Sink == nil) && c.notebook != nil {
 			c.checkpoint.origin.Store(newOrigin(l))
 		}
 		c.compare(draw(l, c.picture.directory, c.o.State.Parts), r.whole)
@@ -134,7 +136,10 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 	if !first {
 		c.odd("lists")
 		c.log.Warn("Asterisk's status lists contradict its events: resyncing all devices")
-		c.Tell(driver.LostFact("", "Asterisk's status lists contradict its events"))
+		if c.Sink != nil {
+			c.checkpoint.revised = true
+			c.commit([]*fsmpb.Fact{driver.LostFact("", "Asterisk's status lists contradict its events")}, false)
+		}
 	}
 }
 

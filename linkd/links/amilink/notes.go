@@ -322,7 +322,7 @@ func (p *picture) takeNotes(written map[string]string) (notes map[string]string)
 	} else {
 		notes = p.notes()
 		for key := range written {
-			if _, ok := notes[key]; !ok && key != positionKey {
+			if _, ok := notes[key]; !ok && key != positionKey && key != revisionKey {
 				notes[key] = ""
 			}
 		}

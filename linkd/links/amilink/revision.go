@@ -1,0 +1,44 @@
+package amilink
+
+// All pictures are equal as long as they follow from the events alone. When Asterisk's lists correct the
+// active link's, as after a Hangup that never came, no event tells the standbys. So the active link
+// notes a revision. A standby that finds one reads the lists too, and takes the checkpoint again.
+
+// revisionKey is the key of the note that names the last revision, by the ID of the event before it.
+const revisionKey = "revision"
+
+// followRevision calls done once the picture includes the last revision, or the lists could not be read.
+// It must be called in turn.
+func (c *Conn) followRevision(done func()) {
+	k := &c.checkpoint
+	if c.notebook == nil || !k.taken || c.Sink != nil || c.notebook.Note(revisionKey) == k.revision {
+		done()
+		return
+	}
+	revision := c.notebook.Note(revisionKey)
+	for id, x := range c.picture.channels { // the active link has already waited for their Hangup
+		x.overdue = x.overdue || c.notebook.Note(channelKey+id) == ""
+	}
+	r := c.reading
+	if r == nil || !r.revises { // any other may have read its lists before the revision
+		r = c.nextReading()
+		r.whole, r.revises = true, true
+	}
+	r.waiting = append(r.waiting, func(err error) {
+		if err == nil {
+			k.revision = revision
+		}
+		done()
+	})
+	c.startReading()
+}
+
+// awaitRevision is followRevision for a connection that is about to lead.
+func (c *Conn) awaitRevision() {
+	followed := make(chan struct{})
+	c.InTurn(func() { c.followRevision(func() { close(followed) }) })
+	select {
+	case <-followed:
+	case <-c.Done():
+	}
+}

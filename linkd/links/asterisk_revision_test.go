@@ -1,0 +1,98 @@
+package links
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/switchsim"
+)
+
+// withoutHangups is a connection to Asterisk that lacks the Hangup events while on is set.
+type withoutHangups struct {
+	net.Conn
+	lines *bufio.Reader
+	on    *atomic.Bool
+	rest  []byte
+}
+
+func (c *withoutHangups) Read(p []byte) (n int, err error) {
+	for dropping := false; len(c.rest) == 0; {
+		line, err := c.lines.ReadBytes('\n')
+		if err != nil {
+			return 0, err
+		}
+		if dropping = dropping || c.on.Load() && bytes.Equal(line, []byte("Event: Hangup\r\n")); !dropping {
+			c.rest = line
+		}
+		dropping = dropping && len(line) > 2
+	}
+	n = copy(p, c.rest)
+	c.rest = c.rest[n:]
+	return n, nil
+}
+
+// A resync clears a call whose Hangup never came. The standby must not show it again, whether or not it
+// has had time to notice.
+func TestAsteriskClearedCallStaysClearedAfterAFailover(t *testing.T) {
+	for _, wait := range []time.Duration{0, 5 * time.Second} {
+		t.Run(fmt.Sprint("failover after ", wait), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := stillRig(t, asterisk, "n1", "n2")
+				defer r.close()
+				var lossy atomic.Bool
+				for _, n := range r.nodes {
+					n.adjust = func(o *Options) {
+						o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+							c, err := n.dial(ctx, address)
+							if err != nil {
+								return nil, err
+							}
+							return &withoutHangups{Conn: c, lines: bufio.NewReader(c), on: &lossy}, nil
+						}
+					}
+					n.start()
+				}
+				r.begin("n1")
+				r.do(switchsim.Move{Action: "answer", Device: "1903", Call: r.do(switchsim.Move{Action: "dial", Device: "1902", To: "1903"})})
+				call := r.do(switchsim.Move{Action: "inbound", Device: "+19005551900", To: "1900"})
+				r.do(switchsim.Move{Action: "answer", Device: "1900", Call: call})
+				time.Sleep(time.Second)
+				lossy.Store(true)
+				r.do(switchsim.Move{Action: "clear", Device: "1900", Call: call})
+				time.Sleep(1100 * time.Millisecond)
+				lossy.Store(false)
+				stuck := func() bool { d, _ := r.state().Device("sw", "1900"); return len(d.Calls) > 0 }
+				if !stuck() {
+					t.Fatal("the call has ended without its Hangup")
+				}
+				for range 3 { // a channel that is ending may be absent once
+					if stuck() {
+						r.must(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "sw", By: "test"}}})
+						r.settle()
+						r.await(time.Minute, "the resync", ready)
+					}
+				}
+				if stuck() {
+					t.Fatal("the resync has not cleared the call")
+				}
+				time.Sleep(wait)
+				from := r.end()
+				r.nodes["n1"].kill()
+				r.leads("n2")
+				time.Sleep(10 * time.Second)
+				if got := r.callRecords(from); len(got) > 0 || stuck() {
+					t.Errorf("the failover caused %q", got)
+				}
+				r.compareAMI()
+			})
+		})
+	}
+}
