@@ -118,12 +118,18 @@ func millis(t time.Time) int64 {
 // linkInfos are this node's links as operators see them.
 func (d *Daemon) linkInfos() []*apipb.LinkInfo {
 	var out []*apipb.LinkInfo
-	for _, l := range d.plane.Load().links.Status() {
+	manager := d.plane.Load().links
+	for _, l := range manager.Status() {
+		var broken []*apipb.BrokenAssumption
+		for _, b := range manager.BrokenAssumptions(l.Name) {
+			broken = append(broken, &apipb.BrokenAssumption{Name: b.Name, Text: strings.ToValidUTF8(b.Text, "?"), Todo: b.Remedy})
+		}
 		out = append(out, &apipb.LinkInfo{
 			Name: l.Name, Switch: l.Switch, Node: d.c.Node.ID, Address: l.Address, Priority: l.Priority, State: string(l.State), Epoch: l.Epoch,
 			SinceMs: l.Since.UnixMilli(), LastError: strings.ToValidUTF8(l.LastError, "?"), SystemStatus: l.SystemStatus, InFlight: uint32(l.InFlight), Facts: l.Facts,
 			Requests: l.Requests, RoundTripUs: l.RoundTrip.Microseconds(), Monitors: uint32(l.Monitors), Mismatches: l.Mismatches,
 			FailedMs: millis(l.Failed), Via: l.Via, Losses: l.Losses, SilentMs: l.Silent.Milliseconds(), Standby: string(l.Standby), Covered: uint64(l.Covered),
+			BrokenAssumptions: broken,
 		})
 	}
 	return out

@@ -137,6 +137,9 @@ func (s *Service) answers(ctx context.Context, v *fsm.State, numbers bool) []ans
 	links := s.o.Links()
 	for _, l := range links {
 		l.LastError = hideNumbers(l.LastError, text)
+		for _, b := range l.BrokenAssumptions {
+			b.Text = hideNumbers(b.Text, text)
+		}
 	}
 	return []answer{
 		{"status", status}, {"alarms", alarms.Msg}, {"links", &apipb.LinksResponse{Applied: s.applied(v), Links: links}}, {"sessions", sessions.Msg},

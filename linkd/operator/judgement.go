@@ -39,7 +39,7 @@ func (s *Service) judge(r *apipb.StatusResponse) {
 			j.edge(m, s.o.Replica.View())
 		}
 	}
-	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, func() { j.tokens(s.o.Replica, s.o.Secrets) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
+	for _, look := range []func(){j.members, j.settings, j.switches, j.links, j.spares, j.assumptions, func() { j.tokens(s.o.Replica, s.o.Secrets) }, func() { j.plan(s.o.Replica.View()) }, func() { j.sites(s.o.Replica.View()) }, func() { j.limits(s.o.Replica.View()) }} {
 		look()
 	}
 	j.groups(s.o.Replica.View())

@@ -133,6 +133,11 @@ func TestJudgement(t *testing.T) {
 		"hashes of different entries":  {func(r *apipb.StatusResponse) { r.Members[2].Hash, r.Members[2].HashIndex = "0000", 9 }, "ok", nil},
 		"a device isn't heard": {func(r *apipb.StatusResponse) { r.Switches[0].Unheard = []string{"1005", "1006"} }, "degraded",
 			[]string{"devices_unheard pbx: switch pbx does not report on 1005, 1006: the state of calls there is unknown"}},
+		"a broken assumption": {func(r *apipb.StatusResponse) {
+			for _, l := range r.Links {
+				l.BrokenAssumptions = []*apipb.BrokenAssumption{{Name: "monitor_lag", Text: "lags", Todo: "set monitor_lag"}}
+			}
+		}, "ok", []string{"assumption_broken pbx: switch pbx lags"}},
 		"links to different servers": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "different servers behind links a and b" }, "degraded",
 			[]string{"servers_differ pbx: switch pbx has different servers behind links a and b; a link change between them clears all calls"}},
 		"the active link doesn't bring all": {func(r *apipb.StatusResponse) { r.Links[0].LastError = "nothing of queues" }, "degraded",

@@ -57,6 +57,7 @@ const (
 	EdgeUnreachable
 	EdgeOutdated
 	GroupsOpen
+	AssumptionBroken
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -106,6 +107,7 @@ var kinds = [...]struct{ name, cause string }{
 	EdgeUnreachable:    {"edge_unreachable", "unavailable"},
 	EdgeOutdated:       {"edge_outdated", "versionMismatch"},
 	GroupsOpen:         {"groups_open", "configurationOrCustomizationError"},
+	AssumptionBroken:   {"assumption_broken", "timingProblem"},
 	SettingsDiffer:     {"settings_differ", "configurationOrCustomizationError"},
 }
 

@@ -35,6 +35,8 @@ type Buffer struct {
 	round      *Round   // under way; nil: none
 	lastLogged time.Time
 	mismatches uint64
+
+	reordered, overtaken Anomaly
 }
 
 // stamps describe the connection whose facts were last committed: its epoch and link, and the
@@ -194,6 +196,7 @@ func (b *Buffer) advance(device string, s *stream, f *fsmpb.Fact) {
 
 // settle makes an offset final. Pairs up to the last one that differs are discarded.
 func (b *Buffer) settle(device string, s *stream, offset int) {
+	b.checkOffset(device, s.search, offset)
 	from, to := s.overlap(offset)
 	for i := from; i < to; i++ {
 		if !Same(s.logged[i+offset], s.own[i].fact) {
@@ -218,6 +221,7 @@ func (b *Buffer) pair(device string, s *stream) {
 			}
 			if !ids.copies(logged, own) {
 				b.mismatches++
+				b.noteReordered(device)
 				ids.forget(logged.GetCall().GetSubject().GetCall())
 				b.discard(s, 1, 1)
 				b.startSearch(device, s)

@@ -76,6 +76,7 @@ func (b *Buffer) Finish(r *Round, v *fsm.State) {
 		case q.found:
 			b.settle(device, s, q.offset)
 		default: // the sequences differ somewhere, which refutes every offset
+			b.noteReordered(device)
 			b.restart(device)
 		}
 	}

@@ -47,6 +47,9 @@ type search struct {
 	since    time.Time     // of the first round with the present result
 	agreed   time.Duration // from then to the start of the last round
 	disputed bool          // an earlier offset was refuted, so a monitor may be lagging
+
+	longest       time.Duration // the longest agreement on any offset
+	longestOffset int
 }
 
 // lengths are the number of own events at probe A and of logged events at probe L.
@@ -93,7 +96,9 @@ func (s *stream) finishRound(ids *callIDs, began, now time.Time) {
 			q.since = now
 		}
 	}
-	q.agreed = max(0, began.Sub(q.since))
+	if q.agreed = max(0, began.Sub(q.since)); q.found && q.agreed > q.longest {
+		q.longest, q.longestOffset = q.agreed, q.offset
+	}
 }
 
 // onlyOffset returns the consistent offset in a range, if there is exactly one.

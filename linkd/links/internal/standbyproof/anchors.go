@@ -25,6 +25,7 @@ type anchors struct {
 	hot        bool
 	claimed    bool
 	mismatches uint64 // of buffer, at the last Sweep
+	lags       lagMeter
 }
 
 // buffer holds a connection's facts while another connection is active. *anchor.Buffer documents
@@ -198,6 +199,7 @@ func wantedMonitors(v *fsm.State, name string) (n int) {
 func (a *anchors) Judge(f *fsmpb.Fact) (before, fact *fsmpb.Fact) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.lags.observe(f.GetCall())
 	if a.buffer != nil && a.buffer.Drained() {
 		a.buffer, a.anchored = nil, nil
 	}

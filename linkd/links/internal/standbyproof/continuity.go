@@ -38,6 +38,8 @@ type Evidence interface {
 	// Covered counts the devices that a claim would leave without a gap. ok is false if the
 	// connection receives no events.
 	Covered(v *fsm.State) (devices int, ok bool)
+	// Violations lists the assumptions about the switch that the connection has recently seen broken.
+	Violations(v *fsm.State) []Violation
 }
 
 // Standby collects evidence before the claim.

@@ -33,6 +33,7 @@ func (r redelivery) Continues(v *fsm.State) bool {
 
 func (redelivery) Traits() Traits                                 { return Traits{} }
 func (redelivery) Describe(*fsm.State, *placement.Path, bool)     {}
+func (redelivery) Violations(*fsm.State) []Violation              { return nil }
 func (redelivery) Start(context.Context, bool)                    {}
 func (redelivery) Keep(*fsmpb.Fact) (kept, full bool)             { return false, false }
 func (redelivery) KeepUnread(driver.Unread) bool                  { return false }
