@@ -3,6 +3,7 @@ package oracle
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"time"
 )
 
@@ -30,6 +31,9 @@ func (t *Transcript) AddApplicationEvent(body string) {
 		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
 	}
 	if call, ok := event["call"].(map[string]any); ok {
+		if endedByTimer(call) {
+			return
+		}
 		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}
 		m.takeTimes(call, "began", "answered", "ended", "wait_ms", "talk_ms", "hold_ms")
 		for _, field := range []string{"id", "into"} {
@@ -41,6 +45,14 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	text, _ := json.Marshal(event) // it came from JSON
 	m.Text = string(text)
 	t.Add(1, m)
+}
+
+// endedByTimer reports whether a call has ended long after its last party left. That timer runs on log
+// time, which stands still while there is no leader, so the event can belong to a later comparison.
+func endedByTimer(call map[string]any) bool {
+	var m Message
+	m.takeTimes(maps.Clone(call), "ended", "began", "wait_ms", "talk_ms", "hold_ms")
+	return len(m.Times) == 5 && m.Times[0]-m.Times[1]-m.Times[2]-m.Times[3]-m.Times[4] > 50*time.Second
 }
 
 // takeTimes moves an object's times and durations in milliseconds to m.Times.

@@ -51,6 +51,19 @@ func NewComparison(tested, control *Transcript) *Comparison {
 // Accept makes an outcome the start of the next comparison. The caller clears both Transcripts.
 func (c *Comparison) Accept(o Outcome) { c.accepted = o.next }
 
+// Skip accepts the tested client's messages without comparing them, before both Transcripts restart.
+// Those that concern no call may still be replayed.
+func (c *Comparison) Skip() {
+	c.tested.mu.Lock()
+	defer c.tested.mu.Unlock()
+	for s, received := range c.tested.streams {
+		c.accepted.known[s] = slices.Concat(c.accepted.known[s], received)
+	}
+	for s, known := range c.accepted.known {
+		c.accepted.known[s] = slices.DeleteFunc(slices.Clone(known), func(m receipt) bool { return len(m.calls) > 0 })
+	}
+}
+
 // Compare compares the messages since the Transcripts were cleared. None may be in flight.
 func (c *Comparison) Compare(t Tolerance) Outcome {
 	c.tested.mu.Lock()
@@ -142,7 +155,12 @@ func (r *round) compareStream(s Stream) {
 		}
 	}
 	if r.GapFrom.IsZero() || s.Call == "" || r.next.controlID[s.Call] != "" || received[0].at.Before(r.GapFrom) {
-		r.Difference = difference // unless the call began in the gap
+		r.Difference = difference
+		return
+	}
+	for all := range withoutReplays(known, received, floor) { // the call began in the gap, and may be replayed later
+		r.next.known[s] = all
+		break
 	}
 }
 

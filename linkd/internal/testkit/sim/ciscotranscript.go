@@ -26,6 +26,12 @@ const (
 	ciscoTagPartyCall  = 39
 )
 
+// openingNames lists the fields that repeat the device by which BEGIN_CALL_EVENT has named a call. The
+// opening state of a new connection may choose another one. The model application checks them.
+var openingNames = map[string][]uint16{
+	"CALL_CLEARED_EVENT": {25}, "END_CALL_EVENT": {25}, "CALL_DATA_UPDATE_EVENT": {25, 47},
+}
+
 // requested lists the fields that only the requesting cluster knows, by the station that requests the
 // call. A response can name a call before the switch's events do, so BEGIN_CALL_EVENT has the
 // request's destination as DNIS and dialled number. The values are the start of that destination.
@@ -74,7 +80,9 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 	}
 	for _, f := range m.Floating {
 		value := ciscoText(f)
-		if id, generated := strings.CutPrefix(value, "call"); generated {
+		if slices.Contains(openingNames[m.Name], f.Tag) {
+			value = "as in BEGIN_CALL_EVENT"
+		} else if id, generated := strings.CutPrefix(value, "call"); generated {
 			out.Calls, value = append(out.Calls, id), "call#"
 		} else if f.Tag == ciscoTagPartyCall {
 			out.Calls, value = append(out.Calls, fmt.Sprint(binary.BigEndian.Uint32(f.Data))), "#"

@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"path/filepath"
 	"slices"
@@ -42,6 +43,7 @@ type control struct {
 	// counterparts are the transcripts of its clients, by kind.
 	counterparts map[string]*streams.Transcript
 	observed     []*observed
+	leader       *machine          // of the cluster, at the last check
 	outcomes     []streams.Outcome // of the last comparison, in the order of observed
 }
 
@@ -155,11 +157,11 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	w, e := c.w, want.episode
 	t := streams.Tolerance{Replay: e.replay() + o.stall, Skew: maxSkew}
 	covered := w.promise(want).NoNotice
-	if gap, _ := e.allowedGap(); w.o.Protocol == BroadWorks { // a redelivered event is received later
-		t.Skew += gap
+	if w.o.Protocol == BroadWorks { // an event is received again only after the switch's timeout
+		t.Skew += timedOut
 	}
-	if !covered || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
-		t.Skew = time.Duration(1 << 62)
+	if c.delaysReceipt(want) || slices.ContainsFunc(w.o.Episodes, func(e Episode) bool { return e.has(ClockStep) }) {
+		t.Skew = math.MaxInt64
 	}
 	if !covered {
 		t.Ignored = streams.SwitchStream
@@ -171,6 +173,14 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 		t.GapFrom = w.began
 	}
 	return t
+}
+
+// delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
+// or over one that was cut too briefly for a failover.
+func (c *control) delaysReceipt(want *expectation) bool {
+	leader, e := c.w.leader(), want.episode
+	sameLeader := leader == nil || leader == c.leader
+	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || sameLeader && e.has(SwitchCut, Isolation, Cut)
 }
 
 // disagreement says how a client differs from its counterpart; empty: none does.
@@ -213,18 +223,19 @@ func (c *control) check(want *expectation) {
 			w.count(func(r *Result) {
 				r.Controlled, r.Duplicates = r.Controlled+outcome.Compared, r.Duplicates+outcome.Duplicates
 			})
-			gap = gap || o.HasGap() && (o.lossy == nil || !o.lossy() || !w.promise(want).NoNotice)
+			gap = gap || o.HasGap() && (o.lossy == nil || !o.lossy())
 		}
-	}
-	if gap || !w.promise(want).NoNotice {
-		c.restart()
 	}
 	for _, t := range c.transcripts() {
 		t.Clear()
 	}
+	if gap || c.delaysReceipt(want) {
+		c.restart()
+	}
+	c.leader = w.leader()
 }
 
-// restart begins the comparison again. A call that has met a gap differs to its end, so the switch
+// restart begins the comparison again. A call that has met a gap or a delay differs to its end, so the switch
 // first clears all calls.
 func (c *control) restart() {
 	w := c.w
@@ -237,6 +248,9 @@ func (c *control) restart() {
 	busy := func(t *streams.Transcript) bool { return time.Since(t.LastReceipt()) < 2*step }
 	for began := time.Now(); slices.ContainsFunc(c.transcripts(), busy) && time.Since(began) < settleLimit; {
 		time.Sleep(step / 2)
+	}
+	for _, o := range c.observed {
+		o.comparison.Skip()
 	}
 	for _, t := range c.transcripts() {
 		t.Restart()
