@@ -71,15 +71,9 @@ func (p *PBX) Claim() {
 // Lose has the link lost. The time in which another link may replace it expires as under a leader.
 func (p *PBX) Lose() {
 	p.Must(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: &fsmpb.LinkReport{Link: Link, Epoch: p.Epoch, Closed: true, Reason: "gone"}}})
-	v := p.View()
-	for _, d := range fsm.Due(v, v.TimeMS()+time.Minute.Milliseconds()) {
-		if d.Kind == fsmpb.DeadlineKind_FAILOVER {
-			timer := time.AfterFunc(time.Duration(d.DueMs-v.TimeMS())*time.Millisecond, func() {
-				p.Log.Put(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: &fsmpb.Expire{Kind: d.Kind, Key: d.Key, DueMs: d.DueMs}}})
-			})
-			p.T.Cleanup(func() { timer.Stop() })
-		}
-	}
+	due := &fsmpb.Expire{Kind: fsmpb.DeadlineKind_FAILOVER, Key: Switch, DueMs: p.View().TimeMS() + time.Second.Milliseconds()}
+	timer := time.AfterFunc(time.Second, func() { p.Log.Put(&fsmpb.Command{Kind: &fsmpb.Command_Expire{Expire: due}}) })
+	p.T.Cleanup(func() { timer.Stop() })
 }
 
 // Ready ends the takeover.

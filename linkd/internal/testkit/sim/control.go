@@ -43,7 +43,6 @@ type control struct {
 	// counterparts are the transcripts of its clients, by kind.
 	counterparts map[string]*streams.Transcript
 	observed     []*observed
-	leader       *machine          // of the cluster, at the last check
 	outcomes     []streams.Outcome // of the last comparison, in the order of observed
 }
 
@@ -178,9 +177,8 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
 // or over one that was cut too briefly for a failover.
 func (c *control) delaysReceipt(want *expectation) bool {
-	leader, e := c.w.leader(), want.episode
-	sameLeader := leader == nil || leader == c.leader
-	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || sameLeader && e.has(SwitchCut, Isolation, Cut)
+	e := want.episode
+	return !c.w.promise(want).NoNotice || e.has(Latency, Bandwidth) || want.leaderStayed.Load() && e.has(SwitchCut, Isolation, Cut)
 }
 
 // disagreement says how a client differs from its counterpart; empty: none does.
@@ -232,7 +230,6 @@ func (c *control) check(want *expectation) {
 	if gap || c.delaysReceipt(want) {
 		c.restart()
 	}
-	c.leader = w.leader()
 }
 
 // restart begins the comparison again. A call that has met a gap or a delay differs to its end, so the switch

@@ -51,7 +51,11 @@ func (w *world) episode(e Episode) {
 		if kinds[f.Kind].destroys {
 			target(f.Node).doomed.Store(true)
 		}
-		faults.Go(func() { w.inject(f, target(f.Node)) })
+		faults.Go(func() {
+			if w.inject(f, target(f.Node)); w.leader() == target(f.Node) {
+				want.leaderStayed.Store(true)
+			}
+		})
 	}
 	faults.Go(w.playScript)
 	w.disturbClients(&faults)

@@ -3,6 +3,7 @@ package sim
 import (
 	"math/bits"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
@@ -27,6 +28,8 @@ type expectation struct {
 	began   time.Time
 	quorum  bool     // a quorum was unharmed throughout
 	targets []string // the IP addresses of the faults' nodes
+	// leaderStayed says that a fault's node still led when that fault ended.
+	leaderStayed atomic.Bool
 }
 
 // firstFault returns the time at which the first fault strikes.
