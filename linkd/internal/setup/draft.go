@@ -203,17 +203,17 @@ func (d *draft) askClients(ctx context.Context) error {
 }
 
 func (d *draft) setClients(text string) error {
-	d.clients = parseClients(text)
+	d.clients = parseClients(text, func(number int, _ string) string { return fmt.Sprint("client", number) })
 	_, _, err := d.check()
 	return err
 }
 
 // parseClients reads items of the form [NAME=]ADDRESS. Items with one name are one client.
-func parseClients(text string) (all []clients.Known) {
+func parseClients(text string, defaultName func(number int, address string) string) (all []clients.Known) {
 	for _, item := range list(text) {
 		name, address, named := strings.Cut(item, "=")
 		if !named {
-			name, address = fmt.Sprint("client", len(all)+1), item
+			name, address = defaultName(len(all)+1, item), item
 		}
 		if ip, err := netip.ParseAddr(strings.Trim(address, "[]")); err == nil {
 			address = ip.String()

@@ -161,8 +161,8 @@ func (r *run) printNewListener(ctx context.Context, path string, c *config.Confi
 	r.printf("\nAuthorise each new client once, on any node:\n  %s client add %s NAME\n", r.linkctl(c.Node.APISocket), identity)
 	own, _ := splitAddress(c.Node.RaftAdvertise)
 	for _, l := range listenersOf(c) {
-		if _, port := splitAddress(l.Address); l.kind == kind {
-			r.printf("\nListener %s is at %s.\n", l.Name, joinAddress(r.sys.hostFor(ctx, own, nil), port))
+		if l.kind == kind {
+			r.printf("\nListener %s is at %s.\n", l.Name, l.addressOn(r.sys.hostFor(ctx, own, nil), 0))
 		}
 	}
 }

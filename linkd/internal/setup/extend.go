@@ -26,7 +26,7 @@ func (r *run) extend(ctx context.Context) (err error) {
 	if seed.Clients, seed.Listeners = "", ""; !reflect.ValueOf(seed).IsZero() {
 		return invalid("--from takes the switch from its file: specify only --hosts, --nodes, --edges, --replace, --site, --listeners, --switch, --clients and --dir")
 	}
-	e := &extension{run: r, clients: parseClients(r.Clients)}
+	e := &extension{run: r, clients: parseClients(r.Clients, nameByAddress)}
 	if e.from, err = config.Check(r.From); err != nil {
 		return err
 	}
@@ -63,6 +63,11 @@ func (r *run) extend(ctx context.Context) (err error) {
 	return nil
 }
 
+// nameByAddress names a later client, because the cluster may already use any numbered name.
+func nameByAddress(_ int, address string) string {
+	return "client-" + strings.NewReplacer(":", "-", "/", "-", "[", "", "]", "").Replace(address)
+}
+
 func (e *extension) checkOptions() error {
 	switch c := e.from; {
 	case c.TLS != nil:
@@ -86,15 +91,15 @@ func (e *extension) checkOptions() error {
 	return nil
 }
 
-// base is the existing node's file with the requested listeners. An edge exists to serve clients,
-// so it gets a CSTA listener if it would have none.
+// base is the existing node's file with the requested listeners. Edges and clients are useless
+// without one, so they get a CSTA listener by default.
 func (e *extension) base() ([]byte, error) {
 	text, err := textfile.Read(e.From)
 	if err != nil {
 		return nil, err
 	}
 	wanted := e.Listeners
-	if wanted == "" && e.Edges != "" && len(listenersOf(e.from)) == 0 {
+	if wanted == "" && e.Edges+e.Clients != "" && len(listenersOf(e.from)) == 0 {
 		wanted = csta
 	}
 	kinds, err := parseListeners(wanted)
@@ -149,10 +154,9 @@ func (e *extension) printClients(ctx context.Context, listeners []placed) {
 	}
 	e.printf("\n")
 	for _, l := range listeners {
-		_, port := splitAddress(l.Address)
 		var addresses []string
 		for _, n := range e.layout.written() {
-			addresses = append(addresses, joinAddress(e.sys.hostFor(ctx, n.host, e.clients), port+n.shift))
+			addresses = append(addresses, l.addressOn(e.sys.hostFor(ctx, n.host, e.clients), n.shift))
 		}
 		e.printf("%s_listener %s serves switch %s at %s.\n", l.kind, l.Name, l.Switch, strings.Join(addresses, ", "))
 	}

@@ -76,6 +76,13 @@ func TestLaterEdgeHasListenersAndClients(t *testing.T) {
 	}
 }
 
+func TestLaterClientsDoNotTakeTheFirstClientsNames(t *testing.T) {
+	h := newHost(t)
+	h.installed()
+	h.must(Options{From: "etc/linkd.hcl", Edges: "192.0.2.9", Seed: Seed{Clients: "192.0.2.0/28,ts=192.0.2.20"}})
+	contains(t, h.out.String(), "client add --addresses 192.0.2.0/28 client-192.0.2.0-28", "client add --addresses 192.0.2.20 ts")
+}
+
 func TestReplacedHostKeepsItsIDAndMovesInEveryFile(t *testing.T) {
 	h := newHost(t)
 	h.installed()

@@ -55,6 +55,15 @@ type placed struct {
 	clients.Place
 }
 
+// addressOn is the listener's address for clients, on a node whose ports are shifted.
+func (l placed) addressOn(host string, shift int) string {
+	bound, port := splitAddress(l.Address)
+	if isLoopback(bound) {
+		host = bound
+	}
+	return joinAddress(host, port+shift)
+}
+
 // listenersOf returns the listeners of a file that an edge can have too.
 func listenersOf(c *config.Config) (all []placed) {
 	for _, l := range c.ClientPorts() {
