@@ -139,7 +139,9 @@ func setUpBroadWorks(d *domain, o switchsim.Options, ports []net.Listener) error
 	if !d.o.has(SlowHeartbeat) {
 		settings = strings.Replace(settings, "broadworks {", "broadworks {\nheartbeat = \"3s\"", 1)
 	}
-	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, d.o.Seed%2 == 0, 2*d.w.o.Nodes*len(ports)
+	// A switch that awaits each user's acknowledgement interleaves the users differently for the control node.
+	oneByOne := d.o.Seed%2 == 0 && !d.o.Control
+	o.Xsi.XSPs, o.Xsi.OneByOne, o.Xsi.MaxChannels = ports, oneByOne, 2*d.w.o.Nodes*len(ports)
 	if err = errors.Join(err, d.setUpEmulated(o, settings)); err != nil {
 		return err
 	}
