@@ -6,11 +6,13 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/switchsim"
 )
@@ -95,4 +97,33 @@ func TestAsteriskClearedCallStaysClearedAfterAFailover(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The call entered its queue before a monitored party was in it, so no event has reported the queue.
+func TestAsteriskResyncWithoutAGapAddsNoParty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(o *switchsim.Options) { asterisk(o); o.Rate = 2 }, "n1", "n2")
+		defer r.close()
+		r.leads("n1")
+		for _, d := range r.sim.Truth().Devices {
+			if d.Kind != "queue" {
+				r.client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: &fsmpb.StartMonitor{Device: d.ID, Filter: ^uint64(0)}}})
+			}
+		}
+		time.Sleep(10 * time.Second)
+		r.await(time.Minute, "a queue's call that has begun to ring", func(v *fsm.State) bool {
+			for c := range v.Calls() {
+				if strings.HasPrefix(c.Called.GetId(), "7") && !c.Answered && len(c.Connections) == 2 {
+					return true
+				}
+			}
+			return false
+		})
+		from := r.end()
+		r.nodes["n1"].kill()
+		r.leads("n2")
+		if got := strings.Join(r.callRecords(from), "; "); strings.Contains(got, "QUEUED") || strings.Contains(got, "messagesLost") {
+			t.Errorf("the failover caused %s", got)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package links
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,6 +123,29 @@ func TestBroadWorksNotesNeedTheirLevel(t *testing.T) {
 		r.do(switchsim.Move{Action: "answer", Device: "1900", Call: call})
 		if got, want := len(notes()), r.state().Census("sw").Monitored+1; got != want {
 			t.Errorf("%d notes, want %d: one per device and one for the call", got, want)
+		}
+	})
+}
+
+// The answer to a query could overtake the events that are redelivered after a failover.
+func TestBroadWorksNewLeaderQueriesNoServices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, broadworks, "n1", "n2")
+		defer r.close()
+		r.begin("n1")
+		time.Sleep(time.Second)
+		r.oneCall() // its events carry the notes of the answers
+		r.nodes["n1"].kill()
+		var features atomic.Int32
+		r.nodes["n2"].WatchFacts(func(f *fsmpb.Fact) {
+			if f.GetFeature() != nil && f.Event == "" {
+				features.Add(1)
+			}
+		})
+		r.leads("n2")
+		time.Sleep(10 * time.Second)
+		if n := features.Load(); n != 0 {
+			t.Errorf("%d services were queried", n)
 		}
 	})
 }

@@ -67,7 +67,7 @@ func (s *snapshots) step(v *fsm.State) {
 			}
 		}
 		list.next()
-		s.take(d)
+		s.take(v, d)
 	}
 }
 
@@ -90,14 +90,15 @@ func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
 	return w
 }
 
-func (s *snapshots) take(d *fsm.Device) {
+func (s *snapshots) take(v *fsm.State, d *fsm.Device) {
 	j := s.jobs.of(d.Id)
 	j.open = true
 	s.underWay++
 	person := d.Kind == fsmpb.DeviceKind_STATION || d.Kind == fsmpb.DeviceKind_OTHER
 	again := d.Tries > 0 || d.Resync != j.resync || d.EventsLost
 	j.resync = d.Resync
-	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again}, func(ok bool) {
+	routine := v.Level() >= fsm.LevelContinuity && d.VerifiedEpoch != 0 && d.Tries == 0 && !d.EventsLost
+	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again, Routine: routine}, func(ok bool) {
 		if !ok && d.EventsLost && s.a.conn.Err() == nil { // its clients must not wait for a repair that may never come
 			s.a.sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{
 				Device: d.Id, Reason: "the switch returned no snapshot of device " + d.Id, Unrepaired: true,

@@ -170,7 +170,9 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 			tell := func(err error) {
 				if err == nil {
 					s := c.picture.snapshot(device)
-					s.Began = c.Last()
+					if s.Began = c.Last(); ask.Routine {
+						c.picture.omitUnmonitored(s)
+					}
 					c.Tell(driver.SnapshotFact(s))
 					for _, x := range c.picture.waitingAt(device) {
 						c.Tell(x.routeRequest())

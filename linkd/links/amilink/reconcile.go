@@ -186,3 +186,15 @@ func (p *picture) snapshot(device string) *fsmpb.DeviceSnapshot {
 	}
 	return s
 }
+
+// omitUnmonitored leaves the states of unmonitored parties open. No event has reported one that entered
+// its call before any monitored party did, such as a queue. Without a gap, the snapshot must not either.
+func (p *picture) omitUnmonitored(s *fsmpb.DeviceSnapshot) {
+	for _, c := range s.Calls {
+		for _, x := range c.Parties {
+			if x.Device != s.Device && !p.wanted(x.Device) {
+				x.State = fsmpb.ConnectionState_STATE_UNKNOWN
+			}
+		}
+	}
+}

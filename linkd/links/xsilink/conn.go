@@ -173,7 +173,8 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 	c.afterBackOff(driver.Watching, forSubscribing, func(ctx context.Context) {
 		before := c.Watches(device)
 		fact, answered := c.subs.subscribe(ctx, device)
-		if fact.GetMonitor().GetIncomplete() {
+		// No snapshot shows that the last events of an extra subscription were lost.
+		if fact.GetMonitor().GetIncomplete() || !before && !c.subs.isCombined(device) {
 			c.InTurn(func() { c.views.forgetServices(device) })
 		}
 		if !before && c.Watches(device) {

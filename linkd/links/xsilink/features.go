@@ -41,8 +41,9 @@ func feature(device string, e *fsmpb.FeatureEvent) *fsmpb.Fact {
 
 // How do not disturb and the forwardings were set while nobody listened: the interface's
 // public facts don't say whether a subscription or its refresh tells. So each is asked
-// for once, behind everything else, when a connection begins to watch a user, and after
-// each gap. An event counts for more than the answer, which may be older.
+// for once, behind everything else, when a user is first subscribed to, and after each gap. An event
+// counts for more than the answer, which may be older. A new leader does not ask again, because the
+// answer could overtake events that are still to be redelivered.
 
 // services are the services by the packages that tell of them.
 var services = map[xsi.Package]xsi.ServiceName{
@@ -58,10 +59,15 @@ type serviceOf struct {
 	event  xsi.EventType
 }
 
+func serviceNamed(device string, name xsi.ServiceName) serviceOf {
+	return serviceOf{device, xsi.EventType(name + "Event")}
+}
+
 // forgetServices notes that a device's service events may be outdated.
 func (vs *views) forgetServices(device string) {
+	vs.changed[device] = true
 	for _, name := range services {
-		delete(vs.services, serviceOf{device, xsi.EventType(name + "Event")})
+		delete(vs.services, serviceNamed(device, name))
 	}
 }
 
@@ -71,7 +77,7 @@ func (vs *views) recheckServices(device string) {
 	vs.forgetServices(device)
 	for _, p := range vs.subs.packages(device) {
 		name, ok := services[p]
-		if of := (serviceOf{device, xsi.EventType(name + "Event")}); ok && !vs.looking[of] {
+		if of := serviceNamed(device, name); ok && !vs.looking[of] {
 			vs.looking[of] = true
 			vs.lookLater(device, name)
 		}
@@ -88,12 +94,12 @@ func (vs *views) lookAtServices(device string) {
 }
 
 func (vs *views) lookLater(device string, name xsi.ServiceName) {
-	dropped := func(error) { delete(vs.looking, serviceOf{device, xsi.EventType(name + "Event")}) }
+	dropped := func(error) { delete(vs.looking, serviceNamed(device, name)) }
 	vs.afterBackOff(driver.Idle, forQuerying, func(ctx context.Context) { vs.lookAt(ctx, device, name) }, dropped)
 }
 
 func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName) {
-	of := serviceOf{device, xsi.EventType(name + "Event")}
+	of := serviceNamed(device, name)
 	told := false
 	if vs.InTurn(func() { told = vs.services[of]; delete(vs.looking, of) }); told {
 		return
@@ -110,6 +116,7 @@ func (vs *views) lookAt(ctx context.Context, device string, name xsi.ServiceName
 	}
 	vs.InTurn(func() {
 		if !vs.services[of] && vs.subs.Watches(device) {
+			vs.services[of], vs.changed[device] = true, true
 			vs.Tell(vs.serviceFact(device, &xsi.ServiceEvent{Type: of.event, Active: s.Active, ForwardTo: s.ForwardTo}))
 		}
 	})

@@ -45,6 +45,8 @@ type headNote struct {
 	Agent      []byte   `json:"agent,omitempty"` // an fsmpb.Agent
 	AgentKnown bool     `json:"agent_known,omitempty"`
 	Queues     []string `json:"queues,omitempty"`
+
+	Services []xsi.ServiceName `json:"services,omitempty"` // whose settings the state has
 }
 
 type orderNote struct {
@@ -254,6 +256,9 @@ func (i *inbox) headOf(device string, v *view) headNote {
 		if o := i.orders[orderKey(device, p)]; o != nil {
 			n.Orders[p] = orderNote{o.subscription, o.last, o.former, slices.Sorted(maps.Keys(o.skipped))}
 		}
+		if name, ok := services[p]; ok && i.views.services[serviceNamed(device, name)] {
+			n.Services = append(n.Services, name)
+		}
 	}
 	if c := v.conference; c != nil {
 		n.Conference = &conferenceNote{c.members, c.held, c.supervised}
@@ -323,6 +328,9 @@ func (i *inbox) restoreDevice(device string, notes *deviceNotes) bool {
 	i.views.byDevice[device] = v
 	for tracking, callID := range head.Barged {
 		i.views.barged[tracking] = barge{device, callID}
+	}
+	for _, name := range head.Services {
+		i.views.services[serviceNamed(device, name)] = true
 	}
 	for p, n := range head.Orders {
 		o := newOrdering(orderKey(device, p), n.Subscription, n.Last)

@@ -465,6 +465,7 @@ func (i *inbox) commit(device string, a arrival, facts []*fsmpb.Fact, restarted 
 	if len(facts) == 0 {
 		facts = []*fsmpb.Fact{{}} // the state has to know its number
 	}
+	driver.Received(a.at, facts...)
 	id := strings.Clone(a.event.EventID)
 	subscription := strings.Clone(a.event.SubscriptionID)
 	for n, f := range facts {

@@ -16,7 +16,7 @@ type views struct {
 	subs     *subscriptions
 	byDevice map[string]*view
 	changed  map[string]bool    // devices whose views may differ from their notes
-	services map[serviceOf]bool // an event told of it
+	services map[serviceOf]bool // an event or a query has reported it since the last gap
 	looking  map[serviceOf]bool // a query is queued, for a gap
 	moves    moves
 	merging  map[string]bool  // devices to check after a transfer: true once they differed
@@ -45,7 +45,6 @@ func (vs *views) of(device string) *view {
 // forget is for a device that isn't told of any more.
 func (vs *views) forget(device string) {
 	delete(vs.byDevice, device)
-	vs.changed[device] = true
 	vs.forgetServices(device)
 }
 
