@@ -182,7 +182,7 @@ documented "Back up" | on n1
 for host in "${hosts[@]}"; do on "$host" <<<'systemctl stop holdline; find /var/lib/holdline -mindepth 1 -delete'; done
 for host in "${hosts[@]}"; do on "$host" <<<'systemctl start holdline'; done
 until_ok
-documented Restore | sed 's/linkctl apply/& --yes/' | on n1
+sed -n 's/^4. Run `\(sudo linkctl apply\)\([^`]*\)`.*/\1 --yes\2/p' docs/guides/backup-restore.md | on n1
 recovered
 
 say "Add an application"
