@@ -7555,6 +7555,7 @@ type CallContext struct {
 	Calling       *Party                 `protobuf:"bytes,1,opt,name=calling,proto3" json:"calling,omitempty"`
 	Called        *Party                 `protobuf:"bytes,2,opt,name=called,proto3" json:"called,omitempty"`
 	Consultation  bool                   `protobuf:"varint,3,opt,name=consultation,proto3" json:"consultation,omitempty"`
+	UserData      []byte                 `protobuf:"bytes,4,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7608,6 +7609,13 @@ func (x *CallContext) GetConsultation() bool {
 		return x.Consultation
 	}
 	return false
+}
+
+func (x *CallContext) GetUserData() []byte {
+	if x != nil {
+		return x.UserData
+	}
+	return nil
 }
 
 type Hearer struct {
@@ -9814,11 +9822,12 @@ const file_state_proto_rawDesc = "" +
 	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x126\n" +
 	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontextB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"\x93\x01\n" +
+	"\x0f_calls_in_front\"\xb0\x01\n" +
 	"\vCallContext\x120\n" +
 	"\acalling\x18\x01 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x12.\n" +
 	"\x06called\x18\x02 \x01(\v2\x16.holdline.fsm.v1.PartyR\x06called\x12\"\n" +
-	"\fconsultation\x18\x03 \x01(\bR\fconsultation\"X\n" +
+	"\fconsultation\x18\x03 \x01(\bR\fconsultation\x12\x1b\n" +
+	"\tuser_data\x18\x04 \x01(\fR\buserData\"X\n" +
 	"\x06Hearer\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"\xe1\x01\n" +

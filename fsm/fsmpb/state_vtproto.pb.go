@@ -6954,6 +6954,13 @@ func (m *CallContext) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.UserData) > 0 {
+		i -= len(m.UserData)
+		copy(dAtA[i:], m.UserData)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.UserData)))
+		i--
+		dAtA[i] = 0x22
+	}
 	if m.Consultation {
 		i--
 		if m.Consultation {
@@ -11419,6 +11426,10 @@ func (m *CallContext) SizeVT() (n int) {
 	}
 	if m.Consultation {
 		n += 2
+	}
+	l = len(m.UserData)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -87,7 +87,7 @@ func (src *Source) contextOf(c *fsmpb.Call) *fsmpb.CallContext {
 	if src.Level < state.LevelCallContext {
 		return nil
 	}
-	return &fsmpb.CallContext{Calling: c.Calling, Called: c.Called, Consultation: c.ConsultedFrom != 0}
+	return &fsmpb.CallContext{Calling: c.Calling, Called: c.Called, Consultation: c.ConsultedFrom != 0, UserData: c.Data.GetUserData()}
 }
 
 func (d *draft) emitCall(ch *callRecord) {

@@ -210,7 +210,7 @@ func (s *scene) met(call uint64, k *fsmpb.CallChange) *fsm.Call {
 	if then == nil || call != cmp.Or(k.ResultCall, k.Call) {
 		return now
 	}
-	at := &fsm.Call{Calling: then.Calling, Called: then.Called, Data: now.Data}
+	at := &fsm.Call{Calling: then.Calling, Called: then.Called, Data: fsm.MergeData(k.Data, &fsmpb.CallData{UserData: then.UserData})}
 	if then.Calling.GetKind() == fsmpb.Party_RESTRICTED && now.Withheld { // the state has the name of the caller's connection
 		at.Calling, at.Withheld, at.Connections = now.Calling, true, now.Connections
 	}

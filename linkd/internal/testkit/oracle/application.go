@@ -3,7 +3,7 @@ package oracle
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
+	"slices"
 	"time"
 )
 
@@ -31,7 +31,7 @@ func (t *Transcript) AddApplicationEvent(body string) {
 		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
 	}
 	if call, ok := event["call"].(map[string]any); ok {
-		if endedByTimer(call) {
+		if t.endsUnobserved(call) {
 			return
 		}
 		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}
@@ -47,12 +47,24 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	t.Add(1, m)
 }
 
-// endedByTimer reports whether a call has ended long after its last party left. That timer runs on log
-// time, which stands still while there is no leader, so the event can belong to a later comparison.
-func endedByTimer(call map[string]any) bool {
-	var m Message
-	m.takeTimes(maps.Clone(call), "ended", "began", "wait_ms", "talk_ms", "hold_ms")
-	return len(m.Times) == 5 && m.Times[0]-m.Times[1]-m.Times[2]-m.Times[3]-m.Times[4] > 50*time.Second
+// endsUnobserved follows a call, and reports whether it has ended after all DNs had left it. No event
+// of the switch shows when that is: the record ends by a timer, or when the switch reuses its ID.
+func (t *Transcript) endsUnobserved(call map[string]any) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	id := fmt.Sprint(call["id"])
+	if call["ended"] != nil {
+		return t.unobserved[id]
+	}
+	if t.unobserved == nil {
+		t.unobserved = map[string]bool{}
+	}
+	parties, _ := call["parties"].([]any)
+	t.unobserved[id] = !slices.ContainsFunc(parties, func(p any) bool {
+		party, _ := p.(map[string]any)
+		return party["dn"] == true && party["state"] != "left"
+	})
+	return false
 }
 
 // takeTimes moves an object's times and durations in milliseconds to m.Times.

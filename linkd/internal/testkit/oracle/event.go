@@ -18,6 +18,8 @@ type event struct {
 	at      time.Time
 }
 
+var secretElements = []string{"digitGeneratedList", "digitsDetected", "agentPassword"}
+
 // sentEvent is parsed when it is first compared, because Sent runs under the switch's lock.
 type sentEvent struct {
 	at  time.Time
@@ -65,7 +67,7 @@ func parse(body []byte) event {
 			case name == "callID":
 				e.calls = append(e.calls, string(t))
 				text.WriteByte('#')
-			case name == "digitGeneratedList" || name == "digitsDetected" || name == "agentPassword":
+			case slices.Contains(secretElements, name):
 				e.secrets += string(t)
 			case name != "monitorCrossRefID":
 				text.Write(t)

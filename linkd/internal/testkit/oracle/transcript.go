@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -24,9 +25,13 @@ type Message struct {
 	Times  []time.Duration // durations, and times since the Unix epoch
 }
 
-// CSTAMessage returns the Message for an event of a device's monitor.
+// CSTAMessage returns the Message for an event of a device's monitor. It omits secret values, which
+// are gone if only a dead node held them.
 func CSTAMessage(device string, body []byte) Message {
 	e := parse(body)
+	for _, name := range secretElements {
+		e.text = strings.ReplaceAll(e.text, "<"+name+"></>", "")
+	}
 	return Message{Stream: Stream{Name: device}, Text: e.text, Calls: e.calls}
 }
 
@@ -38,6 +43,8 @@ type Transcript struct {
 	spans   []span
 	notices int
 	seen    map[string]bool // call IDs; true if the call began before the last Restart
+
+	unobserved map[string]bool // an application's calls that no DN is in
 }
 
 // Add notes a message that has arrived on a connection. Connections have rising numbers.
