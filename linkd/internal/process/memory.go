@@ -15,8 +15,9 @@ import (
 // may therefore grow by what the node allocates in spareFor, within bounds: a lightly
 // loaded node stays small, and a busy one collects rarely.
 //
-// A large heap may still double, except for the webhooks' backlog: that is cheap to mark, and its
-// size is a promise to the operator.
+// A large heap may still double, with two exceptions. The webhooks' backlog does not count, because
+// its size is a promise to the operator. And a heap of mostly encoded bytes is cheap to mark, so it
+// grows only by twice its part with pointers.
 const (
 	spareFor    = 4 * time.Second
 	spareLeast  = 32 << 20
@@ -32,14 +33,14 @@ func PaceMemory(ctx context.Context, backlog func() uint64) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	metrics.Read(heap)
 	usual := debug.SetGCPercent(100)
 	defer debug.SetGCPercent(usual)
 	for now := 100; ctx.Err() == nil; clock.Sleep(ctx, memoryEvery) {
 		before := heap[1].Value.Uint64()
 		metrics.Read(heap)
-		next := gcPercent(heap[0].Value.Uint64(), backlog(), heap[1].Value.Uint64()-before)
+		next := gcPercent(usage{live: heap[0].Value.Uint64(), backlog: backlog(), pointers: heap[2].Value.Uint64(), allocated: heap[1].Value.Uint64() - before})
 		if next < now-now/8 || next > now+now/8 {
 			now = next
 			debug.SetGCPercent(now)
@@ -47,10 +48,17 @@ func PaceMemory(ctx context.Context, backlog func() uint64) {
 	}
 }
 
-// gcPercent is the GOGC for a heap with live bytes in use, of which some are backlog, and the bytes
-// allocated in the last memoryEvery.
-func gcPercent(live, backlog, allocated uint64) int {
-	spare := min(max(allocated*uint64(spareFor/memoryEvery), spareLeast), spareMost)
-	growth := max(spare, live-min(backlog, live))
-	return int(min(max(growth*100/max(live, 1), memoryLeast), memoryMost))
+// usage describes the heap, in bytes.
+type usage struct {
+	live      uint64
+	backlog   uint64 // of live
+	pointers  uint64 // what a collection must scan
+	allocated uint64 // in the last memoryEvery
+}
+
+// gcPercent is the GOGC for a heap.
+func gcPercent(u usage) int {
+	spare := min(max(u.allocated*uint64(spareFor/memoryEvery), spareLeast), spareMost)
+	growth := max(spare, min(u.live-min(u.backlog, u.live), 2*u.pointers))
+	return int(min(max(growth*100/max(u.live, 1), memoryLeast), memoryMost))
 }

@@ -16,7 +16,7 @@ func TestGCPercent(t *testing.T) {
 		{64 * mb, 0, 100},
 		{8 << 30, 100 * mb, 100},
 	} {
-		if got := gcPercent(c.live, 0, c.allocated); got != c.want {
+		if got := gcPercent(usage{live: c.live, pointers: c.live, allocated: c.allocated}); got != c.want {
 			t.Errorf("%d bytes in use, %d allocated: GOGC %d, want %d", c.live, c.allocated, got, c.want)
 		}
 	}
@@ -24,14 +24,18 @@ func TestGCPercent(t *testing.T) {
 
 func TestBacklogDoesNotDoubleTheHeap(t *testing.T) {
 	const mb = 1 << 20
-	for _, c := range []struct{ live, backlog, allocated, growth uint64 }{
-		{640 * mb, 600 * mb, 0, 40 * mb},
-		{640 * mb, 600 * mb, 100 * mb, 256 * mb},
-		{1000 * mb, 600 * mb, 100 * mb, 400 * mb},
-		{640 * mb, 700 * mb, 0, 32 * mb}, // the backlog has grown since the last collection
+	for name, c := range map[string]struct {
+		usage
+		growth uint64
+	}{
+		"idle":                       {usage{live: 640 * mb, backlog: 600 * mb, pointers: 200 * mb}, 40 * mb},
+		"busy":                       {usage{live: 640 * mb, backlog: 600 * mb, pointers: 200 * mb, allocated: 100 * mb}, 256 * mb},
+		"beside a large state":       {usage{live: 1000 * mb, backlog: 600 * mb, pointers: 300 * mb}, 400 * mb},
+		"beside other encoded bytes": {usage{live: 1000 * mb, backlog: 600 * mb, pointers: 50 * mb}, 100 * mb},
+		"grown since the collection": {usage{live: 640 * mb, backlog: 700 * mb, pointers: 200 * mb}, 32 * mb},
 	} {
-		if got := c.live / 100 * uint64(gcPercent(c.live, c.backlog, c.allocated)); got > c.growth || got < c.growth*9/10 {
-			t.Errorf("%d MB in use with %d MB of backlog may grow by %d MB, want %d", c.live/mb, c.backlog/mb, got/mb, c.growth/mb)
+		if got := c.live / 100 * uint64(gcPercent(c.usage)); got > c.growth || got < c.growth*9/10 {
+			t.Errorf("%s: the heap may grow by %d MB, want %d", name, got/mb, c.growth/mb)
 		}
 	}
 }
