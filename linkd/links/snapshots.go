@@ -97,8 +97,8 @@ func (s *snapshots) take(v *fsm.State, d *fsm.Device) {
 	person := d.Kind == fsmpb.DeviceKind_STATION || d.Kind == fsmpb.DeviceKind_OTHER
 	again := d.Tries > 0 || d.Resync != j.resync || d.EventsLost
 	j.resync = d.Resync
-	routine := v.Level() >= fsm.LevelContinuity && d.VerifiedEpoch != 0 && d.Tries == 0 && !d.EventsLost
-	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again, Routine: routine}, func(ok bool) {
+	continuous := v.Level() >= fsm.LevelContinuity && d.Compared && !d.EventsLost
+	s.a.conn.Snapshot(d.Id, driver.Ask{Agents: person, Features: person, Again: again, Continuous: continuous}, func(ok bool) {
 		if !ok && d.EventsLost && s.a.conn.Err() == nil { // its clients must not wait for a repair that may never come
 			s.a.sink.afterClaim(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{
 				Device: d.Id, Reason: "the switch returned no snapshot of device " + d.Id, Unrepaired: true,

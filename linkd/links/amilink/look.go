@@ -170,7 +170,7 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 			tell := func(err error) {
 				if err == nil {
 					s := c.picture.snapshot(device)
-					if s.Began = c.Last(); ask.Routine {
+					if s.Began = c.Last(); ask.Continuous {
 						c.picture.omitUnmonitored(s)
 					}
 					c.Tell(driver.SnapshotFact(s))

@@ -191,6 +191,9 @@ func (p *picture) snapshot(device string) *fsmpb.DeviceSnapshot {
 // its call before any monitored party did, such as a queue. Without a gap, the snapshot must not either.
 func (p *picture) omitUnmonitored(s *fsmpb.DeviceSnapshot) {
 	for _, c := range s.Calls {
+		if slices.ContainsFunc(p.calls[c.Call].members(), func(x *channel) bool { return x.listed }) {
+			continue // the lists have corrected it
+		}
 		for _, x := range c.Parties {
 			if x.Device != s.Device && !p.wanted(x.Device) {
 				x.State = fsmpb.ConnectionState_STATE_UNKNOWN

@@ -139,8 +139,8 @@ type Ask struct {
 	// Again says that what was told of its calls lately doesn't count: the snapshot
 	// before was of no use, or somebody asks for a new comparison.
 	Again bool
-	// Routine says that only a claim has made the device unverified: no event is known to be missing.
-	Routine bool
+	// Continuous says that the device has been resynced before, and has had no gap since.
+	Continuous bool
 }
 
 // Info is what operators see of a link.
