@@ -32,6 +32,9 @@ const (
 	reopenPause = 250 * time.Millisecond
 )
 
+// fenceWait bounds how long requests wait for the end of earlier leaders' channels.
+const fenceWait = 500 * time.Millisecond
+
 // slot is one of the link's channels; another takes its place if it ends.
 type slot struct {
 	channel *xsi.EventChannel
@@ -47,6 +50,7 @@ type channels struct {
 	subs     *subscriptions
 	deliver  func(*xsi.EventChannel, xsi.Delivery)
 	regained func(why error) // a channel to lead with is open in place of one that ended
+	fenced   chan struct{}   // closed once no other channel leads, or after fenceWait
 
 	mu    sync.Mutex
 	slots map[int]*slot // by priority
@@ -215,6 +219,9 @@ func final(err error) bool {
 // lead opens a channel of the first priority, and ends those of leaders before. It returns
 // false if the connection is over.
 func (c *channels) lead() bool {
+	release := sync.OnceFunc(func() { close(c.fenced) })
+	defer c.After(fenceWait, release).Stop()
+	defer release()
 	channel, err := c.open(c.Context(), leadPriority)
 	if err != nil {
 		c.End(fmt.Errorf("open the leader's event channel: %w", err))

@@ -77,8 +77,8 @@ func newConn(o Options) *Conn {
 	c.subs = newSubscriptions(c.link)
 	c.views = newViews(c.link, c.subs)
 	c.inbox = newInbox(c.link, c.subs, c.views)
-	c.channels = &channels{link: c.link, subs: c.subs, deliver: c.inbox.deliver, regained: c.makeGood, slots: make(map[int]*slot)}
-	c.requests = &requests{link: c.link, views: c.views}
+	c.channels = &channels{link: c.link, subs: c.subs, deliver: c.inbox.deliver, regained: c.makeGood, fenced: make(chan struct{}), slots: make(map[int]*slot)}
+	c.requests = &requests{link: c.link, views: c.views, fenced: c.channels.fenced}
 	c.views.guestSignedOut = c.requests.vacateLater
 	return c
 }

@@ -16,14 +16,20 @@ import (
 // requests put to BroadWorks what clients ask for.
 type requests struct {
 	*link
-	views *views
-	taps  []*tap
+	views  *views
+	taps   []*tap
+	fenced <-chan struct{} // see channels
 }
 
 // Execute implements driver.Conn: a client's request becomes one request of
-// Xsi-Actions (§3.5.4).
+// Xsi-Actions (§3.5.4). Until a new leader's channel is the only one, the server spreads events over
+// several, and those of different users lose their order. So requests wait for that.
 func (q *requests) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
 	q.later(driver.Traffic, func(ctx context.Context) {
+		select {
+		case <-q.fenced:
+		case <-ctx.Done():
+		}
 		result, err := q.carryOut(ctx, intent, order)
 		q.InTurn(func() {
 			if err == nil {
