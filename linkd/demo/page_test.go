@@ -228,4 +228,8 @@ func TestPage_Picture(t *testing.T) {
 	if info, err := os.Stat(name); err != nil || info.Size() < 50_000 {
 		t.Errorf("the picture is empty: %v, %v", info, err)
 	}
+	b.looks(360, 800, "light")
+	if width := b.eval(`document.documentElement.scrollWidth`); width != "360" {
+		t.Errorf("on a phone of 360 px, the page is %s px wide", width)
+	}
 }
