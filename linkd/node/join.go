@@ -35,6 +35,7 @@ type applicant struct {
 	Age            uint64 // of its disk
 	Leaves         bool   // it means to set its data aside
 	Passed         bool   // on to the leader by another node
+	Removed        bool   // its own data records its removal
 	Edge           bool
 	Site           string
 	Level          uint32 // the highest that it supports
@@ -46,6 +47,7 @@ func (n *place) apply(ctx context.Context, leaves bool) error {
 	address, _ := raftnet.SplitDisk(n.port.Raft().Addr().String())
 	own := applicant{ID: n.o.ID, Disk: n.disk, Boot: n.port.BootID(), Address: address, Blank: n.o.Store.Blank(), Age: n.age.Load(), Leaves: leaves}
 	own.Edge, own.Site, own.Level = n.o.Self.GetEdge(), n.o.Self.GetSite(), n.o.Self.GetLevel()
+	own.Removed = !own.Blank && !hasMember(n.KnownMembers(), n.o.ID)
 	if n.Late().State() == raft.Leader {
 		return n.members.admit(ctx, own)
 	}

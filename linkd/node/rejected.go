@@ -23,7 +23,11 @@ type rejections struct {
 	byID map[string]Rejection
 }
 
+// note records a rejection, unless an operator has removed the node while it ran.
 func (r *rejections) note(a applicant) {
+	if a.Removed {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.byID == nil {
