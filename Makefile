@@ -21,6 +21,7 @@ CLUSTERS := ./linkd/drill ./linkd/e2e
 LONG := TestHotStandby_LosesNothing TestSpare_LosesNothing TestServerFailover TestServerFailoverAndLeaderKilled \
 	TestBroadWorksFaults TestBroadWorksLeaderChanges TestBroadWorksBacksOff TestAsteriskToldAsByOneLeader \
 	TestLeaderDiesAfterEachFact TestHandover TestCallIDsUsedAgain TestAudit_Off TestNodesComeAndGo
+SKIP_LONG := ^($(subst $() ,|,$(strip $(LONG))))$$
 
 # The packages of the module except $(1).
 except = $$(go list ./... | grep -vxF "$$(go list $(1))")
@@ -45,6 +46,12 @@ RELEASE := 2c6930ba
 FUZZTIME ?= 20s
 ROUNDS   ?= 1
 
+# What test-repeat runs: TESTS is a regular expression, and each test stops at the first limit.
+PACKAGES ?= ./...
+TESTS    ?= .
+COUNT    ?= 200
+TIME     ?= 1m
+
 # How many faults make simulate injects, and its first seed.
 FAULTS ?= 10000
 SEED   ?= 1
@@ -56,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-programs test-page race lint fmt generate fuzz simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -77,7 +84,7 @@ dist: ## programs, deb and rpm for ARCHS (amd64 arm64), with checksums, into dis
 	cd dist && sha256sum *.deb *.rpm *.tar.gz > SHA256SUMS
 
 # Less garbage collection saves the compiler and the simulations CPU time.
-test test-quick test-programs: export GOGC = 300
+test test-quick test-repeat test-programs: export GOGC = 300
 
 test: test-programs ## every test that fits into minutes; lint runs vet
 	go test -vet=off -timeout 20m $(call except,$(CLUSTERS))
@@ -86,7 +93,10 @@ test: test-programs ## every test that fits into minutes; lint runs vet
 
 test-quick: ## the unit and component tests, without clusters and long variants
 # Some packages mostly wait, so more of them run at once than there may be cores.
-	go test -short -vet=off -p 4 -skip '^($(subst $() ,|,$(strip $(LONG))))$$' $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
+	go test -short -vet=off -p 4 -skip '$(SKIP_LONG)' $(call except,$(CLUSTERS) ./linkd/internal/testkit/sim)
+
+test-repeat: test-programs ## each virtual-time test of PACKAGES, COUNT (200) times or for TIME (1m): hours
+	$(PROGRAMS) go run ./linkd/internal/testkit/repeat -count $(COUNT) -time $(TIME) -run '$(value TESTS)' $(PACKAGES)
 
 test-programs:
 	go build -o bin/test/ ./cmd/linkd ./cmd/linkctl
@@ -157,6 +167,9 @@ release-linkd: $(OLD)
 
 release-check: release-linkd test-programs ## a rolling upgrade from the last release under calls, in each of ORDERS
 	$(PROGRAMS) HOLDLINE_RELEASE=$(CURDIR)/bin/linkd-$(RELEASE) go test ./linkd/drill -run 'TestRollingUpgrade/$(ORDERS)' -count 1 -timeout 30m -v
+
+record-release: $(OLD) ## record the last release's Raft logs for TestGoldenRecordings, once: 10 minutes
+	SKIP='$(SKIP_LONG)' fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
 
 # fsm.MaxLevel rises by design.
 api-check: $(OLD) ## check that the exported Go API of the last release still exists

@@ -16,9 +16,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A recording is a log with what the release of feature level 11 made of it.
+// A recording is a log with what a release made of it.
 type recording struct {
-	Name     string // the kind of test that produced the log, and a number
+	Name     string // the test that produced the log, and a number
 	Level    uint32
 	Steps    []recordedStep
 	Snapshot [sha256.Size]byte // of the Raft snapshot after the last step
@@ -33,9 +33,9 @@ type recordedStep struct {
 	Reads       uint64 // readAll after the entry, or 0 if it was not recorded
 }
 
-func readRecordings(t *testing.T) (all []recording) {
+func readRecordings(t *testing.T, file string) (all []recording) {
 	t.Helper()
-	f, err := os.Open(filepath.Join("testdata", "golden", "recorded11.gob.zst"))
+	f, err := os.Open(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,60 +51,74 @@ func readRecordings(t *testing.T) (all []recording) {
 	return all
 }
 
-// Logs of closed feature levels must replay exactly as in the release. Never record them again: a
+// Logs of closed feature levels must replay exactly as in their release. Never record them again: a
 // failure means that a change needs a new feature level.
 func TestGoldenRecordings(t *testing.T) {
+	files, _ := filepath.Glob(filepath.Join("testdata", "golden", "recorded*", "*.gob.zst")) // the pattern is valid
+	files = append(files, filepath.Join("testdata", "golden", "recorded11.gob.zst"))
 	levels := make(map[uint32]bool)
-	for _, r := range readRecordings(t) {
-		levels[r.Level] = true
-		if err := r.replay(); err != nil {
-			t.Fatalf("%s at level %d: %v", r.Name, r.Level, err)
+	for _, file := range files {
+		for _, r := range readRecordings(t, file) {
+			levels[r.Level] = true
+			if err := r.replay(); err != nil {
+				t.Fatalf("%s: %s at level %d: %v", file, r.Name, r.Level, err)
+			}
 		}
 	}
-	if len(levels) != 11 {
-		t.Errorf("recorded levels: %v, want 1 to 11", levels)
+	for level := uint32(1); level < fsm.MaxLevel; level++ {
+		if !levels[level] {
+			t.Errorf("closed level %d has no recording: run make record-release", level)
+		}
 	}
 }
 
 func (r recording) replay() error {
 	m := fsm.New()
 	for _, s := range r.Steps {
-		if s.Restore != nil {
-			if err := m.Restore(bytes.NewReader(s.Restore)); err != nil {
-				return err
-			}
-		}
-		before := fsmtest.Live(m).Feed().Last()
-		results, err := m.Apply(s.Index, s.Term, s.Entry)
+		results, err := s.apply(m)
 		if err != nil {
 			return err
 		}
-		var got strings.Builder
-		for _, r := range results {
-			fmt.Fprintln(&got, r.ID, r.Again, r.Err)
-		}
-		if hash := fsmtest.LayersOf(m).Store.Hash(); hash != s.Hash || got.String() != s.Results {
-			return fmt.Errorf("entry %d gives hash %016x and results %q, want %016x and %q\n%s", s.Index, hash, &got, s.Hash, s.Results, describe(m, s, before))
+		if hash := fsmtest.LayersOf(m).Store.Hash(); hash != s.Hash || results != s.Results {
+			return fmt.Errorf("entry %d gives hash %016x and results %q, want %016x and %q\n%s", s.Index, hash, results, s.Hash, s.Results, describe(m, s))
 		}
 		if s.Reads != 0 && readAll(m.View()) != s.Reads {
 			return fmt.Errorf("after entry %d a reader returns something else than in the release", s.Index)
 		}
 	}
+	sum, err := snapshotSum(m)
+	if err == nil && sum != r.Snapshot {
+		err = errors.New("the Raft snapshot differs from the release's")
+	}
+	return err
+}
+
+// apply applies a step, and returns its results as text.
+func (s recordedStep) apply(m *fsm.Machine) (string, error) {
+	if s.Restore != nil {
+		if err := m.Restore(bytes.NewReader(s.Restore)); err != nil {
+			return "", err
+		}
+	}
+	results, err := m.Apply(s.Index, s.Term, s.Entry)
+	var text strings.Builder
+	for _, r := range results {
+		fmt.Fprintln(&text, r.ID, r.Again, r.Err)
+	}
+	return text.String(), err
+}
+
+func snapshotSum(m *fsm.Machine) ([sha256.Size]byte, error) {
 	sum := sha256.New()
-	if err := m.Snapshot().WriteSnapshot(sum); err != nil {
-		return err
-	}
-	if !bytes.Equal(sum.Sum(nil), r.Snapshot[:]) {
-		return errors.New("the Raft snapshot differs from the release's")
-	}
-	return nil
+	err := m.Snapshot().WriteSnapshot(sum)
+	return [sha256.Size]byte(sum.Sum(nil)), err
 }
 
 // describe prints a step's entry and the records that it emitted.
-func describe(m *fsm.Machine, s recordedStep, before fsm.Position) string {
+func describe(m *fsm.Machine, s recordedStep) string {
 	e, _ := fsm.ReadEntry(s.Index, s.Entry) // it was just applied
 	text := fmt.Sprintln("entry:", e)
-	_ = m.View().Feed().After(before, func(r *fsm.Record) bool { // the entry may have reset the feed
+	_ = m.View().Feed().After(fsm.Position{Index: s.Index}, func(r *fsm.Record) bool { // the entry may have reset the feed
 		text += fmt.Sprintln("record:", r)
 		return true
 	})
