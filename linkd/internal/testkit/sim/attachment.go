@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 )
 
 // ClientKind is a kind of client beside the XML T-Servers.
@@ -45,3 +46,11 @@ var attachments = map[ClientKind]func(*world) attachment{
 
 // ClientKinds lists the kinds of client.
 func ClientKinds() []ClientKind { return append(slices.Sorted(maps.Keys(attachments)), BERClient) }
+
+// shorten returns the duration of an attachment's disturbance.
+func (o *Options) shorten(d time.Duration) time.Duration {
+	if o.Brief {
+		return d / 8
+	}
+	return d
+}

@@ -89,8 +89,8 @@ func (c *ciscoClient) disturb() {
 	if c.away.Store(c.rnd.IntN(3) == 0); !c.away.Load() {
 		return
 	}
-	time.Sleep(time.Duration(c.rnd.IntN(2000)) * time.Millisecond)
-	away := time.Duration(c.rnd.IntN(8000)) * time.Millisecond
+	time.Sleep(c.w.o.shorten(time.Duration(c.rnd.IntN(2000)) * time.Millisecond))
+	away := c.w.o.shorten(time.Duration(c.rnd.IntN(8000)) * time.Millisecond)
 	c.w.note("CLIENT %s is away for %s", c.Name(), away)
 	routes := both(c.ip, append(c.w.machines[0].peers(), c.w.machines[0].ip)...)
 	defer c.w.net.cut(routes...)()

@@ -20,6 +20,7 @@ type Habit string
 // The habits.
 const (
 	Steady   Habit = "steady"
+	Busy     Habit = "busy"      // is 0.3 s behind when the first fault strikes
 	Slow     Habit = "slow"      // stalls, and reads on unless its keepalive expires
 	Closes   Habit = "closes"    // stalls, and closes its connection unread
 	HalfOpen Habit = "half-open" // the same, but the node does not notice
@@ -28,7 +29,7 @@ const (
 	Tardy    Habit = "tardy"   // reconnects, and restarts one monitor after unclaimedLife; needs a Script
 )
 
-var habits = []Habit{Steady, Slow, Slow, Closes, Closes, HalfOpen, Away, Away, Expires}
+var habits = []Habit{Steady, Busy, Slow, Slow, Closes, Closes, HalfOpen, Away, Away, Expires}
 
 // longestStall is how long a client may stop reading.
 const longestStall = 5 * time.Second
@@ -148,27 +149,40 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 }
 
 // disturbClients has each further client follow a habit while the faults of an episode strike.
-func (w *world) disturbClients(faults *sync.WaitGroup) {
+func (w *world) disturbClients(want *expectation, faults *sync.WaitGroup) {
 	for _, c := range w.clients {
-		faults.Go(func() { w.follow(c) })
+		faults.Go(func() { w.follow(c, want.firstFault()) })
 	}
 	for _, a := range w.attached {
 		faults.Go(a.disturb)
 	}
 }
 
-func (w *world) follow(c *extraClient) {
+func (w *world) follow(c *extraClient, fault time.Time) {
 	upTo := func(d time.Duration) time.Duration { return time.Duration(c.rnd.Int64N(int64(d))) }
 	habit, lag := c.Habit, time.Second+upTo(longestStall-time.Second)
 	if habit == "" {
 		habit = habits[c.rnd.IntN(len(habits))]
 	}
+	if w.o.Brief {
+		habit = Busy
+	}
 	if habit == Expires && c.listener.name != "brief" {
 		habit = Away
 	}
-	time.Sleep(upTo(2 * time.Second))
+	if habit == Busy {
+		time.Sleep(time.Until(fault) - 3*step)
+	} else {
+		time.Sleep(upTo(2 * time.Second))
+	}
 	w.note("CLIENT %s on listener %s: %s", c.Name(), c.listener.name, habit)
 	switch c.mayLose = habit == Expires || habit == Tardy; habit {
+	case Busy:
+		c.host.stall(4 * step)
+		time.Sleep(3*step + step/2)
+		ctx, cancel := context.WithTimeout(context.Background(), step)
+		defer cancel()
+		_ = c.Ask(ctx, "RequestSystemStatus", "") // only the write matters, which fails if the node has died
 	case Slow, Closes, HalfOpen:
 		c.host.locked(func() { c.mayLose = len(c.host.current.responses) <= 1 })
 		c.host.stall(lag)

@@ -13,7 +13,7 @@ var singleFaults = []Kind{Crash, Crash, Restart, Pause, Isolation, Isolation, Pa
 
 // drawSingleFaults returns a run with hot standby, every kind of client, and one fault per episode.
 func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Options {
-	o := Options{Seed: seed, Protocol: p, Control: true, Hurried: true, With: ClientKinds(), Clients: []Client{{Listener: "any"}}}
+	o := Options{Seed: seed, Protocol: p, Control: true, Hurried: true, Brief: seed%8 != 0, With: ClientKinds(), Clients: []Client{{Listener: "any"}}}
 	if names, listed := os.LookupEnv("SIM_WITH"); listed {
 		o.With = nil
 		for name := range strings.FieldsSeq(names) {
@@ -35,7 +35,7 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	}
 	rnd := rand.New(rand.NewPCG(seed, 8))
 	for range episodes {
-		f := Fault{Kind: from[rnd.IntN(len(from))], At: rnd.IntN(2000), For: 100 + rnd.IntN([]int{500, 2000, 6000}[rnd.IntN(3)]), Variant: rnd.IntN(100)}
+		f := Fault{Kind: from[rnd.IntN(len(from))], At: 300 + rnd.IntN(500), For: 100 + rnd.IntN([]int{500, 2000, 2000, 5000}[rnd.IntN(4)]), Variant: rnd.IntN(100)}
 		if rnd.IntN(5) == 0 || f.Kind == Transfer {
 			f.Node = 1 + rnd.IntN(2)
 		}
@@ -86,4 +86,15 @@ func TestControlNodeAgreesWithoutFaults(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The client's write to the dead node fails, so it closes the connection with events unread.
+func TestBusyClientLosesNothingWhenItsNodeFails(t *testing.T) {
+	episodes := []Episode{{{Crash, 0, 1500, 500, 0}}, {{Restart, 0, 1500, 500, 0}}, {{Crash, 0, 1500, 500, 0}}}
+	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, Clients: []Client{{"leader", Busy}}, Episodes: episodes})
+}
+
+func TestTimesAreRightAfterAnOutage(t *testing.T) {
+	episodes := []Episode{{{Outage, 0, 0, 6000, 0}}, {{Nothing, 0, 0, 2000, 0}}, {{Isolation, 0, 500, 3000, 0}}}
+	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, With: []ClientKind{AppClient}, Episodes: episodes})
 }

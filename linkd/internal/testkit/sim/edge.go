@@ -122,8 +122,8 @@ func (e *edgeClient) disturb() {
 	if e.killed = kind == Crash || kind == Wipe; kind == "" {
 		return
 	}
-	time.Sleep(time.Duration(e.rnd.IntN(2000)) * time.Millisecond)
-	ctx, cancel := context.WithTimeout(context.Background(), []time.Duration{time.Second, 3 * time.Second, longestEdgeFault}[e.rnd.IntN(3)])
+	time.Sleep(e.w.o.shorten(time.Duration(e.rnd.IntN(2000)) * time.Millisecond))
+	ctx, cancel := context.WithTimeout(context.Background(), e.w.o.shorten([]time.Duration{time.Second, 3 * time.Second, longestEdgeFault}[e.rnd.IntN(3)]))
 	defer cancel()
 	e.w.note("FAULT %s on %s", kind, edgeID)
 	kinds[kind].inject(ctx, e.w.edge, e.rnd.IntN(2)) // a slower disk would end the process

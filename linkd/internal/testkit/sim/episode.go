@@ -58,7 +58,7 @@ func (w *world) episode(e Episode) {
 		})
 	}
 	faults.Go(w.playScript)
-	w.disturbClients(&faults)
+	w.disturbClients(want, &faults)
 	faults.Wait()
 	w.repaired.Store(new(time.Now()))
 	w.settle(want)

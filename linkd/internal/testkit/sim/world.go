@@ -60,6 +60,8 @@ type Options struct {
 	// Strict forbids a loss with hot standby and a quorum even if overlapping faults have replaced
 	// every standby. Otherwise such a loss only needs messagesLost.
 	Strict bool
+	// Brief keeps what clients and the edge do in an episode to about a second, which saves CPU time.
+	Brief bool
 	// Clients are further clients, which are slow or away at times.
 	Clients []Client
 	// Control adds a control node, with whose clients those of the first switch are compared. It
