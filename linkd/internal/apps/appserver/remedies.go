@@ -4,5 +4,5 @@ package appserver
 var remedies = map[string]string{
 	"serviceNotSupported": ": the switch does not offer this service (docs/reference/compatibility.md); on Asterisk, answer, hold and retrieve need notify = true",
 	"invalidAgentState":   ": check that the queue exists, and whether the agent is logged on to it (GET /v1/agents)",
-	"invalidAgentGroup":   ": name a queue of the switch",
+	"invalidAgentGroup":   `: name a queue of the switch; on an Asterisk with tenants, provision it with kind = "acd"`,
 }

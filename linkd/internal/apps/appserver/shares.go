@@ -84,32 +84,40 @@ const (
 	dataBurst = 2 << 20 // bytes
 )
 
-// limitData charges a client for the attached data that its request puts into the journal.
+// limitData charges a client for the attached data that its request puts into the journal. Requests that
+// only store it again have a rate of their own, so that a client's updates never block its call control.
 func (s *Server) limitData(q *request, c *fsmpb.KeyedRequest) *problem {
+	of, counted := dataBytes, "update"
+	if c.GetRequest().GetData() == nil && c.GetSetCallData() == nil {
+		if of, counted = repeatedBytes, "hold, consultation and transfer"; !slices.Contains(repeatable, c.GetRequest().GetService()) {
+			return nil
+		}
+	}
 	size := q.journalledData(c) - freeData
 	if size <= 0 {
 		return nil
 	}
-	r := s.limiter(rated{q.share(), dataBytes}, s.o.DataPerSecond, dataBurst).ReserveN(time.Now(), min(size, dataBurst))
+	r := s.limiter(rated{q.share(), of}, s.o.DataPerSecond, dataBurst).ReserveN(time.Now(), min(size, dataBurst))
 	wait := r.Delay()
 	if wait == 0 {
 		return nil
 	}
 	r.Cancel()
 	s.reached(q.share(), dataLimit)
-	p := fail(http.StatusTooManyRequests, "too_many_requests", "data limit exceeded: a client may attach %d bytes per second (data_per_second), and each update counts all of its call's data", s.o.DataPerSecond)
+	p := fail(http.StatusTooManyRequests, "too_many_requests", "data limit exceeded: a client may attach %d bytes per second (data_per_second), and each %s counts all of its call's data", s.o.DataPerSecond, counted)
 	p.retryAfter = wait
 	return p
 }
 
-// journalledData is the size of a call's data after a request that sets some, or that can be repeated at
-// will. It is 0 for any other, so that a client can always answer, transfer and end its calls.
+// repeatable are the services with which a client can cause any number of events in one call.
+var repeatable = []fsmpb.Service{
+	fsmpb.Service_HOLD_CALL, fsmpb.Service_CONSULTATION_CALL, fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_DEFLECT_CALL,
+}
+
+// journalledData is the size of a call's data after a request.
 func (q *request) journalledData(c *fsmpb.KeyedRequest) (size int) {
 	r, set := c.GetRequest(), c.GetSetCallData()
 	data := cmp.Or(r.GetData(), set.GetData())
-	if data == nil && r.GetService() != fsmpb.Service_HOLD_CALL {
-		return 0
-	}
 	call, _ := q.v.Call(cmp.Or(r.GetFirst(), set.GetConnection()).GetCall())
 	sizes := make(map[string]int)
 	for _, x := range slices.Concat(call.GetData().GetNamed().GetVariables(), data.GetNamed().GetVariables()) {
@@ -133,6 +141,7 @@ const (
 	requests rateKind = iota
 	openings          // of streams, all of which may move here at once
 	dataBytes
+	repeatedBytes // of attached data that call control stores again
 )
 
 func (s *Server) limiter(key rated, perSecond, burst int) *rate.Limiter {

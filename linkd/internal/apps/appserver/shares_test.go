@@ -101,7 +101,7 @@ func TestLargeUpdatesExpireNoCursor(t *testing.T) {
 		r.want(res.Header.Get("Access-Control-Expose-Headers"), "Retry-After")
 		r.want(fmt.Sprint(r.s.d.Shares.Reached()), "client desk,", "data_per_second", "!other")
 		r.want(r.do(`POST /v1/calls {"dn":"1002","to":"55","data":{"notes":"`+strings.Repeat("x", 15_000)+`"}}`, desk), "429")
-		r.want(r.do("POST /v1/calls/1/hold", desk), "429")
+		r.want(r.sent("POST /v1/calls/1/hold", desk), "HOLD_CALL 1001, 200")
 		r.want(r.sent("POST /v1/calls/1/answer", desk), "200")
 		r.want(r.do(`PATCH /v1/calls/1/data {"n":"other"}`, other), "200")
 
@@ -110,4 +110,26 @@ func TestLargeUpdatesExpireNoCursor(t *testing.T) {
 		r.want(r.do(`PATCH /v1/calls/1/data {"n":"later"}`, desk), "200")
 		r.want(r.do(`PATCH /v1/calls/1/data {"notes":null}`, desk), "200")
 	})
+}
+
+func TestRepeatedCallControlExpiresNoCursor(t *testing.T) {
+	for _, request := range []string{"hold", `consult {"to":"1002"}`, `transfer {"to":"1002"}`} {
+		inBubble(t, func(r *rig) {
+			r.s.o.RequestsPerSecond = 10_000
+			desk, other := r.client(&fsm.Client{Name: "desk"}), r.client(&fsm.Client{Name: "other"})
+			r.event(fsmpb.EventType_DELIVERED, "x", "1001")
+			r.want(r.do(`PATCH /v1/calls/1/data {"notes":"`+strings.Repeat("x", 15_000)+`"}`, desk), "200")
+			accepted := 0
+			for ; accepted < 200 && strings.Contains(r.sent("POST /v1/calls/1/"+request, desk), ", 200"); accepted++ {
+			}
+			if accepted < 100 || accepted == 200 {
+				t.Fatalf("%s: %d requests were accepted", request, accepted)
+			}
+			r.want(r.do("POST /v1/calls/1/"+request, desk), "429", "data_per_second")
+			r.want(r.sent("POST /v1/calls/1/"+request, other), ", 200")
+			for _, always := range []string{"answer", "retrieve", "end"} {
+				r.want(r.sent("POST /v1/calls/1/"+always, desk), ", 200")
+			}
+		})
+	}
 }
