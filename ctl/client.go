@@ -28,6 +28,7 @@ func clientCommand() *cli.Command {
 				&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
 				&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen (default: the first three)"},
 				&cli.StringSliceFlag{Name: "dns", Usage: "`NUMBERS` to which the rights apply, such as 1000-1099 (default: all)"},
+				&cli.StringSliceFlag{Name: "groups", Usage: "`QUEUES` that it may join (default: those in --dns, or else all)"},
 				&cli.StringSliceFlag{Name: "destinations", Usage: "`NUMBERS` to which it may send calls (default: all)"},
 			},
 			Action: do(addClient),
@@ -75,7 +76,7 @@ func addClient(ctx context.Context, c *cmd) error {
 
 func clientBlock(c *cmd, name string) *hclwrite.Block {
 	block := hclwrite.NewBlock("client", []string{name})
-	for _, setting := range []string{"addresses", "may", "dns", "destinations"} {
+	for _, setting := range []string{"addresses", "may", "dns", "groups", "destinations"} {
 		var items []cty.Value
 		for _, item := range c.StringSlice(setting) {
 			items = append(items, cty.StringVal(item))
@@ -114,12 +115,14 @@ func applyAddition(ctx context.Context, c *cmd, name, text string) (added bool, 
 	if err != nil {
 		return false, err
 	}
-	if len(r.Errors) > 0 { // without their positions, because the user has not seen the text
-		return false, usageError{strings.Join(each(r.Errors, func(e string) string {
-			_, problem, _ := strings.Cut(e, ": ")
-			return problem
-		}), "; ")}
+	withoutPosition := func(message string) string { // the user has not seen the text
+		_, problem, _ := strings.Cut(message, ": ")
+		return problem
 	}
+	if len(r.Errors) > 0 {
+		return false, usageError{strings.Join(each(r.Errors, withoutPosition), "; ")}
+	}
+	c.warn(each(r.Warnings, func(w string) string { return "linkctl: " + withoutPosition(w) }))
 	for _, change := range r.Changes {
 		switch {
 		case change.What != fmt.Sprintf("client %q", name):

@@ -64,3 +64,19 @@ func TestClientAddChangesNoOtherClient(t *testing.T) {
 func TestClientAddNeedsAnIdentity(t *testing.T) {
 	run(t, []string{serve(t, newFake())}, "client", "add", "crm").want(t, exitUsage, "--addresses")
 }
+
+func TestClientAddLimitsQueuesAndPrintsWarnings(t *testing.T) {
+	review := &apipb.ApplyResponse{
+		Changes:  []*apipb.SetupChange{{Action: "add", What: `client "desk"`}},
+		Warnings: []string{`client: warning: client "old" can join any queue`},
+	}
+	w := withClients{newFake(), review, make(chan *apipb.ApplyRequest, 1)}
+	r := run(t, []string{serve(t, w)}, "client", "add", "--token", "--dns", "1000", "--groups", "7000,sales", "desk")
+	r.want(t, 0, `linkctl: warning: client "old" can join any queue`)
+	if len(w.applied) != 1 || strings.Contains(r.out, "warning") {
+		t.Fatalf("%d changes, output %q", len(w.applied), r.out)
+	}
+	if text := strings.Join(strings.Fields((<-w.applied).Text), " "); !strings.Contains(text, `groups = ["7000", "sales"]`) {
+		t.Errorf("applied %s", text)
+	}
+}
