@@ -15,6 +15,8 @@ func TestCheckWarnsOfExposedSecretsAndIgnoredAuthorities(t *testing.T) {
 		withCA   = "tls_ca = \"ca.pem\"\n"
 		standard = "secret_file = \"secret\"\n"
 		zammad   = "format = \"zammad\"\n"
+
+		clusterHasTokens = "a node with data, whose clients are not in its file"
 	)
 	app := func(address, more string) string {
 		return "app_listener \"apps\" {\nswitch = \"pbx\"\naddress = \"" + address + "\"\n" + more + "}\n"
@@ -32,6 +34,7 @@ func TestCheckWarnsOfExposedSecretsAndIgnoredAuthorities(t *testing.T) {
 		"tokens on loopback":         {token + app("127.0.0.1:7800", ""), 0o644, ""},
 		"tokens with TLS":            {token + app(":7800", "tls {\ncert = \"c\"\nkey = \"k\"\n}\n"), 0o644, ""},
 		"no tokens":                  {app(":7800", ""), 0o644, ""},
+		clusterHasTokens:             {app(":7800", ""), 0o644, "without TLS"},
 		"Zammad in a readable file":  {hook("https://z.example/cti/TOKEN", zammad), 0o644, "mode 0644"},
 		"Zammad in a protected file": {hook("https://z.example/cti/TOKEN", zammad), 0o640, ""},
 		"Zammad without TLS":         {hook("http://z.example/cti/TOKEN", zammad), 0o600, "sent without TLS"},
@@ -48,7 +51,7 @@ func TestCheckWarnsOfExposedSecretsAndIgnoredAuthorities(t *testing.T) {
 		var warnings []string
 		file, err := load(path, func(d *decoder, c *Config) {
 			d.checkFileModes(c)
-			d.checkTokenTransport(c)
+			d.checkTokenTransport(c, name == clusterHasTokens)
 			for _, w := range d.allWarnings() {
 				warnings = append(warnings, w.Text)
 			}

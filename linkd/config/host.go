@@ -26,7 +26,7 @@ func (d *decoder) host(c *Config) {
 	d.checkPorts(c, data.Running)
 	d.checkAdmission(c)
 	d.checkFileModes(c)
-	d.checkTokenTransport(c)
+	d.checkTokenTransport(c, data.Used)
 	if dir := filepath.Dir(c.Node.APISocket); c.Node.APISocket != "" && dir != filepath.Clean(c.Node.DataDir) {
 		if _, err := os.Stat(dir); err != nil {
 			d.warnf(d.at[&c.Node.APISocket], "api_socket cannot be opened: %v: create its directory", err)
@@ -152,9 +152,10 @@ func (d *decoder) checkAdmission(c *Config) {
 	}
 }
 
-// checkTokenTransport warns of tokens that cross the network unencrypted.
-func (d *decoder) checkTokenTransport(c *Config) {
-	tokens := slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 })
+// checkTokenTransport warns of tokens that cross the network unencrypted. The file names all clients
+// only until the cluster has formed.
+func (d *decoder) checkTokenTransport(c *Config, hasData bool) {
+	tokens := hasData || c.IsEdge() || slices.ContainsFunc(c.Clients, func(k clients.Known) bool { return len(k.Tokens) > 0 })
 	for i := range c.Apps {
 		if l := &c.Apps[i]; tokens && l.TLS == nil && !ownHost(socketOf(l.Address).host) {
 			d.warnf(d.at[&l.Address], "app_listener %q accepts tokens from other hosts without TLS, so they can be intercepted: add a tls block, or listen on 127.0.0.1", l.Name)
