@@ -115,6 +115,9 @@ const (
 	isStray  = "stray" // it was let in by a leader that lost its office, and nobody knows of that
 )
 
+// DataRejected reports whether a leader has rejected this node's data.
+func (n *Node) DataRejected() bool { return n.place.isBarred() }
+
 func (n *place) isBarred() bool { v := *n.verdict.Load(); return v != "" && v != isMember }
 
 // judge notes a verdict. That its disk is a copy is for ever.

@@ -25,6 +25,10 @@ const farBehind = 1000
 func (s *Service) judge(r *apipb.StatusResponse) {
 	j := &judgement{r}
 	r.Health = OK
+	if r.Leader == "" && s.o.DataRejected != nil && s.o.DataRejected() && j.excluded(s.o) {
+		r.Health = leaderless
+		return
+	}
 	if r.Applied.ClusterId == "" {
 		defer func() { r.Health = leaderless }()
 		if j.unloaded(s.o) {
@@ -110,6 +114,17 @@ func (j *judgement) say(node string, f *apipb.Finding) {
 	if f.Health == Unhealthy || *health == OK || *health == "" {
 		*health = f.Health
 	}
+}
+
+// excluded reports why the cluster has rejected this node's data, if the node knows. Its members are
+// outdated then: the advice to start them could cause a split brain after a recovery.
+func (j *judgement) excluded(o Options) bool {
+	for _, f := range o.Findings() {
+		if f.Name == kinds[NodeOutside].name {
+			j.say(o.NodeID, NodeOutside.Finding(Unhealthy, o.NodeID, f.Todo, "%s", f.Text))
+		}
+	}
+	return len(j.Findings) > 0
 }
 
 // unloaded explains why this node has no state, and reports whether that is all there is to say. A

@@ -65,6 +65,8 @@ type Options struct {
 	Members func() []raft.Server
 	// Formed reports whether the cluster exists, even if the state is not loaded yet. Nil: the state says.
 	Formed func() bool
+	// DataRejected reports whether a leader has rejected this node's data. Nil: none has.
+	DataRejected func() bool
 	// Stranded reports whether a node is an edge that must rejoin after a recovery. Nil: none is.
 	Stranded func(*fsm.Node) bool
 	// Remove takes a member out, on the leader. Its refusal is for safety; force overrides it.

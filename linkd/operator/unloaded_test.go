@@ -65,3 +65,16 @@ func TestStatusNamesEdgesThatMustRejoin(t *testing.T) {
 		t.Errorf("edges %s, findings %v", r.EdgeHealth, r.Findings)
 	}
 }
+
+func TestRejectedNodeDoesNotAdviseStartingItsFormerVoters(t *testing.T) {
+	for name, m := range map[string]*fsm.Machine{"restarted": fsm.New(), "running": machine(t, []*fsmpb.Node{{Id: "n1"}, {Id: "n2"}, {Id: "n3"}})} {
+		yes := func() bool { return true }
+		o := Options{Replica: fixed{m}, Formed: yes, DataRejected: yes, Findings: func() []*apipb.Finding {
+			return []*apipb.Finding{NodeOutside.Finding(Degraded, "n1", "run linkd rejoin", "")}
+		}}
+		r, got := alone(t, o, "", raft.Server{ID: "n1"}, raft.Server{ID: "n2"}, raft.Server{ID: "n3"})
+		if r.Health != leaderless || !slices.Equal(got, []string{"node_outside n1"}) {
+			t.Errorf("%s: health %s, findings %q", name, r.Health, got)
+		}
+	}
+}
