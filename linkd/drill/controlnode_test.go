@@ -54,10 +54,10 @@ func observe(ctx context.Context, t *testing.T, c *Cluster, devices []string) *o
 	t.Cleanup(func() { stop(); running.Wait() })
 	opened := make(chan struct{})
 	running.Go(func() { client.Run(ctx) })
-	running.Go(func() { o.readStream(ctx, c, sync.OnceFunc(func() { close(opened) })) })
-	if err := client.WaitSynced(ctx); err != nil {
+	if err := client.WaitSynced(ctx); err != nil { // or the stream could have the first snapshots' agents
 		t.Fatal(err)
 	}
+	running.Go(func() { o.readStream(ctx, c, sync.OnceFunc(func() { close(opened) })) })
 	select {
 	case <-opened:
 	case <-ctx.Done():
