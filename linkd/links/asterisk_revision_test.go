@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +16,8 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/transport/switchsim"
+	"github.com/holdline/holdline/transport/switchsim/amiface"
+	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 // withoutHangups is a connection to Asterisk that lacks the Hangup events while on is set.
@@ -111,17 +114,20 @@ func TestAsteriskResyncWithoutAGapAddsNoParty(t *testing.T) {
 			}
 		}
 		time.Sleep(10 * time.Second)
-		r.await(time.Minute, "a queue's call that has begun to ring", func(v *fsm.State) bool {
-			for c := range v.Calls() {
-				if strings.HasPrefix(c.Called.GetId(), "7") && !c.Answered && len(c.Connections) == 2 {
-					return true
+		r.await(time.Minute, "a call that rings while it waits in a queue", func(*fsm.State) bool {
+			return slices.ContainsFunc(r.sim.AMI().Calls, func(c amiface.CallTruth) bool {
+				has := func(s model.State) bool {
+					return slices.ContainsFunc(c.Parts, func(p model.Party) bool { return p.State == s })
 				}
-			}
-			return false
+				return has(model.Queued) && has(model.Alerting)
+			})
 		})
+		r.sim.Locked(r.sim.Model.Pause)
+		r.settle()
 		from := r.end()
 		r.nodes["n1"].kill()
 		r.leads("n2")
+		time.Sleep(time.Second)
 		if got := strings.Join(r.callRecords(from), "; "); strings.Contains(got, "QUEUED") || strings.Contains(got, "messagesLost") {
 			t.Errorf("the failover caused %s", got)
 		}
