@@ -136,11 +136,11 @@ func TestBadInput(t *testing.T) {
 
 func TestInspect(t *testing.T) {
 	for doc, want := range map[string]Request{
-		`<GetDisplay><device>1</device></GetDisplay>`:                                                                  {Query, true, []Subject{{Device: "1"}}},
-		`<SetDisplay><device>1</device><device>2</device></SetDisplay>`:                                                {Control, true, []Subject{{Device: "1"}, {Device: "2"}}},
-		`<RecordMessage><callToBeRecorded><callID>5</callID><deviceID>1</deviceID></callToBeRecorded></RecordMessage>`: {Record, true, []Subject{{"5", "1"}}},
-		`<SingleStepConferenceCall><participationType>silent</participationType></SingleStepConferenceCall>`:           {Listen, true, nil},
-		`<MakeCall><callingDevice>1</callingDevice><calledDirectoryNumber>2</calledDirectoryNumber></MakeCall>`:        {Control, true, []Subject{{Device: "1"}}},
+		`<GetDisplay><device>1</device></GetDisplay>`:                                                                  {Kind: Query, Standard: true, Subjects: []Subject{{Device: "1"}}},
+		`<SetDisplay><device>1</device><device>2</device></SetDisplay>`:                                                {Kind: Control, Standard: true, Subjects: []Subject{{Device: "1"}, {Device: "2"}}},
+		`<RecordMessage><callToBeRecorded><callID>5</callID><deviceID>1</deviceID></callToBeRecorded></RecordMessage>`: {Kind: Record, Standard: true, Subjects: []Subject{{"5", "1"}}},
+		`<SingleStepConferenceCall><participationType>silent</participationType></SingleStepConferenceCall>`:           {Kind: Listen, Standard: true},
+		`<MakeCall><callingDevice>1</callingDevice><calledDirectoryNumber>2</calledDirectoryNumber></MakeCall>`:        {Kind: Control, Standard: true, Subjects: []Subject{{Device: "1"}}},
 		`<Unknown><participationType>silent</participationType></Unknown>`:                                             {Kind: Listen},
 		`<Unknown><device>1</device></Unknown>`:                                                                        {},
 	} {

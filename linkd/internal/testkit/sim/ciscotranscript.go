@@ -59,7 +59,8 @@ func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
 		return
 	}
 	if m.Name == "SYSTEM_EVENT" {
-		if m.Numbers["SystemEventID"] == ciscoTextEvent && strings.Contains(fmt.Sprintf("%s", m.Floating), "events were lost") {
+		reportsGap := func(f ciscoapp.Field) bool { return strings.Contains(ciscoText(f), "events were lost") }
+		if m.Numbers["SystemEventID"] == ciscoTextEvent && slices.ContainsFunc(m.Floating, reportsGap) {
 			t.NoteGap()
 		}
 		return
