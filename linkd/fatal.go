@@ -23,7 +23,7 @@ func (d *Daemon) fatal(err error) {
 	}
 	briefly(func() {
 		d.log.Error("fatal error: node is exiting", "error", err)
-		d.log.SetLevel(hclog.Off) // nobody needs to read what the end cuts off
+		d.log.SetLevel(hclog.Off) // the reset of the sockets would log misleading errors
 		flush(d.log, exitLogTime)
 	})
 	process.ResetSockets()

@@ -16,7 +16,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Checks examines one running node. All exported fields must be set.
+// Checks examines one running node. All exported fields but File and AppShares must be set.
 type Checks struct {
 	Config   *config.Config // as the node was started
 	File     File

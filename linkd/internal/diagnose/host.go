@@ -34,7 +34,7 @@ const (
 func (d *Checks) diskSpace() []*apipb.Finding {
 	free, size, err := store.Room(d.Config.Node.DataDir)
 	if err != nil {
-		return nil // a disk that can't even say this fails soon, and ends the process
+		return nil // if the disk has failed, the next write makes the node exit
 	}
 	health := diskHealth(free, size)
 	if health == operator.OK {

@@ -33,7 +33,7 @@ func (d *Checks) listenerFindings() (out []*apipb.Finding) {
 	return out
 }
 
-// missingListeners names the listeners that all other nodes have, two at least, and this one doesn't.
+// missingListeners names the listeners that only this node lacks, if at least two others have them.
 // Edges have listeners of their own, and are not compared.
 func missingListeners(v *fsm.State, node string) (names []string) {
 	if v.IsEdge(node) {
@@ -61,7 +61,7 @@ func missingListeners(v *fsm.State, node string) (names []string) {
 	return names
 }
 
-// siteless counts a switch's DNs that operators named and that are at no site, wherever their phones are.
+// siteless counts a switch's DNs that are provisioned, need no sign-on and have no site.
 func siteless(v *fsm.State, sw string) (n int) {
 	for d := range v.Devices(sw) {
 		if d.Provisioned && d.ServiceFrom == fsmpb.ServiceFrom_FROM_SWITCH && v.SiteOf(d) == "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// membership is how this node stands in the cluster.
+// membership reports this node's standing in the cluster, and its open ports and configuration drift.
 func (d *Checks) membership() (out []*apipb.Finding) {
 	id := d.Config.Node.ID
 	say := func(k operator.Kind, health, todo, text string, args ...any) {
@@ -91,7 +91,7 @@ func ForeignAddress(c *config.Config) []string {
 	return []string{fmt.Sprintf("this host does not have its advertised address %s: unless NAT forwards it, correct the address of peer %s in the configuration file", host, c.Node.ID)}
 }
 
-// absentPeers are the peers in this node's file that are no members of its cluster.
+// absentPeers are the peers in this node's file that are not members of its cluster.
 func (d *Checks) absentPeers() (ids []string) {
 	members := d.Node.Configuration().Servers
 	for _, p := range d.Config.Cluster.Peers {

@@ -92,7 +92,7 @@ func olderThan(feed *fsm.Feed, ms int64) (at fsm.Position, newest int64) {
 	return at, newest
 }
 
-// masked is a device as a log may have it: of a caller's number only the end.
+// masked returns a device for the node log, which gets only the end of an external number.
 func masked(v *fsm.State, sw, device string) string {
 	return trace.Mask{Own: func(id string) string {
 		if d, ok := v.Device(sw, id); ok && d.Provisioned {

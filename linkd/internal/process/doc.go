@@ -1,4 +1,4 @@
-// Package process has the daemon's dealings with the operating system's process: garbage
+// Package process manages the daemon's operating system process: garbage
 // collection pacing, huge pages, resetting all sockets before a fatal exit, dropping root, and
 // reporting the start to systemd.
 //

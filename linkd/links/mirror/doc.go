@@ -1,6 +1,6 @@
-// Package mirror tells which events of one connection to a switch are copies of
-// those that another connection brought, and that took effect already: the heart of
-// a hot standby.
+// Package mirror determines which events of a CSTA standby's connection the Raft log already has,
+// below feature level 12. From that level on, package anchor replaces it. Package standbyproof
+// chooses between them.
 //
 // CSTA events carry no number, so copies are recognised by what they say: type,
 // connection, state, parties and linkage must agree, in order, on each flow

@@ -17,9 +17,10 @@
 // A connection is a link to the server, and what uses it: channels, on which events come;
 // the inbox, which puts them in order and answers them; views, which know what was last told
 // of each device and turn events into facts; subscriptions, whose refreshes bring snapshots;
-// and clients' requests. Views and the order of events are replicated (notes.go). How a failover of an Application Server is recognised, and how users
-// and queues are found whose calls differ all the same, is in doubts.go and callaudit.go. Routing is in routing.go and offers.go,
-// supervision in supervision.go and supervisorfacts.go.
+// and clients' requests. Views and the order of events are replicated (notes.go). doubts.go
+// recognises the failover of an Application Server, and callaudit.go finds users and queues whose
+// calls differ from the state. Routing is in routing.go and offers.go, supervision in
+// supervision.go and supervisorfacts.go.
 //
 // It never answers an event before it is committed, chooses a link, decides what is
 // monitored or asked, reads the state, or repeats a request that may have been

@@ -16,7 +16,7 @@ type Injector struct {
 	host   host.Host
 	mu     sync.Mutex
 	active bool
-	conns  map[*lossyConn]struct{} // that lost something
+	conns  map[*lossyConn]struct{} // those that have lost data
 }
 
 // pollInterval is the time between checks for the file.
@@ -53,7 +53,7 @@ func (c *Injector) poll() {
 	clear(c.conns)
 }
 
-// drops tells whether something of a connection is lost now.
+// drops reports whether a connection's data is dropped now.
 func (c *Injector) drops(conn *lossyConn) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
