@@ -48,10 +48,10 @@ func newApplication(w *world, name, station string, number int) *ciscoClient {
 	c.observed.name, c.observed.lossy = name, c.away.Load
 	if w.control != nil && w.lag == 0 { // its events are the model's
 		counterpart := o
-		o.Tap = func(opening int, m ciscoapp.Message) { transcribeCisco(&c.observed.Transcript, opening, m) }
+		o.Tap = newCiscoTranscriber(&c.observed.Transcript, station == "").add
 		w.control.observe(&c.observed, name, func(t *streams.Transcript) (string, func(context.Context)) {
 			ip := fmt.Sprint("10.0.9.", 10+number)
-			counterpart.Tap = func(opening int, m ciscoapp.Message) { transcribeCisco(t, opening, m) }
+			counterpart.Tap = newCiscoTranscriber(t, station == "").add
 			counterpart.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return (&stack{network: w.net, ip: ip}).dial(ctx, controlIP+c.port())
 			}

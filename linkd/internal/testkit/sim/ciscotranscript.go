@@ -53,9 +53,34 @@ func withoutRequested(m ciscoapp.Message) ciscoapp.Message {
 
 func ciscoText(f ciscoapp.Field) string { return strings.TrimRight(string(f.Data), "\x00") }
 
-// transcribeCisco notes an event of a GED-188 session.
-func transcribeCisco(t *streams.Transcript, opening int, m ciscoapp.Message) {
-	if strings.HasSuffix(m.Name, "_CONF") || m.Numbers["EventCause"] == ciscoSnapshotCause {
+// ciscoTranscriber notes the events of a GED-188 client.
+type ciscoTranscriber struct {
+	*streams.Transcript
+	allEvents bool
+	diverted  map[uint32]bool // calls whose last event took them away from a DN
+}
+
+func newCiscoTranscriber(t *streams.Transcript, allEvents bool) *ciscoTranscriber {
+	return &ciscoTranscriber{t, allEvents, map[uint32]bool{}}
+}
+
+// endsUnobserved follows the calls, and reports whether m is part of the end of one that was diverted
+// to an unmonitored device. It ends by a timer, or earlier if the switch is seen to reuse its ID.
+func (t *ciscoTranscriber) endsUnobserved(m ciscoapp.Message) bool {
+	call := m.Numbers["ConnCallID"]
+	switch m.Name {
+	case "CALL_CONNECTION_CLEARED_EVENT", "CALL_CLEARED_EVENT", "END_CALL_EVENT", "CALL_DATA_UPDATE_EVENT":
+		return t.diverted[call]
+	case "BEGIN_CALL_EVENT":
+	default:
+		t.diverted[call] = t.allEvents && m.Name == "CALL_DIVERTED_EVENT"
+	}
+	return false
+}
+
+// add is the client's Tap.
+func (t *ciscoTranscriber) add(opening int, m ciscoapp.Message) {
+	if strings.HasSuffix(m.Name, "_CONF") || m.Numbers["EventCause"] == ciscoSnapshotCause || t.endsUnobserved(m) {
 		return
 	}
 	if m.Name == "SYSTEM_EVENT" {
