@@ -40,7 +40,7 @@ func (r *run) extend(ctx context.Context) (err error) {
 	for _, sw := range e.from.Switches {
 		for _, link := range sw.Links {
 			if err := l.checkReachable(link.Address); err != nil && l.existing != nil {
-				return invalid("%v: change link %q in %s, run linkctl apply on that file, and try again", err, link.Name, r.From)
+				return invalid("%v: change link %q in %s and in the output of linkctl export, run linkctl apply on that output, and try again", err, link.Name, r.From)
 			}
 		}
 	}
