@@ -4578,13 +4578,14 @@ type Intent struct {
 	Sent          bool                   `protobuf:"varint,12,opt,name=sent,proto3" json:"sent,omitempty"`       // an IntentSent was committed
 	Overdue       bool                   `protobuf:"varint,13,opt,name=overdue,proto3" json:"overdue,omitempty"` // its deadline passed without an outcome
 	OldLinkClosed bool                   `protobuf:"varint,14,opt,name=old_link_closed,json=oldLinkClosed,proto3" json:"old_link_closed,omitempty"`
-	LastCall      uint64                 `protobuf:"varint,15,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"` // calls with a higher ID began later
-	Shown         bool                   `protobuf:"varint,16,opt,name=shown,proto3" json:"shown,omitempty"`                       // level 4: the switch last said that an agent or a device's feature is as it is asked to be
-	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                // level 4: later calls that other requests made; level 12: its own call, if that shows the effect of something else
-	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                       // level 11: the durable dialogue whose selection it carries
-	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                     // level 11: its entry in the audit log
-	Keyed         uint64                 `protobuf:"varint,30,opt,name=keyed,proto3" json:"keyed,omitempty"`                       // level 12: the KeyedOutcome that gets its outcome, in place of a session
-	Waiting       bool                   `protobuf:"varint,31,opt,name=waiting,proto3" json:"waiting,omitempty"`                   // level 13: it waits for a claim, and no leader may send or reject it
+	LastCall      uint64                 `protobuf:"varint,15,opt,name=last_call,json=lastCall,proto3" json:"last_call,omitempty"`            // calls with a higher ID began later
+	Shown         bool                   `protobuf:"varint,16,opt,name=shown,proto3" json:"shown,omitempty"`                                  // level 4: the switch last said that an agent or a device's feature is as it is asked to be
+	Taken         []uint64               `protobuf:"varint,17,rep,packed,name=taken,proto3" json:"taken,omitempty"`                           // level 4: later calls that other requests made; level 12: its own call, if that shows the effect of something else
+	Route         uint64                 `protobuf:"varint,18,opt,name=route,proto3" json:"route,omitempty"`                                  // level 11: the durable dialogue whose selection it carries
+	Action        uint64                 `protobuf:"varint,19,opt,name=action,proto3" json:"action,omitempty"`                                // level 11: its entry in the audit log
+	Keyed         uint64                 `protobuf:"varint,30,opt,name=keyed,proto3" json:"keyed,omitempty"`                                  // level 12: the KeyedOutcome that gets its outcome, in place of a session
+	Waiting       bool                   `protobuf:"varint,31,opt,name=waiting,proto3" json:"waiting,omitempty"`                              // level 13: it waits for a claim, and no leader may send or reject it
+	SteadyDueMs   int64                  `protobuf:"varint,32,opt,name=steady_due_ms,json=steadyDueMs,proto3" json:"steady_due_ms,omitempty"` // level 13: due_ms in steady time (see ClockOffset), which an outage does not postpone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4764,6 +4765,13 @@ func (x *Intent) GetWaiting() bool {
 		return x.Waiting
 	}
 	return false
+}
+
+func (x *Intent) GetSteadyDueMs() int64 {
+	if x != nil {
+		return x.SteadyDueMs
+	}
+	return 0
 }
 
 type RouteRegistration struct {
@@ -9526,7 +9534,7 @@ const file_state_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\tR\ahandles\x12\x18\n" +
 	"\amonitor\x18\x06 \x01(\tR\amonitor\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x16\n" +
-	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xa4\x04\n" +
+	"\x06invoke\x18\b \x01(\rR\x06invoke\"\xc8\x04\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x1e\n" +
@@ -9551,7 +9559,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05route\x18\x12 \x01(\x04R\x05route\x12\x16\n" +
 	"\x06action\x18\x13 \x01(\x04R\x06action\x12\x14\n" +
 	"\x05keyed\x18\x1e \x01(\x04R\x05keyed\x12\x18\n" +
-	"\awaiting\x18\x1f \x01(\bR\awaiting\"\xd9\x01\n" +
+	"\awaiting\x18\x1f \x01(\bR\awaiting\x12\"\n" +
+	"\rsteady_due_ms\x18  \x01(\x03R\vsteadyDueMs\"\xd9\x01\n" +
 	"\x11RouteRegistration\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x16\n" +

@@ -3885,6 +3885,13 @@ func (m *Intent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.SteadyDueMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.SteadyDueMs))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.Waiting {
 		i--
 		if m.Waiting {
@@ -10041,6 +10048,9 @@ func (m *Intent) SizeVT() (n int) {
 	}
 	if m.Waiting {
 		n += 3
+	}
+	if m.SteadyDueMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.SteadyDueMs))
 	}
 	n += len(m.unknownFields)
 	return n

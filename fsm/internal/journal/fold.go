@@ -70,6 +70,7 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 			continue
 		}
 		old := open(id)
+		result.keepWithheld(old.Withheld)
 		consultation := result.Calling == ch.Device && result.BeganMs >= old.BeganMs && result.Id > old.Id
 		if isNew || consultation {
 			result.inherit(old.CallRecord, ch.Device)

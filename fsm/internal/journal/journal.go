@@ -57,6 +57,8 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 		switch sw := t.Links.At(k.Fact.Link).GetSwitch(); {
 		case t.HasJournal(sw) && t.reportsGap(sw, k.Fact.GetLost()):
 			t.noteGap(sw)
+		case k.Fact.GetDeviceSnapshot() != nil && t.decidesSuspended(sw, k.Fact.GetDeviceSnapshot().Device):
+			t.noteGap(sw) // again, if the device has missed the resync
 		case k.Fact.GetMonitor() != nil, k.Fact.GetDeviceSnapshot() != nil:
 			t.checkResync(sw)
 		}
@@ -124,7 +126,7 @@ func (t *Journals) linkChanged(sw string, up bool) {
 	if up || !t.HasDeadline(fsmpb.DeadlineKind_FAILOVER, sw) {
 		t.NoteLink(sw, up)
 	}
-	if up && t.Level >= state.LevelOneReset && (t.owesGap(sw) || t.hasSuspended(sw)) {
+	if up && t.Level >= state.LevelOneReset && t.owesGap(sw) {
 		t.awaitResync(sw)
 		t.checkResync(sw)
 	}

@@ -146,7 +146,9 @@ func (r record) setParties(ch *fsmpb.CallChange) {
 // identify takes the numbers and the name that a change adds. The first ones count.
 func (r record) identify(ch *fsmpb.CallChange) {
 	if len(ch.Withheld) > 0 {
-		r.Withheld = ch.Withheld
+		known := r.Withheld
+		r.Withheld = ch.Withheld // first, so that pseudonyms agree with the model's
+		r.keepWithheld(known)
 	}
 	switch {
 	case ch.Calling.GetKind() == fsmpb.Party_RESTRICTED && (r.Calling == "" || r.AnsweredBy == ""):
@@ -166,6 +168,16 @@ func (r record) identify(ch *fsmpb.CallChange) {
 		}
 	}
 	r.setDirection()
+}
+
+// keepWithheld adds parties that withhold their numbers. The model forgets them when linger clears their
+// call, but a record can still name them.
+func (r record) keepWithheld(parties []string) {
+	for _, p := range parties {
+		if r.s.Level >= state.LevelSuspendedRecords && !slices.Contains(r.Withheld, p) && len(r.Withheld) < maxParties {
+			r.Withheld = append(slices.Clip(r.Withheld), p)
+		}
+	}
 }
 
 // validText replaces what is not UTF-8, which no protobuf string may hold.

@@ -64,6 +64,7 @@ func (t *Journals) linkSuccessors() {
 		if !continued[x.call] || x.rank == absorbed {
 			r.continueFrom(old.CallRecord)
 		}
+		r.keepWithheld(old.Withheld)
 		continued[x.call] = true
 		t.put(r)
 		old.Into, old.Outcome, old.HungUpBy = x.call, fsmpb.CallRecord_TRANSFERRED, ""

@@ -38,6 +38,9 @@ func (t *Journals) suspend(id uint64) {
 		r.Suspended, r.Gap = true, true
 		t.put(r)
 		t.SetDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(id), t.TimeMS+suspensionLimit)
+		if !t.owesGap(c.Switch) {
+			t.awaitResync(c.Switch) // which decides the record
+		}
 	}
 }
 
@@ -87,6 +90,16 @@ func (t *Journals) endUnmatched(sw string) (more bool) {
 		t.end(r)
 	}
 	return more
+}
+
+// decidesSuspended reports whether a device has a suspended record that endUnmatched would end.
+func (t *Journals) decidesSuspended(sw, device string) bool {
+	for id := range t.SuspendedAt(sw, t.DeviceID(sw, device)) {
+		if t.judged(t.get(id)) {
+			return true
+		}
+	}
+	return false
 }
 
 // judged reports whether a snapshot would have shown a suspended record's call, or none ever will. A

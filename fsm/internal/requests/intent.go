@@ -161,6 +161,9 @@ func (t *Intents) Add(i *fsmpb.Intent, sentMS int64) uint64 {
 	if t.Level >= state.LevelRequestAge && sentMS != 0 {
 		i.DueMs = min(i.DueMs, sentMS+t.Settings.IntentMs)
 	}
+	if t.Level >= state.LevelRequestsWait {
+		i.SteadyDueMs = t.SteadyMS(i.DueMs)
+	}
 	i.LastCall = t.Counters.Call
 	t.effects.discountPresentEffect(i)
 	t.table.Put(i)

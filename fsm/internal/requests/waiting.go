@@ -19,16 +19,23 @@ func (t *Intents) LinkClaimed(sw string, term uint64) {
 	for _, i := range t.OfSwitch(sw) {
 		hasSecret := i.Term == term || !i.Request.GetSecret() // only the leader of its term has received that
 		switch {
-		case i.Waiting && hasSecret && t.LinkUsable(sw):
-			t.assign(i)
+		case i.Waiting && hasSecret:
+			if t.LinkUsable(sw) { // otherwise it is an earlier leader's late claim
+				t.assign(i)
+			}
 		case i.Term < term:
 			t.Expedite(i)
 		}
 	}
 }
 
-// assign gives an intent that was never sent to the present leader, or to its claim.
+// assign gives an intent that was never sent to the present leader, or to its claim. It rejects one
+// whose deadline has passed while every node was down, and log time stood still.
 func (t *Intents) assign(i *fsmpb.Intent) {
+	if i.SteadyDueMs != 0 && i.SteadyDueMs <= t.SteadyMS(t.TimeMS) {
+		t.settle(i, fsmpb.OutcomeResult_NOT_DONE, "performanceManagement", "generic", nil)
+		return
+	}
 	t.scheduleCheck(t.table.Edit(i, func(i *fsmpb.Intent) {
 		if i.Term = t.Term; t.Level >= state.LevelRequestsWait && clientService(i.Request.GetService()) {
 			i.Epoch, i.LastCall, i.Waiting = t.EpochOf(i.Switch), t.Counters.Call, !t.LinkUsable(i.Switch)

@@ -61,6 +61,9 @@ func (s *Data) WallMS(logMS int64) int64 {
 	return logMS + o.GetPausedMs() + o.GetSteppedMs()
 }
 
+// SteadyMS converts the present or a future log time to steady time, which goes on during an outage.
+func (s *Data) SteadyMS(logMS int64) int64 { return logMS + s.ClockOffset().GetPausedMs() }
+
 // Now is the time of the present change: the receipt of the fact that is being applied, or else the
 // time of the entry.
 func (t *Txn) Now() Instant {
