@@ -70,11 +70,11 @@ func (l *Listener) claim(ctx, conn context.Context, open *fsmpb.OpenSession, oth
 	}
 	v := l.d.Replica.View()
 	if s, ok := v.Session(open.Resume); ok && s.Attachment != 0 && open.Attach != nil {
-		replace(open, s, l.nodeLost(conn, s.Node))
+		replace(open, s, l.nodeLost(conn, s))
 	}
 	for _, s := range fsm.Holders(v, open) {
 		if ended := l.d.Nodes.Ended(s.Node); ended || others == Take {
-			replace(open, s, ended || l.nodeLost(conn, s.Node))
+			replace(open, s, ended || l.nodeLost(conn, s))
 		}
 	}
 	probed := make(map[uint64]bool)
@@ -105,16 +105,22 @@ func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
 	}
 }
 
-// nodeLost reports whether a node is dead or excluded from the cluster, or silent for endedLimit, as
-// a dead host is. Silence counts only where it cannot make a CSTA client skip unconfirmed events.
-func (l *Listener) nodeLost(ctx context.Context, node string) bool {
-	ctx, cancel := context.WithTimeout(ctx, endedLimit)
-	defer cancel()
-	if l.d.Excluded != nil && l.d.Excluded(ctx, node) {
-		return true
+// nodeLost reports whether a session's node is dead, excluded from the cluster, or silent, as a dead host
+// is. Silence counts only after the probe's own timeout, which allows for a distant node, and only where it
+// cannot make a CSTA client skip unconfirmed events.
+func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
+	if s.NeedsConfirmation { // its replay is the same either way
+		return false
 	}
-	vital := l.d.Nodes.Vital(ctx, node)
-	return vital == crash.Ended || vital == crash.Silent && l.d.Replica.View().Level() >= fsm.LevelOneReplayRule
+	brief, cancel := context.WithTimeout(ctx, endedLimit)
+	defer cancel()
+	switch {
+	case l.d.Excluded != nil && l.d.Excluded(brief, s.Node):
+		return true
+	case l.d.Replica.View().Level() < fsm.LevelOneReplayRule:
+		return l.d.Nodes.Vital(brief, s.Node) == crash.Ended
+	}
+	return l.d.Nodes.Vital(ctx, s.Node) != crash.Alive && ctx.Err() == nil
 }
 
 // freeEvery is the time between two looks whether a session is free.
@@ -201,7 +207,7 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed ma
 			return context.Cause(ctx)
 		}
 		for _, s := range held {
-			replace(open, s, !timedOut || l.nodeLost(ctx, s.Node))
+			replace(open, s, !timedOut || l.nodeLost(ctx, s))
 		}
 		return nil
 	}

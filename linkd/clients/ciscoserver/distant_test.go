@@ -1,0 +1,51 @@
+package ciscoserver
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/crash"
+)
+
+// distant are other nodes whose probe takes 200 ms.
+type distant struct{ result crash.Vital }
+
+func (distant) Ended(string) bool { return false }
+
+func (d distant) Vital(ctx context.Context, _ string) crash.Vital {
+	select {
+	case <-time.After(200 * time.Millisecond):
+		return d.result
+	case <-ctx.Done():
+		return crash.Silent
+	}
+}
+
+// A desktop abandons its connection, perhaps unread. Only its node's failure excuses the report.
+func TestDistantNodeIsNotLost(t *testing.T) {
+	for vital, reported := range map[crash.Vital]bool{crash.Alive: true, crash.Silent: false} {
+		synctest.Test(t, func(t *testing.T) {
+			cl := newCluster(t, "1000", "1001")
+			old := follower(t, cl, clients.Options{})
+			next := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
+				d.Nodes = distant{vital}
+				return New(o, d)
+			})
+			old.dial(20).open(control)
+			cl.ring("a")
+			cl.hang("a")
+			time.Sleep(5 * time.Second)
+			b := next.dial(20)
+			b.open(control)
+			got, _ := b.shown("")
+			if slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) != reported {
+				t.Errorf("old node %v: received %q, want SYSTEM_EVENT 5: %v", vital, got, reported)
+			}
+		})
+	}
+}
