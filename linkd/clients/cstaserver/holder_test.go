@@ -116,7 +116,7 @@ func TestHolderWithoutASignOfLife(t *testing.T) {
 			m.dead.Store(others)
 			c := n.client(4)
 			n.monitored(c, "1000")
-			time.Sleep(time.Second)
+			time.Sleep(1500 * time.Millisecond) // between two heartbeats, which commit positions
 			gap := cl.calls("1000", "1", 1)
 			c.hear()
 			begun := time.Now()
@@ -127,10 +127,11 @@ func TestHolderWithoutASignOfLife(t *testing.T) {
 			if took := time.Since(begun); took != want {
 				t.Errorf("got the session after %v, want %v", took, want)
 			}
-			if want == 0 { // the delivered position was not committed yet
+			if want == 0 { // the delivered position was not committed yet, so the replay is complete
 				d.expectEvents(gap)
+			} else {
+				d.expectLost() // the client had confirmed nothing
 			}
-			d.expectLost() // the client had confirmed nothing
 			d.quiet()
 			c.closed()
 		})
