@@ -14,8 +14,13 @@ type View struct {
 	data any
 }
 
-// DataOf returns the state behind a view.
-func DataOf(v *View) *Data { return v.data.(*Data) }
+// DataOf returns the state behind a view. That of the zero View has no tables.
+func DataOf(v *View) *Data {
+	if s, ok := v.data.(*Data); ok {
+		return s
+	}
+	return new(Data)
+}
 
 // Store owns the one mutable state of a node and its hash. Only its holder can obtain Writers.
 // It is not safe for concurrent use; its views are.
