@@ -80,7 +80,7 @@ func (r *resync) endUnmatched() {
 func (r *resync) unjudged(c *fsmpb.Call) bool {
 	leftInEpoch := func(x *fsmpb.Connection) bool { return x.Epoch == r.Epoch }
 	known := func(x *fsmpb.Connection) bool { _, ok := r.DeviceByID(c.Switch, x.Device); return ok }
-	passedOn := r.TracksGaps() && len(c.Gone) > 0 && c.Gone[len(c.Gone)-1].EndHeard
+	passedOn := (r.TracksGaps() || r.Level >= state.LevelPassedOnCalls) && len(c.Gone) > 0 && c.Gone[len(c.Gone)-1].EndHeard
 	awaited := passedOn || r.Level >= state.LevelAwaitedMonitors && slices.ContainsFunc(c.Connections, known)
 	return awaited && !slices.ContainsFunc(c.Gone, leftInEpoch)
 }

@@ -205,6 +205,9 @@ const (
 
 	// LevelCallContext: a record in which a device joins a call has the call's calling and called parties.
 	LevelCallContext = 13
+
+	// LevelPassedOnCalls: on every switch, a resync keeps a call that went on to an unmonitored device.
+	LevelPassedOnCalls = 13
 )
 
 // CheckLevel fails if this build can't go on at a feature level.
