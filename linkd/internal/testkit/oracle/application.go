@@ -24,7 +24,7 @@ func (t *Transcript) AddApplicationEvent(body string) {
 		}
 		return
 	}
-	m := Message{Stream: Stream{Name: SwitchStream}}
+	m := Message{Stream: Stream{Name: SwitchStream}, Kind: fmt.Sprint(event["type"])}
 	delete(event, "id")
 	m.takeTimes(event, "time")
 	if agent, ok := event["agent"].(map[string]any); ok {

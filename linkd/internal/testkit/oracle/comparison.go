@@ -17,6 +17,8 @@ type Tolerance struct {
 	// GapFrom is the start of a gap that the injected fault allows and the client knows of. Only the
 	// messages before it are compared. Zero: there is none.
 	GapFrom time.Time
+	// Unordered compares only how many messages of each kind a stream has.
+	Unordered bool
 	// Ignored is the name of a stream that is not compared.
 	Ignored string
 }
@@ -114,9 +116,13 @@ func (r *round) counterparts(s Stream) []Stream {
 	if id, paired := r.next.controlID[s.Call]; paired || s.Call == "" {
 		return []Stream{{s.Name, id, s.Restated}}
 	}
-	return slices.DeleteFunc(slices.Clone(r.control.order), func(o Stream) bool {
+	all := slices.DeleteFunc(slices.Clone(r.control.order), func(o Stream) bool {
 		return o.Name != s.Name || o.Call == "" || r.next.testedID[o.Call] != "" || len(r.expected(o)) == 0
 	})
+	// Those that begin with the same message come first.
+	first := r.tested.streams[s][0].text
+	other := func(o Stream) bool { return r.expected(o)[0].text != first }
+	return append(slices.DeleteFunc(slices.Clone(all), other), slices.DeleteFunc(all, func(o Stream) bool { return !other(o) })...)
 }
 
 // compareStream finds the counterpart of a tested stream, and a reading of its replays that equals it.
@@ -144,6 +150,9 @@ func (r *round) compareStream(s Stream) {
 			for equal < min(len(got), len(want)) && r.equal(got[equal], want[equal]) && trial.pair(got[equal].calls, want[equal].calls) {
 				equal++
 			}
+			if r.Unordered && slices.Equal(sortedKinds(got), sortedKinds(want)) && trial.pair([]string{s.Call}, []string{o.Call}) {
+				equal = len(want)
+			}
 			if equal == max(len(got), len(want)) {
 				r.next.controlID, r.next.testedID, r.next.known[s], r.matched[o] = trial.controlID, trial.testedID, all, true
 				r.Compared, r.Duplicates = r.Compared+equal, r.Duplicates+len(known)+len(received)-len(all)
@@ -162,6 +171,14 @@ func (r *round) compareStream(s Stream) {
 		r.next.known[s] = all
 		break
 	}
+}
+
+func sortedKinds(messages []receipt) (kinds []string) {
+	for _, m := range messages {
+		kinds = append(kinds, m.name)
+	}
+	slices.Sort(kinds)
+	return kinds
 }
 
 // containedIn returns the messages of received that match the longest start of want, in order.

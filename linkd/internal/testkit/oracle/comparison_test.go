@@ -16,7 +16,7 @@ func transcribe(t *Transcript, text string, byCall bool) {
 			connection++
 			continue
 		}
-		m := Message{Stream: Stream{Name: "1000"}, Text: word[:1], Calls: []string{word[1:]}}
+		m := Message{Stream: Stream{Name: "1000"}, Kind: word[:1], Text: word[:1], Calls: []string{word[1:]}}
 		if byCall {
 			m.Stream.Call = word[1:]
 		}
@@ -28,10 +28,11 @@ func transcribe(t *Transcript, text string, byCall bool) {
 func TestComparison(t *testing.T) {
 	const control = "a1 b1 a2 c1 d2"
 	for name, test := range map[string]struct {
-		tested string
-		byCall bool
-		gapAt  time.Duration
-		equal  bool
+		tested    string
+		byCall    bool
+		gapAt     time.Duration
+		unordered bool
+		equal     bool
 	}{
 		"other IDs":                     {tested: "a7 b7 a5 c7 d5", equal: true},
 		"replay":                        {tested: "a1 b1 a2 | b1 a2 c1 d2", equal: true},
@@ -44,6 +45,8 @@ func TestComparison(t *testing.T) {
 		"call gets a new ID":            {tested: "a1 b1 a2 c3 d2"},
 		"order within a monitor":        {tested: "a1 a2 b1 c1 d2"},
 		"order between calls":           {tested: "a5 a7 b7 c7 d5", byCall: true, equal: true},
+		"any order":                     {tested: "a1 a2 b1 d2 c1", unordered: true, equal: true},
+		"loss in any order":             {tested: "a1 a2 b1 d2", unordered: true},
 		"missing call":                  {tested: "a1 b1 c1", byCall: true},
 		"loss in the gap":               {tested: "a1 b1 x3", gapAt: 1500 * time.Millisecond, equal: true},
 		"loss before the gap":           {tested: "a1 a2 c1 d2", gapAt: 1500 * time.Millisecond},
@@ -52,7 +55,7 @@ func TestComparison(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var a, b Transcript
-			tolerance := Tolerance{Replay: 1500 * time.Millisecond}
+			tolerance := Tolerance{Replay: 1500 * time.Millisecond, Unordered: test.unordered}
 			if test.gapAt > 0 {
 				tolerance.GapFrom = time.Now().Add(test.gapAt)
 			}

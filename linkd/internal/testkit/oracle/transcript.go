@@ -20,6 +20,7 @@ type Stream struct {
 // Message is what a client has received, in a form that is equal on two clusters.
 type Message struct {
 	Stream Stream
+	Kind   string          // the type of event
 	Text   string          // without IDs and times
 	Calls  []string        // the call IDs, in the order of their places in Text
 	Times  []time.Duration // durations, and times since the Unix epoch
@@ -32,7 +33,7 @@ func CSTAMessage(device string, body []byte) Message {
 	for _, name := range secretElements {
 		e.text = strings.ReplaceAll(e.text, "<"+name+"></>", "")
 	}
-	return Message{Stream: Stream{Name: device}, Text: e.text, Calls: e.calls}
+	return Message{Stream: Stream{Name: device}, Kind: e.text[:strings.IndexByte(e.text, '>')+1], Text: e.text, Calls: e.calls}
 }
 
 // Transcript holds what one client has received. Its zero value is empty.
@@ -69,7 +70,7 @@ func (t *Transcript) Add(connection int, m Message) {
 	if t.streams[m.Stream] == nil {
 		t.order = append(t.order, m.Stream)
 	}
-	received := &message{event: event{text: m.Text, calls: m.Calls, at: now}, times: m.Times}
+	received := &message{name: m.Kind, event: event{text: m.Text, calls: m.Calls, at: now}, times: m.Times}
 	t.streams[m.Stream] = append(t.streams[m.Stream], receipt{message: received, connection: connection, last: now})
 }
 

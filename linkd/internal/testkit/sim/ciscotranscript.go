@@ -90,7 +90,7 @@ func (t *ciscoTranscriber) add(opening int, m ciscoapp.Message) {
 		}
 		return
 	}
-	var out streams.Message
+	out := streams.Message{Kind: m.Name}
 	m = withoutRequested(m)
 	text := []string{m.Name}
 	for _, name := range slices.Sorted(maps.Keys(m.Numbers)) {

@@ -43,7 +43,9 @@ type control struct {
 	// counterparts are the transcripts of its clients, by kind.
 	counterparts map[string]*streams.Transcript
 	observed     []*observed
-	outcomes     []streams.Outcome // of the last comparison, in the order of observed
+	// reordered says that BroadWorks has redelivered the events of several users in another order.
+	reordered bool
+	outcomes  []streams.Outcome // of the last comparison, in the order of observed
 }
 
 // observed is a client of the cluster under test that is compared with its counterpart.
@@ -193,13 +195,17 @@ func (c *control) disagreement(want *expectation) string {
 	if c == nil || want == nil {
 		return ""
 	}
-	c.outcomes = nil
+	c.outcomes, c.reordered = nil, false
 	for _, o := range c.observed {
 		t := c.tolerance(o, want)
 		if o.HasGap() && t.GapFrom.IsZero() {
 			return o.name + " received a report of a gap that the fault does not allow"
 		}
 		outcome := o.comparison.Compare(t)
+		if outcome.Difference != "" && c.w.o.Protocol == BroadWorks && want.movesChannel() {
+			t.Unordered, c.reordered = true, true
+			outcome = o.comparison.Compare(t)
+		}
 		if c.outcomes = append(c.outcomes, outcome); outcome.Difference != "" {
 			return o.name + ": " + outcome.Difference
 		}
@@ -234,7 +240,10 @@ func (c *control) check(want *expectation) {
 	for _, t := range c.transcripts() {
 		t.Clear()
 	}
-	if gap || c.delaysReceipt(want) || c.lostPathToBroadWorks(want) {
+	if c.reordered {
+		w.count(func(r *Result) { r.Reordered++ })
+	}
+	if gap || c.reordered || c.delaysReceipt(want) || c.lostPathToBroadWorks(want) {
 		c.restart()
 	}
 }

@@ -64,10 +64,11 @@ func TestFailoverChangesNothing(t *testing.T) {
 					faults += n
 				}
 				total.Controlled, total.Duplicates = total.Controlled+r.Controlled, total.Duplicates+r.Duplicates
+				total.Reordered += r.Reordered
 				total.Failovers, total.Responses = total.Failovers+r.Failovers, total.Responses+r.Responses
 			})
-			t.Logf("%d faults, %d new terms, %d messages equal the control node's, %d duplicates, %d responses",
-				faults, total.Failovers, total.Controlled, total.Duplicates, total.Responses)
+			t.Logf("%d faults, %d new terms, %d messages equal the control node's, %d duplicates, %d responses, %d episodes in another order",
+				faults, total.Failovers, total.Controlled, total.Duplicates, total.Responses, total.Reordered)
 			if total.Controlled == 0 {
 				t.Error("nothing was compared")
 			}

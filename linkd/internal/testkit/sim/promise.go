@@ -38,6 +38,9 @@ func (want *expectation) firstFault() time.Time {
 	return want.began.Add(time.Duration(first.At) * time.Millisecond)
 }
 
+// movesChannel reports whether BroadWorks may have had to deliver events again on another channel.
+func (want *expectation) movesChannel() bool { return !want.episode.only(Nothing, Reconnect) }
+
 // spares reports whether the faults leave a node and its paths to its clients and a quorum alone.
 func (want *expectation) spares(ip string) bool {
 	if want.episode.only(Transfer, LinkDrop, LinkMute, LinkReset, SwitchCut, Nothing) {

@@ -95,6 +95,7 @@ type Result struct {
 	EdgeEvents   int                    // that the edge's client received exactly once
 	AppEvents    int                    // of calls, equal in the stream and the webhook
 	Controlled   int                    // messages that equal the control node's
+	Reordered    int                    // episodes in which they were equal only in number and kind
 	Duplicates   int                    // those that a client received again
 	Requests     int                    // that reached the switch
 	LongestGap   map[Kind]time.Duration // in the event flow, by the most disruptive kind of an episode
