@@ -52,8 +52,8 @@ record() {
 		"$work/select.test" -test.run '^TestRecordRelease$' -test.v
 }
 for dir in "$work"/captured/*; do
-	record "$(basename "$dir")" "$level"
+	source=$(basename "$dir")
+	record "$source" "$level"
+	[ "$source" = links ] || record "$source" $((level - 1)) # the link tests' logs are the longest
 done
-record fsm $((level - 1))
-record applications $((level - 1))
 mv "$work/selected" "$to"
