@@ -55,9 +55,9 @@ func callIDKey(n *fsmpb.CallName, kind string, id uint64) string {
 func (s *Data) CallFor(link, call string) (id uint64) {
 	var b [96]byte
 	name := append(append(append(append(b[:0], link...), Sep...), call...), Sep...)
-	s.callIDs.m.Descend(string(append(name, nameOfLive+":"...)), func(k string, bearer uint64) bool { // ':' sorts after the digits
+	s.callIDs.m.walkText(string(append(name, nameOfLive+":"...)), descending, func(k string, bearer any) bool { // ':' sorts after the digits
 		if strings.HasPrefix(k, string(name)) {
-			id = bearer
+			id = bearer.(uint64)
 		}
 		return false
 	})

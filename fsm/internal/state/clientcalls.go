@@ -34,9 +34,9 @@ func (s *Data) ClientCallID(call uint64) string {
 // AssignedTo returns the call that was last assigned a client's call ID, or 0.
 func (s *Data) AssignedTo(sw, id string) (call uint64) {
 	prefix := DeviceKey(sw, id) + Sep
-	s.clientCalls.m.Descend(prefix+":", func(k string, last uint64) bool { // ':' sorts after the digits
+	s.clientCalls.m.walkText(prefix+":", descending, func(k string, last any) bool { // ':' sorts after the digits
 		if strings.HasPrefix(k, prefix) {
-			call = last
+			call = last.(uint64)
 		}
 		return false
 	})

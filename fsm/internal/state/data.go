@@ -164,11 +164,15 @@ type stored interface {
 // tables lists the tables in snapshot order: switches precede devices, whose indexes depend on them.
 // The order is part of the hash.
 func (s *Data) tables() [tableCount]stored {
-	return [...]stored{&s.Switches, &s.Links, &s.Nodes, &s.Devices, &s.Calls, &s.Tombstones, &s.Sessions, &s.Monitors,
-		&s.Intents, &s.Registrations, &s.Routes, &s.Deadlines, &s.SeenEvents,
-		&s.Tokens, &s.Actions, &s.Clients, &s.Plans, &s.Steps, &s.Alarms, &s.SignOns, &s.IslandParts, &s.RelayedCalls, &s.ExpiredMonitors, &s.Notes,
-		&s.ClientCallIDs,
-		&s.Subscriptions, &s.Journals, &s.JournalEntries, &s.CallRecords, &s.EndedCalls, &s.Webhooks, &s.KeyedOutcomes}
+	return [...]stored{
+		storedOf(&s.Switches), storedOf(&s.Links), storedOf(&s.Nodes), storedOf(&s.Devices), storedOf(&s.Calls),
+		storedOf(&s.Tombstones), storedOf(&s.Sessions), storedOf(&s.Monitors), storedOf(&s.Intents), storedOf(&s.Registrations),
+		storedOf(&s.Routes), storedOf(&s.Deadlines), storedOf(&s.SeenEvents), storedOf(&s.Tokens), storedOf(&s.Actions),
+		storedOf(&s.Clients), storedOf(&s.Plans), storedOf(&s.Steps), storedOf(&s.Alarms), storedOf(&s.SignOns),
+		storedOf(&s.IslandParts), storedOf(&s.RelayedCalls), storedOf(&s.ExpiredMonitors), storedOf(&s.Notes), storedOf(&s.ClientCallIDs),
+		storedOf(&s.Subscriptions), storedOf(&s.Journals), storedOf(&s.JournalEntries), storedOf(&s.CallRecords), storedOf(&s.EndedCalls),
+		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes),
+	}
 }
 
 // index is derived from the tables.

@@ -1,7 +1,5 @@
 package state
 
-import "cmp"
-
 // The state hash is a sum over all objects, so it does not depend on their order, and only changed
 // objects are encoded again. Hashing is deferred, so that a call that starts and ends between two
 // hashes is never encoded. It is also spread over the entries, so that taking the hash does not
@@ -65,7 +63,7 @@ type tableSum interface {
 }
 
 // tableShare is one table's share of the sum.
-type tableShare[K cmp.Ordered, V Message] struct {
+type tableShare[K keyType, V Message] struct {
 	kind  byte
 	table *Table[K, V]
 	each  map[K]uint64
@@ -73,8 +71,8 @@ type tableShare[K cmp.Ordered, V Message] struct {
 	buf   []byte
 }
 
-func (t *Table[K, V]) share(kind byte) tableSum {
-	return &tableShare[K, V]{kind: kind, table: t, each: make(map[K]uint64, t.Len())}
+func (t storedTable[K, V]) share(kind byte) tableSum {
+	return &tableShare[K, V]{kind: kind, table: t.table, each: make(map[K]uint64, t.table.Len())}
 }
 
 // turn ranges over a map, whose order does not affect a sum.

@@ -124,6 +124,8 @@ func (s *Data) expiredChanged(old, e *fsmpb.ExpiredMonitor) {
 
 // OldestExpired is the record of the monitors that expired first, or nil.
 func (s *Data) OldestExpired() *fsmpb.ExpiredMonitor {
-	_, key, _ := s.expiredOrder.m.Min()
-	return s.ExpiredMonitors.At(key)
+	for _, key := range s.expiredOrder.All() {
+		return s.ExpiredMonitors.At(key)
+	}
+	return nil
 }

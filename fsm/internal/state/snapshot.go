@@ -69,8 +69,8 @@ var fields = map[byte]protowire.Number{
 	tableSubscriptions: 60, tableJournal: 61, tableJournalEntry: 62, tableCallRecord: 63, tableEndedCall: 64, tableWebhook: 65, tableKeyedOutcome: 66,
 }
 
-func (t *Table[K, V]) write(w *snapshotWriter, kind byte) {
-	for _, v := range t.All() {
+func (t storedTable[K, V]) write(w *snapshotWriter, kind byte) {
+	for _, v := range t.table.All() {
 		if w.err != nil {
 			return
 		}

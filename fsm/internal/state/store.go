@@ -1,8 +1,6 @@
 package state
 
 import (
-	"cmp"
-
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -191,6 +189,6 @@ func (st *Store) Writers() Writers {
 	}
 }
 
-func writerOf[K cmp.Ordered, V Message](t *Table[K, V]) Writer[K, V] {
+func writerOf[K keyType, V Message](t *Table[K, V]) Writer[K, V] {
 	return Writer[K, V]{t, proto.CloneOf[V]}
 }
