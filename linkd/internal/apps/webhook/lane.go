@@ -9,9 +9,9 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Lane IDs are replicated, so their meaning must not change. A call's lane has the call's ID.
+// Lane IDs are replicated, so their meaning must not change. A call's lane has the call's ID, and
+// the switch's own events have lane 0.
 const (
-	switchLane   = 0
 	overflowLane = 1 << 62 // the reset for dropped events
 	agentLanes   = 1 << 63 // with a hash of the DN
 )

@@ -167,20 +167,13 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if !covered {
 		t.Ignored = streams.SwitchStream
 	}
-	if o.HasGap() && !covered || c.lostPathToBroadWorks(want) {
+	if o.HasGap() && !covered || w.lostPathToBroadWorks(want) {
 		t.GapFrom = w.promise(want).GapFrom
 	}
 	if o.HasGap() && o.lossy != nil && o.lossy() {
 		t.GapFrom = w.began
 	}
 	return t
-}
-
-// lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None
-// need be lost, but those of different users then arrive in any order.
-func (c *control) lostPathToBroadWorks(want *expectation) bool {
-	e := want.episode
-	return c.w.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute) || want.leaderStayed.Load() && e.has(Isolation, Cut))
 }
 
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
@@ -243,7 +236,7 @@ func (c *control) check(want *expectation) {
 	if c.reordered {
 		w.count(func(r *Result) { r.Reordered++ })
 	}
-	if gap || c.reordered || c.delaysReceipt(want) || c.lostPathToBroadWorks(want) {
+	if gap || c.reordered || c.delaysReceipt(want) || w.lostPathToBroadWorks(want) {
 		c.restart()
 	}
 }

@@ -124,6 +124,14 @@ func (d *domain) promise(want *expectation) streams.Promise {
 	return p
 }
 
+// lostPathToBroadWorks reports whether events may have gone from channel to channel for seconds. None
+// need be lost, but those of different users then arrive in any order, and the next link can take
+// longer than requests wait for it.
+func (d *domain) lostPathToBroadWorks(want *expectation) bool {
+	e := want.episode
+	return d.o.Protocol == BroadWorks && (e.has(SwitchCut, LinkMute) || want.leaderStayed.Load() && e.has(Isolation, Cut))
+}
+
 // boundsGap reports whether Episode.allowedGap applies. Without a standby's monitors, only the
 // keepalive finds a silent link; and a dead node may hold the switch's last association or monitor.
 func (w *world) boundsGap(want *expectation) bool {

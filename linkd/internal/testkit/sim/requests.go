@@ -137,6 +137,9 @@ func (d *domain) mustSucceed(o outcome, want *expectation) bool {
 	if !d.promise(want).NoNotice || o.sent.Before(want.began) || o.node == edgeIP || !want.spares(o.node) || o.at.Sub(o.sent) >= requestLife {
 		return false
 	}
+	if d.lostPathToBroadWorks(want) {
+		return false
+	}
 	strikesAtOnce := want.episode.only(Crash, Wipe, Isolation, Partition, LinkDrop, LinkReset)
 	return !errors.Is(o.err, unknownOutcome) || strikesAtOnce && o.sent.After(want.firstFault().Add(5*time.Millisecond+2*d.o.Delay))
 }
