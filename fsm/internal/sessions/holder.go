@@ -134,6 +134,24 @@ func (t *Sessions) mostRecentlyLeft(free []*fsmpb.Session) *fsmpb.Session {
 	return free[0]
 }
 
+// peerPosition is where a monitor's replay must start for an HA peer that may take its session; nil if
+// there is none. It never precedes both peers' monitors of that device, whose snapshots had those events.
+func (t *Sessions) peerPosition(s *fsmpb.Session, m *fsmpb.Monitor) *fsmpb.Position {
+	if s.Behind == nil || m.Device == "" || t.Level < state.LevelOneReplayRule {
+		return s.Behind
+	}
+	earliest := state.PositionOf(m.ResumeFrom)
+	for o := range t.MonitorsOn(m.Switch, m.Device) {
+		if from := state.PositionOf(o.ResumeFrom); !o.Pending && t.Sessions.At(o.Session).GetIdentity() == s.Identity && from.Before(earliest) {
+			earliest = from
+		}
+	}
+	if state.PositionOf(s.Behind).Before(earliest) {
+		return earliest.Proto()
+	}
+	return s.Behind
+}
+
 // covers reports whether a replay from a position is complete for the client of each session.
 func (t *Sessions) covers(from state.Position, free []*fsmpb.Session) bool {
 	return !slices.ContainsFunc(free, func(s *fsmpb.Session) bool {

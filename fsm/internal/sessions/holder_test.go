@@ -350,3 +350,33 @@ func TestAttachmentIsNoSignOfLife(t *testing.T) {
 		})
 	}
 }
+
+// The peers' node dies before they have confirmed anything. A device's events from before both of its
+// monitors are in their snapshots.
+func TestHAPeersReplayNothingFromBeforeTheirMonitors(t *testing.T) {
+	r := newSharedStand(t)
+	fsmtest.Data(r.M).Level = fsm.MaxLevel
+	r.Monitored("1001")
+	r.Verify("1001")
+	a, second := r.Come(opens("ts", "a")), opens("ts", "b")
+	r.Held(second)
+	a.Answers()
+	b := r.Come(second)
+	a.Start(&fsmpb.StartMonitor{Device: "1000"})
+	b.Start(&fsmpb.StartMonitor{Device: "1000"})
+	start := func(c *fsmtest.Client) *fsm.Monitor {
+		xref := c.Start(&fsmpb.StartMonitor{Device: "1001"})
+		m, _ := r.M.View().Monitor(xref)
+		return m
+	}
+	first := start(a)
+	start(b)
+	a.Leaves()
+	b.Leaves()
+	for _, nonce := range []string{"c", "d"} {
+		m := start(r.Come(opens("ts", nonce)))
+		if got, want := fsm.PositionOf(m.ResumeFrom), fsm.PositionOf(first.Started); got != want {
+			t.Errorf("connection %s replays from %v, want the earlier monitor's start %v", nonce, got, want)
+		}
+	}
+}

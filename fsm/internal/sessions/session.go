@@ -211,7 +211,7 @@ func (t *Sessions) reattachMonitors(s, was *fsmpb.Session) (unclaimed bool) {
 		}
 		unclaimed = !s.Resuming
 		t.monitors.table.Edit(m, func(m *fsmpb.Monitor) {
-			from, verdict := clientLeg(was, m, was.Behind, t.Feed.Floor())
+			from, verdict := clientLeg(was, m, t.peerPosition(was, m), t.Feed.Floor())
 			if from != state.PositionOf(m.ResumeFrom) {
 				m.ResumeFrom = from.Proto()
 			}
