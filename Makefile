@@ -171,11 +171,13 @@ release-check: release-linkd test-programs ## a rolling upgrade from the last re
 record-release: $(OLD) ## record the last release's Raft logs for TestGoldenRecordings, once: 10 minutes
 	SKIP='$(SKIP_LONG)' fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
 
-# fsm.MaxLevel rises by design.
+# The level and the version rise by design. No importer can name an internal package, so a type
+# whose package has only moved to another directory under internal is no change.
 api-check: $(OLD) ## check that the exported Go API of the last release still exists
 	cd $(OLD) && $(APIDIFF) -m -w ../api-$(RELEASE) $(MODULE)
 	$(APIDIFF) -m -incompatible bin/api-$(RELEASE) $(MODULE) > bin/api-changes
-	@! grep -v '/fsm.MaxLevel: value changed' bin/api-changes
+	@! sed -E 's,/internal/([a-z]+/)+,/internal/,g' bin/api-changes | \
+	  grep -vE '/(fsm.MaxLevel|release.Version): value changed|: changed from (.*/internal/.*) to \2$$'
 
 # Some would have it in /usr/sbin, which isn't in everybody's path.
 ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)
