@@ -163,14 +163,16 @@ func (r *round) compareStream(s Stream) {
 			}
 		}
 	}
-	if r.GapFrom.IsZero() || s.Call == "" || r.next.controlID[s.Call] != "" || received[0].at.Before(r.GapFrom) {
-		r.Difference = difference
-		return
+	if s.Call != "" && r.next.controlID[s.Call] == "" { // a call that began in a gap needs no counterpart
+		inThisGap := !r.GapFrom.IsZero() && !received[0].at.Before(r.GapFrom)
+		for all := range withoutReplays(known, received, floor) {
+			if onlyReplayed := len(all) == len(known); inThisGap || onlyReplayed {
+				r.next.known[s] = all
+				return
+			}
+		}
 	}
-	for all := range withoutReplays(known, received, floor) { // the call began in the gap, and may be replayed later
-		r.next.known[s] = all
-		break
-	}
+	r.Difference = difference
 }
 
 func sortedKinds(messages []receipt) (kinds []string) {

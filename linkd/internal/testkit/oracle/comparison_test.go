@@ -79,3 +79,22 @@ func TestComparisonBoundsTheSkewOfTimes(t *testing.T) {
 		}
 	}
 }
+
+// Call 3 began in a gap, so it has no counterpart when the next episode replays it.
+func TestReplayOfACallThatBeganInAGap(t *testing.T) {
+	for tested, equal := range map[string]bool{"| x3 a4": true, "| x3": false, "| x3 y3 a4": false} {
+		synctest.Test(t, func(t *testing.T) {
+			var a, b Transcript
+			c, gap := NewComparison(&a, &b), time.Now()
+			time.Sleep(time.Second)
+			transcribe(&a, "x3", true)
+			c.Accept(c.Compare(Tolerance{GapFrom: gap}))
+			a.Clear()
+			transcribe(&a, tested, true)
+			transcribe(&b, "a5", true)
+			if o := c.Compare(Tolerance{Replay: time.Minute}); (o.Difference == "") != equal {
+				t.Errorf("%q: difference %q, want equality to be %t", tested, o.Difference, equal)
+			}
+		})
+	}
+}
