@@ -142,7 +142,7 @@ func TestRandomFaults(t *testing.T) {
 		chooseProtocol(t, &o)
 		// The control node needs all calls cleared after a gap, so runs without it let calls meet several.
 		product, _ := o.product()
-		o.Control = product == "" && (seed/3%2 == 0 || !protocols[cmp.Or(o.Protocol, XML)].csta)
+		o.Control = setting(t, "SIM_CONTROL", 1) != 0 && product == "" && (seed/3%2 == 0 || !protocols[cmp.Or(o.Protocol, XML)].csta)
 		drawn := from
 		if drawn == nil {
 			drawn = append(Kinds(), o.switchKinds()...)
