@@ -167,13 +167,19 @@ func (c *control) tolerance(o *observed, want *expectation) streams.Tolerance {
 	if !covered {
 		t.Ignored = streams.SwitchStream
 	}
-	if o.HasGap() && !covered || w.lostPathToBroadWorks(want) {
+	if o.HasGap() && !covered || c.reordersForSeconds(want) {
 		t.GapFrom = w.promise(want).GapFrom
 	}
 	if o.HasGap() && o.lossy != nil && o.lossy() {
 		t.GapFrom = w.began
 	}
 	return t
+}
+
+// reordersForSeconds reports whether BroadWorks may have delivered several steps of a call with its users
+// in another order. That changes which events the call has: a hold can precede the answer.
+func (c *control) reordersForSeconds(want *expectation) bool {
+	return c.w.lostPathToBroadWorks(want) || c.w.o.Protocol == BroadWorks && !want.quorum
 }
 
 // delaysReceipt reports whether events may have reached the cluster late: in a gap, over a slow path,
@@ -236,7 +242,7 @@ func (c *control) check(want *expectation) {
 	if c.reordered {
 		w.count(func(r *Result) { r.Reordered++ })
 	}
-	if gap || c.reordered || c.delaysReceipt(want) || w.lostPathToBroadWorks(want) {
+	if gap || c.reordered || c.delaysReceipt(want) || c.reordersForSeconds(want) {
 		c.restart()
 	}
 }
