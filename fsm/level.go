@@ -1,7 +1,10 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -33,6 +36,8 @@ const (
 	LevelHeldLanes         = state.LevelHeldLanes         // a webhook's failed calls wait outside its window
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
 	LevelClientGroups      = state.LevelClientGroups      // clients have groups
+	LevelDelegation        = state.LevelDelegation        // clients can create short-lived tokens
+	LevelListenerURLs      = state.LevelListenerURLs      // subscriptions have the URLs of application listeners
 	LevelCallIDRanges      = state.LevelCallIDRanges      // applications' call IDs start from the time of forming or of a recovery
 	LevelEdges             = state.LevelEdges             // a node can be an edge
 	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
@@ -43,6 +48,9 @@ const (
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient:
+		if admin.Delegates(k.PutClient.GetClient()) {
+			return state.LevelDelegation
+		}
 		if len(k.PutClient.GetClient().GetGroups()) > 0 {
 			return state.LevelClientGroups
 		}
@@ -58,6 +66,9 @@ func Needs(c *fsmpb.Command) uint32 {
 		}
 		return state.LevelJournal
 	case *fsmpb.Command_Subscribe:
+		if slices.ContainsFunc(k.Subscribe.GetItems(), func(x *fsmpb.Subscription) bool { return x.GetUrl() != "" }) {
+			return state.LevelListenerURLs
+		}
 		return state.LevelJournal
 	case *fsmpb.Command_KeyedRequest:
 		return state.LevelKeyedRequests
@@ -79,6 +90,8 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelVoicemail
 	case c.GetPutNode().GetNode().GetEdge():
 		return state.LevelEdges
+	case c.GetPutToken().GetToken().GetSigningKey() != nil:
+		return state.LevelDelegation
 	case c.GetPutToken().GetToken().GetApplication():
 		return state.LevelApplicationRights
 	case f.GetVerbatim() != nil, c.GetClient().GetRequest().GetRelay() != nil, c.GetClient().GetRouteAnswer().GetRelay() != nil:

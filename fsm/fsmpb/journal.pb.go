@@ -1220,6 +1220,7 @@ type Subscription struct {
 	Device        string                 `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"`    // a further device to monitor
 	Webhook       string                 `protobuf:"bytes,3,opt,name=webhook,proto3" json:"webhook,omitempty"`  // a queue for the switch's events
 	Backlog       uint32                 `protobuf:"varint,4,opt,name=backlog,proto3" json:"backlog,omitempty"` // events that this queue holds
+	Url           string                 `protobuf:"bytes,5,opt,name=url,proto3" json:"url,omitempty"`          // level 13: where applications reach the node's listener for the switch
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1280,6 +1281,13 @@ func (x *Subscription) GetBacklog() uint32 {
 		return x.Backlog
 	}
 	return 0
+}
+
+func (x *Subscription) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
 }
 
 // Webhook is the queue of one receiver: the journal's events above position, those in pending, and
@@ -1740,12 +1748,13 @@ const file_journal_proto_rawDesc = "" +
 	"\x06record\x18\x04 \x01(\fR\x06record\"X\n" +
 	"\rSubscriptions\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x123\n" +
-	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"r\n" +
+	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"\x84\x01\n" +
 	"\fSubscription\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x18\n" +
 	"\awebhook\x18\x03 \x01(\tR\awebhook\x12\x18\n" +
-	"\abacklog\x18\x04 \x01(\rR\abacklog\"\x86\x02\n" +
+	"\abacklog\x18\x04 \x01(\rR\abacklog\x12\x10\n" +
+	"\x03url\x18\x05 \x01(\tR\x03url\"\x86\x02\n" +
 	"\aWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x18\n" +

@@ -963,6 +963,13 @@ func (m *Subscription) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Url) > 0 {
+		i -= len(m.Url)
+		copy(dAtA[i:], m.Url)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Url)))
+		i--
+		dAtA[i] = 0x2a
+	}
 	if m.Backlog != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Backlog))
 		i--
@@ -1671,6 +1678,10 @@ func (m *Subscription) SizeVT() (n int) {
 	}
 	if m.Backlog != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Backlog))
+	}
+	l = len(m.Url)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

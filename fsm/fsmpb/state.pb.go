@@ -559,7 +559,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61, 0}
+	return file_state_proto_rawDescGZIP(), []int{62, 0}
 }
 
 // Position is a place in the feed.
@@ -805,9 +805,10 @@ type Token struct {
 	Hash          []byte                 `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"` // SHA-256 of its secret part
 	MadeMs        int64                  `protobuf:"varint,4,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`
 	EndsMs        int64                  `protobuf:"varint,5,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
-	Revoked       bool                   `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"`         // kept until it would have ended: whoever shows it has a name
-	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`          // level 12: fingerprints of the cluster secrets that a node must have to accept it
-	Application   bool                   `protobuf:"varint,8,opt,name=application,proto3" json:"application,omitempty"` // level 12: it has no role, and identifies the client that names it
+	Revoked       bool                   `protobuf:"varint,6,opt,name=revoked,proto3" json:"revoked,omitempty"`                        // kept until it would have ended: whoever shows it has a name
+	Secrets       []string               `protobuf:"bytes,7,rep,name=secrets,proto3" json:"secrets,omitempty"`                         // level 12: fingerprints of the cluster secrets that a node must have to accept it
+	Application   bool                   `protobuf:"varint,8,opt,name=application,proto3" json:"application,omitempty"`                // level 12: it has no role, and identifies the client that names it
+	SigningKey    *SigningKey            `protobuf:"bytes,9,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"` // level 13: set once, when it first creates a short-lived token
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -898,6 +899,67 @@ func (x *Token) GetApplication() bool {
 	return false
 }
 
+func (x *Token) GetSigningKey() *SigningKey {
+	if x != nil {
+		return x.SigningKey
+	}
+	return nil
+}
+
+// SigningKey verifies the short-lived tokens that an application token has created. The private key is
+// derived from that token's secret and the salt, and is never stored.
+type SigningKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Salt          []byte                 `protobuf:"bytes,1,opt,name=salt,proto3" json:"salt,omitempty"`
+	PublicKey     []byte                 `protobuf:"bytes,2,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"` // Ed25519
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SigningKey) Reset() {
+	*x = SigningKey{}
+	mi := &file_state_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SigningKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SigningKey) ProtoMessage() {}
+
+func (x *SigningKey) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SigningKey.ProtoReflect.Descriptor instead.
+func (*SigningKey) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SigningKey) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
+}
+
+func (x *SigningKey) GetPublicKey() []byte {
+	if x != nil {
+		return x.PublicKey
+	}
+	return nil
+}
+
 // Action is what an operator did, or wanted to. Level 6.
 type Action struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -915,7 +977,7 @@ type Action struct {
 
 func (x *Action) Reset() {
 	*x = Action{}
-	mi := &file_state_proto_msgTypes[3]
+	mi := &file_state_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +989,7 @@ func (x *Action) String() string {
 func (*Action) ProtoMessage() {}
 
 func (x *Action) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[3]
+	mi := &file_state_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1002,7 @@ func (x *Action) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Action.ProtoReflect.Descriptor instead.
 func (*Action) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{3}
+	return file_state_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Action) GetId() uint64 {
@@ -1012,7 +1074,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_state_proto_msgTypes[4]
+	mi := &file_state_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1086,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[4]
+	mi := &file_state_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1099,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{4}
+	return file_state_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Plan) GetId() uint64 {
@@ -1078,7 +1140,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_state_proto_msgTypes[5]
+	mi := &file_state_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1152,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[5]
+	mi := &file_state_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1165,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{5}
+	return file_state_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Step) GetN() uint32 {
@@ -1153,7 +1215,7 @@ type Switch struct {
 
 func (x *Switch) Reset() {
 	*x = Switch{}
-	mi := &file_state_proto_msgTypes[6]
+	mi := &file_state_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1165,7 +1227,7 @@ func (x *Switch) String() string {
 func (*Switch) ProtoMessage() {}
 
 func (x *Switch) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[6]
+	mi := &file_state_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1178,7 +1240,7 @@ func (x *Switch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Switch.ProtoReflect.Descriptor instead.
 func (*Switch) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{6}
+	return file_state_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Switch) GetName() string {
@@ -1352,7 +1414,7 @@ type Option struct {
 
 func (x *Option) Reset() {
 	*x = Option{}
-	mi := &file_state_proto_msgTypes[7]
+	mi := &file_state_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1364,7 +1426,7 @@ func (x *Option) String() string {
 func (*Option) ProtoMessage() {}
 
 func (x *Option) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[7]
+	mi := &file_state_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1377,7 +1439,7 @@ func (x *Option) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Option.ProtoReflect.Descriptor instead.
 func (*Option) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{7}
+	return file_state_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Option) GetName() string {
@@ -1418,7 +1480,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_state_proto_msgTypes[8]
+	mi := &file_state_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1492,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[8]
+	mi := &file_state_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1505,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{8}
+	return file_state_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Link) GetName() string {
@@ -1577,7 +1639,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_state_proto_msgTypes[9]
+	mi := &file_state_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1589,7 +1651,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[9]
+	mi := &file_state_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1664,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{9}
+	return file_state_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Node) GetId() string {
@@ -1743,7 +1805,7 @@ type Island struct {
 
 func (x *Island) Reset() {
 	*x = Island{}
-	mi := &file_state_proto_msgTypes[10]
+	mi := &file_state_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1817,7 @@ func (x *Island) String() string {
 func (*Island) ProtoMessage() {}
 
 func (x *Island) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[10]
+	mi := &file_state_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1830,7 @@ func (x *Island) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Island.ProtoReflect.Descriptor instead.
 func (*Island) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{10}
+	return file_state_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Island) GetNode() string {
@@ -1812,7 +1874,7 @@ type IslandPart struct {
 
 func (x *IslandPart) Reset() {
 	*x = IslandPart{}
-	mi := &file_state_proto_msgTypes[11]
+	mi := &file_state_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1886,7 @@ func (x *IslandPart) String() string {
 func (*IslandPart) ProtoMessage() {}
 
 func (x *IslandPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[11]
+	mi := &file_state_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1899,7 @@ func (x *IslandPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IslandPart.ProtoReflect.Descriptor instead.
 func (*IslandPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{11}
+	return file_state_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *IslandPart) GetNode() string {
@@ -1936,7 +1998,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_state_proto_msgTypes[12]
+	mi := &file_state_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2010,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[12]
+	mi := &file_state_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2023,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{12}
+	return file_state_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Client) GetName() string {
@@ -2087,7 +2149,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2161,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2174,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{13}
+	return file_state_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Device) GetSwitch() string {
@@ -2476,7 +2538,7 @@ type Doubt struct {
 
 func (x *Doubt) Reset() {
 	*x = Doubt{}
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2550,7 @@ func (x *Doubt) String() string {
 func (*Doubt) ProtoMessage() {}
 
 func (x *Doubt) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2563,7 @@ func (x *Doubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
 func (*Doubt) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{14}
+	return file_state_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Doubt) GetObject() string {
@@ -2535,7 +2597,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2547,7 +2609,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2560,7 +2622,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{15}
+	return file_state_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -2623,7 +2685,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2635,7 +2697,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2648,7 +2710,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{16}
+	return file_state_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -2702,7 +2764,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2776,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2789,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Call) GetId() uint64 {
@@ -2953,7 +3015,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +3027,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +3040,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3074,7 +3136,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3086,7 +3148,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3099,7 +3161,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3201,7 +3263,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3275,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3288,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3283,7 +3345,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3357,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3370,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CallName) GetLink() string {
@@ -3361,7 +3423,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3373,7 +3435,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3386,7 +3448,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3495,7 +3557,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3569,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3582,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3587,7 +3649,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3661,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3612,7 +3674,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -3746,7 +3808,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3758,7 +3820,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3771,7 +3833,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4007,7 +4069,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4019,7 +4081,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4032,7 +4094,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4155,7 +4217,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4229,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4242,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4236,7 +4298,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4310,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4323,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4306,7 +4368,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4380,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4393,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Request) GetService() Service {
@@ -4478,7 +4540,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4490,7 +4552,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4503,7 +4565,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Relay) GetName() string {
@@ -4592,7 +4654,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4604,7 +4666,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4617,7 +4679,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4790,7 +4852,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4802,7 +4864,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4815,7 +4877,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -4906,7 +4968,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4918,7 +4980,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4931,7 +4993,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5103,7 +5165,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5115,7 +5177,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5128,7 +5190,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5177,7 +5239,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5189,7 +5251,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5202,7 +5264,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5246,7 +5308,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5258,7 +5320,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5271,7 +5333,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5397,7 +5459,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5409,7 +5471,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5422,7 +5484,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5713,7 +5775,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5725,7 +5787,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5738,7 +5800,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -5892,7 +5954,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5904,7 +5966,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5917,7 +5979,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -5947,7 +6009,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5959,7 +6021,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5972,7 +6034,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6008,7 +6070,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6020,7 +6082,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6033,7 +6095,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6096,7 +6158,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6108,7 +6170,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6121,7 +6183,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -6656,7 +6718,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6668,7 +6730,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6681,7 +6743,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6733,7 +6795,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6745,7 +6807,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6758,7 +6820,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7077,7 +7139,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7089,7 +7151,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7102,7 +7164,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7166,7 +7228,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7178,7 +7240,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7191,7 +7253,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7263,7 +7325,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7275,7 +7337,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7288,7 +7350,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7570,7 +7632,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7582,7 +7644,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7595,7 +7657,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -7636,7 +7698,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7648,7 +7710,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7661,7 +7723,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -7692,7 +7754,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7704,7 +7766,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7717,7 +7779,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7780,7 +7842,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7792,7 +7854,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7805,7 +7867,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7894,7 +7956,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7906,7 +7968,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7919,7 +7981,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -7992,7 +8054,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8004,7 +8066,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8017,7 +8079,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8070,7 +8132,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8082,7 +8144,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8095,7 +8157,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8162,7 +8224,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8174,7 +8236,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8187,7 +8249,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8321,7 +8383,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8333,7 +8395,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8346,7 +8408,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8430,7 +8492,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8442,7 +8504,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8455,7 +8517,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8495,7 +8557,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8507,7 +8569,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8520,7 +8582,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8588,7 +8650,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8600,7 +8662,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8613,7 +8675,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8635,7 +8697,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8647,7 +8709,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8660,7 +8722,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8705,7 +8767,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8717,7 +8779,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8730,7 +8792,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8785,7 +8847,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8797,7 +8859,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8810,7 +8872,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8844,7 +8906,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8856,7 +8918,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8869,7 +8931,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -8951,7 +9013,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8963,7 +9025,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8976,7 +9038,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9040,7 +9102,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9052,7 +9114,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9065,7 +9127,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9125,7 +9187,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0fstuck_queued_ms\x18\x0f \x01(\x03R\rstuckQueuedMs\x12\"\n" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
 	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\x12\x14\n" +
-	"\x05fixed\x18\x14 \x03(\tR\x05fixed\"\xe2\x01\n" +
+	"\x05fixed\x18\x14 \x03(\tR\x05fixed\"\xa0\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
@@ -9134,7 +9196,14 @@ const file_state_proto_rawDesc = "" +
 	"\aends_ms\x18\x05 \x01(\x03R\x06endsMs\x12\x18\n" +
 	"\arevoked\x18\x06 \x01(\bR\arevoked\x12\x18\n" +
 	"\asecrets\x18\a \x03(\tR\asecrets\x12 \n" +
-	"\vapplication\x18\b \x01(\bR\vapplication\"\xab\x01\n" +
+	"\vapplication\x18\b \x01(\bR\vapplication\x12<\n" +
+	"\vsigning_key\x18\t \x01(\v2\x1b.holdline.fsm.v1.SigningKeyR\n" +
+	"signingKey\"?\n" +
+	"\n" +
+	"SigningKey\x12\x12\n" +
+	"\x04salt\x18\x01 \x01(\fR\x04salt\x12\x1d\n" +
+	"\n" +
+	"public_key\x18\x02 \x01(\fR\tpublicKey\"\xab\x01\n" +
 	"\x06Action\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x10\n" +
@@ -10079,7 +10148,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10092,272 +10161,274 @@ var file_state_proto_goTypes = []any{
 	(*Position)(nil),          // 8: holdline.fsm.v1.Position
 	(*Settings)(nil),          // 9: holdline.fsm.v1.Settings
 	(*Token)(nil),             // 10: holdline.fsm.v1.Token
-	(*Action)(nil),            // 11: holdline.fsm.v1.Action
-	(*Plan)(nil),              // 12: holdline.fsm.v1.Plan
-	(*Step)(nil),              // 13: holdline.fsm.v1.Step
-	(*Switch)(nil),            // 14: holdline.fsm.v1.Switch
-	(*Option)(nil),            // 15: holdline.fsm.v1.Option
-	(*Link)(nil),              // 16: holdline.fsm.v1.Link
-	(*Node)(nil),              // 17: holdline.fsm.v1.Node
-	(*Island)(nil),            // 18: holdline.fsm.v1.Island
-	(*IslandPart)(nil),        // 19: holdline.fsm.v1.IslandPart
-	(*Client)(nil),            // 20: holdline.fsm.v1.Client
-	(*Device)(nil),            // 21: holdline.fsm.v1.Device
-	(*Doubt)(nil),             // 22: holdline.fsm.v1.Doubt
-	(*SignOn)(nil),            // 23: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 24: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 25: holdline.fsm.v1.Call
-	(*RelayedCall)(nil),       // 26: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 27: holdline.fsm.v1.RelayedPart
-	(*ClientCallID)(nil),      // 28: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 29: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 30: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 31: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 32: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 33: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 34: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 35: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 36: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 37: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 38: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 39: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 40: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 41: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 42: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 43: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 44: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 45: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 46: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 47: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 48: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 49: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 50: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 51: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 52: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 53: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 54: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 55: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 56: holdline.fsm.v1.CallContext
-	(*Hearer)(nil),            // 57: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 58: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 59: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 60: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 61: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 62: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 63: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 64: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 65: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 66: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 67: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 68: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 69: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 70: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 71: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 72: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 73: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 74: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 75: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 76: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 77: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 78: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 79: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 80: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 81: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 82: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 83: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 84: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 85: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 86: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 87: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 88: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 89: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 90: holdline.fsm.v1.Webhook
-	(*DeviceAgents)(nil),      // 91: holdline.fsm.v1.DeviceAgents
-	(*PrivateEvent)(nil),      // 92: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 93: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 94: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 95: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 96: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 97: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 98: holdline.fsm.v1.OutcomeResult
+	(*SigningKey)(nil),        // 11: holdline.fsm.v1.SigningKey
+	(*Action)(nil),            // 12: holdline.fsm.v1.Action
+	(*Plan)(nil),              // 13: holdline.fsm.v1.Plan
+	(*Step)(nil),              // 14: holdline.fsm.v1.Step
+	(*Switch)(nil),            // 15: holdline.fsm.v1.Switch
+	(*Option)(nil),            // 16: holdline.fsm.v1.Option
+	(*Link)(nil),              // 17: holdline.fsm.v1.Link
+	(*Node)(nil),              // 18: holdline.fsm.v1.Node
+	(*Island)(nil),            // 19: holdline.fsm.v1.Island
+	(*IslandPart)(nil),        // 20: holdline.fsm.v1.IslandPart
+	(*Client)(nil),            // 21: holdline.fsm.v1.Client
+	(*Device)(nil),            // 22: holdline.fsm.v1.Device
+	(*Doubt)(nil),             // 23: holdline.fsm.v1.Doubt
+	(*SignOn)(nil),            // 24: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 25: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 26: holdline.fsm.v1.Call
+	(*RelayedCall)(nil),       // 27: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 28: holdline.fsm.v1.RelayedPart
+	(*ClientCallID)(nil),      // 29: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 30: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 31: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 32: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 33: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 34: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 35: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 36: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 37: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 38: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 39: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 40: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 41: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 42: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 43: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 44: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 45: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 46: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 47: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 48: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 49: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 50: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 51: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 52: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 53: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 54: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 55: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 56: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 57: holdline.fsm.v1.CallContext
+	(*Hearer)(nil),            // 58: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 59: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 60: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 61: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 62: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 63: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 64: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 65: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 66: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 67: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 68: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 69: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 70: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 71: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 72: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 73: holdline.fsm.v1.Unsynced
+	(*CallsRenamed)(nil),      // 74: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 75: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 76: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 77: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 78: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 79: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 80: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 81: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 82: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 83: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 84: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 85: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 86: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 87: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 88: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 89: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 90: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 91: holdline.fsm.v1.Webhook
+	(*DeviceAgents)(nil),      // 92: holdline.fsm.v1.DeviceAgents
+	(*PrivateEvent)(nil),      // 93: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 94: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 95: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 96: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 97: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 98: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 99: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
-	15,  // 1: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
-	15,  // 2: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	25,  // 3: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	23,  // 4: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	23,  // 5: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	35,  // 6: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	21,  // 7: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	74,  // 8: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	28,  // 9: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	0,   // 10: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 11: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 12: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	75,  // 13: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	76,  // 14: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	24,  // 15: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	24,  // 16: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	24,  // 17: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	24,  // 18: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	77,  // 19: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	59,  // 20: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	22,  // 21: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	29,  // 22: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	30,  // 23: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	78,  // 24: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	78,  // 25: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	78,  // 26: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	79,  // 27: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	31,  // 28: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	30,  // 29: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	55,  // 30: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	80,  // 31: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	29,  // 32: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	27,  // 33: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	55,  // 34: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	81,  // 35: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	57,  // 36: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	82,  // 37: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 38: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	82,  // 39: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	29,  // 40: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	30,  // 41: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	79,  // 42: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 43: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 44: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 45: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 46: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 47: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 48: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 49: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 50: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	36,  // 51: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	36,  // 52: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	79,  // 53: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	38,  // 54: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	37,  // 55: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	78,  // 56: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	78,  // 57: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	79,  // 58: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	83,  // 59: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	37,  // 60: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 61: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 62: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	45,  // 63: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 64: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	47,  // 65: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	18,  // 66: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	49,  // 67: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	48,  // 68: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	14,  // 69: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	16,  // 70: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	17,  // 71: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	21,  // 72: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	25,  // 73: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	32,  // 74: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	33,  // 75: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	34,  // 76: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 77: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	40,  // 78: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	41,  // 79: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	43,  // 80: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	52,  // 81: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	51,  // 82: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	42,  // 83: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 84: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	11,  // 85: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	12,  // 86: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	13,  // 87: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	20,  // 88: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	44,  // 89: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	23,  // 90: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	19,  // 91: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	26,  // 92: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	35,  // 93: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	84,  // 94: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	28,  // 95: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	85,  // 96: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	86,  // 97: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	87,  // 98: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	88,  // 99: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	89,  // 100: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	90,  // 101: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	74,  // 102: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 103: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	91,  // 104: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
-	55,  // 105: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	59,  // 106: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	60,  // 107: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	92,  // 108: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	61,  // 109: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	63,  // 110: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	68,  // 111: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	69,  // 112: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	70,  // 113: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	71,  // 114: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	72,  // 115: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	73,  // 116: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	62,  // 117: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	53,  // 118: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	54,  // 119: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	93,  // 120: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	82,  // 121: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	83,  // 122: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	55,  // 123: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	59,  // 124: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	94,  // 125: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	83,  // 126: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	82,  // 127: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	81,  // 128: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	57,  // 129: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	78,  // 130: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	78,  // 131: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	78,  // 132: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	78,  // 133: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	78,  // 134: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	78,  // 135: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	58,  // 136: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	79,  // 137: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	78,  // 138: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	78,  // 139: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	78,  // 140: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	95,  // 141: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	29,  // 142: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	96,  // 143: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	56,  // 144: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	78,  // 145: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	78,  // 146: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	81,  // 147: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	78,  // 148: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	81,  // 149: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	82,  // 150: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	97,  // 151: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	82,  // 152: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	76,  // 153: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	64,  // 154: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	66,  // 155: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	67,  // 156: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	65,  // 157: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 158: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	34,  // 159: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	37,  // 160: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	98,  // 161: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	36,  // 162: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	58,  // 163: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	83,  // 164: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 165: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	41,  // 166: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	78,  // 167: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	83,  // 168: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	81,  // 169: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	81,  // 170: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	171, // [171:171] is the sub-list for method output_type
-	171, // [171:171] is the sub-list for method input_type
-	171, // [171:171] is the sub-list for extension type_name
-	171, // [171:171] is the sub-list for extension extendee
-	0,   // [0:171] is the sub-list for field type_name
+	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
+	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
+	16,  // 3: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
+	26,  // 4: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	24,  // 5: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	24,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	36,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	22,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	75,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	29,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	0,   // 11: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 12: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 13: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	76,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	77,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	25,  // 16: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	25,  // 17: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	25,  // 18: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	25,  // 19: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	78,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	60,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	23,  // 22: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	30,  // 23: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	31,  // 24: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	79,  // 25: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	79,  // 26: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	79,  // 27: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	80,  // 28: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	32,  // 29: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	31,  // 30: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	56,  // 31: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	81,  // 32: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	30,  // 33: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	28,  // 34: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	56,  // 35: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	82,  // 36: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	58,  // 37: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	83,  // 38: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 39: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	83,  // 40: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	30,  // 41: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	31,  // 42: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	80,  // 43: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 44: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 45: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 46: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 47: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 48: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 49: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 50: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 51: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	37,  // 52: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	37,  // 53: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	80,  // 54: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	39,  // 55: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	38,  // 56: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	79,  // 57: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	79,  // 58: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	80,  // 59: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	84,  // 60: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	38,  // 61: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 62: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 63: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	46,  // 64: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 65: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	48,  // 66: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 67: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	50,  // 68: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	49,  // 69: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 70: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 71: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 72: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	22,  // 73: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	26,  // 74: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	33,  // 75: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	34,  // 76: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	35,  // 77: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	40,  // 78: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	41,  // 79: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	42,  // 80: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	44,  // 81: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	53,  // 82: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	52,  // 83: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	43,  // 84: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 85: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 86: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 87: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 88: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	21,  // 89: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	45,  // 90: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	24,  // 91: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 92: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	27,  // 93: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	36,  // 94: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	85,  // 95: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	29,  // 96: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	86,  // 97: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	87,  // 98: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	88,  // 99: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	89,  // 100: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	90,  // 101: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	91,  // 102: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	75,  // 103: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 104: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	92,  // 105: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
+	56,  // 106: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	60,  // 107: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	61,  // 108: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	93,  // 109: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	62,  // 110: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	64,  // 111: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	69,  // 112: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	70,  // 113: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	71,  // 114: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	72,  // 115: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	73,  // 116: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	74,  // 117: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	63,  // 118: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	54,  // 119: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	55,  // 120: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	94,  // 121: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	83,  // 122: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 123: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	56,  // 124: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	60,  // 125: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	95,  // 126: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	84,  // 127: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	83,  // 128: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 129: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	58,  // 130: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	79,  // 131: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	79,  // 132: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	79,  // 133: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	79,  // 134: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	79,  // 135: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	79,  // 136: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	59,  // 137: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	80,  // 138: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	79,  // 139: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	79,  // 140: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	79,  // 141: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	96,  // 142: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	30,  // 143: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	97,  // 144: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	57,  // 145: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	79,  // 146: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	79,  // 147: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	82,  // 148: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	79,  // 149: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	82,  // 150: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	83,  // 151: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	98,  // 152: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	83,  // 153: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	77,  // 154: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	65,  // 155: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	67,  // 156: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	68,  // 157: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	66,  // 158: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 159: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	35,  // 160: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	38,  // 161: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	99,  // 162: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	37,  // 163: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	59,  // 164: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	84,  // 165: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 166: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	42,  // 167: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	79,  // 168: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	84,  // 169: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	82,  // 170: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	82,  // 171: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	172, // [172:172] is the sub-list for method output_type
+	172, // [172:172] is the sub-list for method input_type
+	172, // [172:172] is the sub-list for extension type_name
+	172, // [172:172] is the sub-list for extension extendee
+	0,   // [0:172] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10367,7 +10438,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[42].OneofWrappers = []any{
+	file_state_proto_msgTypes[43].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -10403,7 +10474,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[44].OneofWrappers = []any{
+	file_state_proto_msgTypes[45].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -10421,8 +10492,8 @@ func file_state_proto_init() {
 		(*Record_FromSwitch)(nil),
 		(*Record_Voicemail)(nil),
 	}
-	file_state_proto_msgTypes[47].OneofWrappers = []any{}
-	file_state_proto_msgTypes[55].OneofWrappers = []any{
+	file_state_proto_msgTypes[48].OneofWrappers = []any{}
+	file_state_proto_msgTypes[56].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10434,7 +10505,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   66,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -34,8 +34,12 @@ const (
 // Counts reports whether a token is neither revoked nor expired.
 func Counts(t *fsmpb.Token, nowMS int64) bool { return !t.Revoked && nowMS < t.EndsMs }
 
-// PutToken stores a new token and removes the expired ones, or binds a token that has no secrets yet.
+// PutToken stores a new token and removes the expired ones, or binds a token that has no secrets or
+// no signing key yet.
 func (t *Operators) PutToken(in *fsmpb.Token) state.Result {
+	if t.Level >= state.LevelDelegation && in.GetSigningKey() != nil {
+		return t.putSigningKey(in)
+	}
 	var secrets []string
 	if t.Level >= state.LevelTokenSecrets {
 		secrets = slices.Clone(in.GetSecrets())

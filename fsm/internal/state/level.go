@@ -154,6 +154,12 @@ const (
 	// LevelClientGroups: clients have groups.
 	LevelClientGroups = 13
 
+	// LevelDelegation: a client can have the right delegate, and its tokens a signing key.
+	LevelDelegation = 13
+
+	// LevelListenerURLs: a node's subscriptions have the URLs of its application listeners.
+	LevelListenerURLs = 13
+
 	// LevelJournal: a switch to which a node subscribes has a journal of call records and webhook queues.
 	LevelJournal = 12
 
