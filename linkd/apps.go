@@ -33,8 +33,8 @@ func (d *Daemon) openWebhooks() (err error) {
 // serveApps serves the application listeners, and returns the subscriber that they share with the webhooks.
 func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGroup, failed func(string, error)) *subscriber.Subscriber {
 	var needs []*fsmpb.Subscription
-	for _, l := range d.c.Apps {
-		needs = append(needs, &fsmpb.Subscription{Switch: l.Switch})
+	for i, l := range d.c.Apps {
+		needs = append(needs, &fsmpb.Subscription{Switch: l.Switch, Url: l.PublicURL(d.advertised(p.apps[i]))})
 	}
 	for _, w := range d.ownWebhooks() {
 		needs = append(needs, w.Subscription())

@@ -25,14 +25,18 @@ func (c Client) MayJoin(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal 
 	if d, _ := v.Device(sw, queue); d.GetKind() != fsmpb.DeviceKind_ACD && sharesAsterisk(v, sw) {
 		return refuse("queue %.70q is not a queue of switch %s, which shares its Asterisk with another switch: provision it with kind = \"acd\" if it is", r.Group, sw)
 	}
-	allowed := c.Setup.GetGroups()
-	if len(allowed) == 0 && len(c.Setup.GetDns()) > 0 && namesQueue(c.Setup.Dns, v.Queues()) {
-		allowed = c.Setup.Dns
-	}
-	if len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
+	if allowed := c.groups(v); len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
 		return refuse("%s may not join queue %.70q: add it to the groups of its client block", c.Name, r.Group)
 	}
 	return nil
+}
+
+// groups returns the queues that the client may join; none: all.
+func (c Client) groups(v *fsm.State) []string {
+	if len(c.Setup.GetGroups()) == 0 && len(c.Setup.GetDns()) > 0 && namesQueue(c.Setup.Dns, v.Queues()) {
+		return c.Setup.Dns
+	}
+	return c.Setup.GetGroups()
 }
 
 // joins reports whether a request can make an agent a member of the group that it names. A CSTA switch

@@ -20,9 +20,10 @@ const (
 	MayMonitor Right = "monitor" // hear and ask about calls, agents and devices
 	MayControl Right = "control" // have the switch do something
 	MayRoute   Right = "route"   // be asked where calls go
-	// MayRecord and MayListen must be granted by name.
-	MayRecord Right = "record" // have a call recorded
-	MayListen Right = "listen" // join a call silently, intrude on it, or attach a media service to it
+	// The following rights must be granted by name.
+	MayRecord   Right = "record"   // have a call recorded
+	MayListen   Right = "listen"   // join a call silently, intrude on it, or attach a media service to it
+	MayDelegate Right = "delegate" // create short-lived tokens
 )
 
 // Object is what a request is about: a device, a device's part in a call, or a call. The
@@ -76,10 +77,14 @@ func (c *Conn) recognise() {
 // Recognise says who a peer is: one of the cluster's clients or, while it never had any, of those
 // that this node's file names.
 func Recognise(v *fsm.State, file []*fsm.Client, p Peer) Client {
+	return Identify(configured(v, file), p)
+}
+
+func configured(v *fsm.State, file []*fsm.Client) []*fsm.Client {
 	if v.Seeding() || v.ClientsChanged() == 0 {
-		return Identify(file, p)
+		return file
 	}
-	return Identify(slices.Collect(v.Clients()), p)
+	return slices.Collect(v.Clients())
 }
 
 // Introduce notes what the client calls itself, and which of several such it is, if its protocol
@@ -189,7 +194,7 @@ func (c *Conn) allowed(r Right, objects ...Object) *fsm.Refusal {
 // May says why a client may not do something with all of some objects of a switch; nil: it may.
 func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Refusal {
 	may := c.Setup
-	if (r == MayRecord || r == MayListen) && !slices.Contains(may.GetMay(), string(r)) {
+	if (r == MayRecord || r == MayListen || r == MayDelegate) && !slices.Contains(may.GetMay(), string(r)) {
 		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: add that right to its client block", c.Name, r)}
 	}
 	if may == nil {

@@ -209,7 +209,7 @@ func TestErrors(t *testing.T) {
 		{"nobody to ask", "sip_check {\n  targets = []\n}", `x.hcl:11:13: sip_check has no targets: list the addresses that may be checked, or remove the block`},
 		{"client without identity", "client \"a\" {}", `x.hcl:10:1: client "a" cannot be identified: set addresses, certificates or applications`},
 		{"no right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = []\n}", `x.hcl:12:9: client "a" has an empty may list: omit the setting to allow everything, or remove the client`},
-		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record" or "listen"`},
+		{"unknown right", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  may = [\"all\"]\n}", `x.hcl:12:9: may is "all", but must be "monitor", "control", "route", "record", "listen" or "delegate"`},
 		{"numbers backwards", "client \"a\" {\n  addresses = [\"10.0.0.1\"]\n  dns = [\"1999-1000\"]\n}", `x.hcl:12:9: dns is "1999-1000", but must be a number, a range like 1000-1999, or a prefix like 70*`},
 		{"identity twice", "client \"a\" {\n  applications = [\"x\"]\n}\nclient \"b\" {\n  applications = [\"x\"]\n}", `x.hcl:14:18: client "b" has the application "x" of client "a": it must identify only one client`},
 		{"address taken", "csta_listener \"l\" {\n  address = \":7500\"\n  switch = \"s\"\n}", `x.hcl:11:13: address of csta_listener "l" :7500 is already used by api_listen: each needs its own`},

@@ -3,6 +3,7 @@ package setting
 import (
 	"net"
 	"net/netip"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -25,6 +26,13 @@ var (
 
 	isVariable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._]{0,31}$`).MatchString
 )
+
+// IsNumbers reports whether a text is a number, a range or a prefix, as in a client's dns.
+func IsNumbers(s string) bool {
+	from, to, isRange := strings.Cut(s, "-")
+	isRange = isRange && isDigits(from) && isDigits(to)
+	return isDN(s) && (!isRange || len(from) == len(to) && from <= to)
+}
 
 var forms = map[string]form{
 	"name": {
@@ -49,10 +57,10 @@ var forms = map[string]form{
 		"1 to 64 printable ASCII characters without spaces",
 		isDN,
 	},
-	"numbers": {"a number, a range like 1000-1999, or a prefix like 70*", func(s string) bool {
-		from, to, isRange := strings.Cut(s, "-")
-		isRange = isRange && isDigits(from) && isDigits(to)
-		return isDN(s) && (!isRange || len(from) == len(to) && from <= to)
+	"numbers": {"a number, a range like 1000-1999, or a prefix like 70*", IsNumbers},
+	"origin": {"an http or https URL without a path", func(s string) bool {
+		u, err := url.Parse(s)
+		return err == nil && len(s) <= 255 && (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != "" && strings.TrimSuffix(s, "/") == u.Scheme+"://"+u.Host
 	}},
 	"dialled": {"site:number, like east:82000", func(s string) bool {
 		site, number, ok := strings.Cut(s, ":")

@@ -133,6 +133,9 @@ func (d *derivation) relocate(top *hclwrite.Block, body *hclwrite.Body) error {
 	if address := get(body, "address"); address != "" && strings.HasSuffix(top.Type(), "_listener") {
 		set(body, "address", d.listenAddress(address))
 	}
+	if top.Type() == "app_listener" {
+		body.RemoveAttribute("url") // it leads to the base configuration's node
+	}
 	if d.node.edge && get(body, "serve") == "leader" {
 		set(body, "serve", "any")
 	}

@@ -24,7 +24,8 @@ type request struct {
 	sw      string
 	journal *fsmpb.Journal
 	peer    clients.Peer
-	token   *fsm.Token // nil: it has none
+	token   *fsm.Token // nil: it has none; for a short-lived token, its parent
+	grant   *grant     // nil: it has no short-lived token
 	client  clients.Client
 }
 
@@ -97,11 +98,19 @@ func credentialOf(r *http.Request) string {
 	return ""
 }
 
-func (s *Server) authorise(q *request, credential string) *problem {
-	right := clients.MayMonitor
-	if q.Method != http.MethodGet {
-		right = clients.MayControl
+// neededRight is the right that a request needs.
+func neededRight(r *http.Request) clients.Right {
+	switch {
+	case r.Method == http.MethodGet:
+		return clients.MayMonitor
+	case r.Pattern == tokensPath:
+		return clients.MayDelegate
 	}
+	return clients.MayControl
+}
+
+func (s *Server) authorise(q *request, credential string) (p *problem) {
+	right := neededRight(q.Request)
 	switch {
 	case credential != "":
 		if p := s.findToken(q, credential); p != nil {
@@ -109,11 +118,16 @@ func (s *Server) authorise(q *request, credential string) *problem {
 		}
 	case right == clients.MayControl:
 		return unauthorised("call control needs a token: create one with linkctl token create --role application")
+	case right == clients.MayDelegate:
+		return unauthorised("creating a token needs a token from linkctl token create --role application")
 	case s.mayBeFromPage(q.Request):
 		return unauthorised("a request from a web page, or to a host name that is not in host_names, needs a token")
 	}
-	q.client = clients.Recognise(q.v, s.known, q.peer)
-	switch {
+	switch q.client, p = s.recognise(q.v, q); {
+	case p != nil:
+		return p
+	case q.grant != nil && right == clients.MayDelegate:
+		return forbidden("a short-lived token cannot create tokens")
 	case q.token != nil && q.client.Setup == nil:
 		return forbidden("no client block admits token %s from %s: list it in a client's tokens, and run linkctl apply", q.token.Name, q.peer)
 	case q.client.Stranger && s.o.Strangers != clients.ServeStrangers:
@@ -126,6 +140,9 @@ func (s *Server) authorise(q *request, credential string) *problem {
 }
 
 func (s *Server) findToken(q *request, credential string) *problem {
+	if text, ok := strings.CutPrefix(strings.TrimSpace(credential), grantPrefix); ok {
+		return s.findGrant(q, text)
+	}
 	token, err := api.ParseToken(credential)
 	if err != nil {
 		return unauthorised("send \"Authorization: Bearer\" with a token from linkctl token create --role application")

@@ -55,6 +55,7 @@ func (s *Server) control(build plan) handler {
 		if p != nil {
 			return nil, p
 		}
+		key = q.ownKey(key)
 		ctx, cancel := context.WithTimeout(q.Context(), time.Duration(q.v.Settings().IntentMs)*time.Millisecond+outcomeSlack)
 		defer cancel()
 		id := q.callOf(q.PathValue("id"))
@@ -87,7 +88,7 @@ func (s *Server) control(build plan) handler {
 // fails. Only the last has the request's key, so a retry continues with the commands that remain.
 func (s *Server) execute(ctx context.Context, q *request, steps []*fsmpb.KeyedRequest, key string, sum []byte) (o *fsmpb.KeyedOutcome, p *problem) {
 	for _, c := range steps {
-		if p = q.allow(c); p == nil {
+		if p = cmp.Or(q.allow(c), s.allowDestination(q, c)); p == nil {
 			p = s.limitData(q, c)
 		}
 		if p != nil {

@@ -29,6 +29,8 @@ import (
 // Options are one listener's settings.
 type Options struct {
 	clients.Place `hcl:",inline"`
+	// URL is where browsers reach this node's listener; empty: at its advertised address.
+	URL string `hcl:"url" form:"origin"`
 	// Strangers says whether clients that match no client block may read.
 	Strangers clients.Strangers `hcl:"strangers" oneof:"refuse|serve" default:"refuse"`
 	// HostNames are the names by which clients without a token may address a listener without TLS.
@@ -179,7 +181,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 // handler answers an admitted request with a body or a problem.
 type handler func(*request) (any, *problem)
 
-// endpoints maps each path and method to its handler. GET needs the right monitor, and any other control.
+// endpoints maps each path and method to its handler. neededRight gives the right that each needs.
 func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 	get := func(h handler) map[string]http.HandlerFunc { return map[string]http.HandlerFunc{"GET": s.handle(h)} }
 	post := func(b builder) map[string]http.HandlerFunc {
@@ -187,6 +189,8 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 	}
 	return map[string]map[string]http.HandlerFunc{
 		"/v1/openapi.json":          {"GET": s.describe},
+		"/v1/nodes":                 get(s.nodes),
+		tokensPath:                  {"POST": s.handle(s.createToken)},
 		"/v1/events":                {"GET": s.events},
 		"/v1/calls":                 {"GET": s.handle(s.calls), "POST": s.handle(s.control(single(makeCall)))},
 		"/v1/calls/{id}":            get(s.call),

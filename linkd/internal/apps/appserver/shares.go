@@ -97,6 +97,9 @@ func (s *Server) limitData(q *request, c *fsmpb.KeyedRequest) *problem {
 	if size <= 0 {
 		return nil
 	}
+	if p := s.limitDN(q, of, s.o.DataPerSecond, dataBurst, size); p != nil {
+		return p
+	}
 	r := s.limiter(rated{q.share(), of}, s.o.DataPerSecond, dataBurst).ReserveN(time.Now(), min(size, dataBurst))
 	wait := r.Delay()
 	if wait == 0 {
@@ -159,6 +162,9 @@ func (s *Server) limitRate(q *request, of rateKind) *problem {
 	burst := 2 * s.o.RequestsPerSecond
 	if of == openings {
 		burst += s.o.MaxStreamsPerClient
+	}
+	if p := s.limitDN(q, of, s.o.RequestsPerSecond, burst, 1); p != nil {
+		return p
 	}
 	if !s.limiter(rated{q.share(), of}, s.o.RequestsPerSecond, burst).Allow() {
 		return fail(http.StatusTooManyRequests, "too_many_requests", "rate limit exceeded: a client may send %d requests per second (requests_per_second)", s.o.RequestsPerSecond)

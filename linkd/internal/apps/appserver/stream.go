@@ -133,6 +133,9 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 	share := t.q.share()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if p := s.limitDNStreams(t.q); p != nil {
+		return nil, p
+	}
 	if !s.makeRoom(share) {
 		return nil, fail(http.StatusTooManyRequests, "too_many_streams", "too many event streams: this listener allows %d in total and %d per client", s.o.MaxStreams, s.o.MaxStreamsPerClient)
 	}
@@ -246,10 +249,11 @@ func (t *stream) check(v *fsm.State) bool {
 	q, ok := t.q, t.s.serving(v) == nil
 	if q.token != nil {
 		token, _ := v.Token(q.token.Name)
-		ok = ok && bytes.Equal(token.GetHash(), q.token.Hash) && t.s.valid(token)
+		ok = ok && bytes.Equal(token.GetHash(), q.token.Hash) && t.s.valid(token) && (q.grant == nil || q.grant.current())
 	}
 	if v.ClientsChanged() != q.v.ClientsChanged() {
-		ok = ok && proto.Equal(clients.Recognise(v, t.s.known, q.peer).Setup, q.client.Setup)
+		client, p := t.s.recognise(v, q)
+		ok = ok && p == nil && proto.Equal(client.Setup, q.client.Setup)
 	}
 	if q.v = v; !ok {
 		t.err = cmp.Or(t.err, errStale)

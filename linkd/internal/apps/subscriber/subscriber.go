@@ -123,7 +123,13 @@ func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 			}
 		}
 	}
-	all := slices.Clone(s.fixed)
+	var all []*fsmpb.Subscription
+	for _, x := range s.fixed {
+		if x = proto.CloneOf(x); v.Level() < fsm.LevelListenerURLs {
+			x.Url = ""
+		}
+		all = append(all, x)
+	}
 	for _, d := range slices.SortedFunc(maps.Keys(s.devices), func(a, b device) int { return cmp.Or(cmp.Compare(a.sw, b.sw), cmp.Compare(a.id, b.id)) }) {
 		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: v.DeviceID(d.sw, d.id)})
 	}
