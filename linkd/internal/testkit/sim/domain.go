@@ -276,7 +276,7 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 	if w.o.limited() {
 		allowed += contested
 	}
-	if d.o.Protocol == Asterisk && want.episode.has(LinkMute) { // AMI links are not compared, so a Ping must time out
+	if !d.protocol.csta && want.episode.has(LinkMute) { // only CSTA links are compared, so a keepalive must time out
 		allowed += timedOut
 	}
 	if w.boundsGap(want) && gap > allowed+w.lag {
