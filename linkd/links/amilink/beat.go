@@ -88,9 +88,9 @@ const minWake = 50 * time.Millisecond
 // wake has the leader set a fence when the picture's next timer is due, unless an event runs the
 // timer first. It must be called in turn.
 func (c *Conn) wake() {
-	var at time.Time
-	if c.Sink != nil && len(c.picture.due) > 0 {
-		at = c.picture.due[0].at
+	at, after := c.picture.NextDue()
+	if c.Sink == nil {
+		at = time.Time{}
 	}
 	if at.Equal(c.wakeAt) {
 		return
@@ -99,7 +99,7 @@ func (c *Conn) wake() {
 	if c.wakeAt, c.waker = at, nil; at.IsZero() {
 		return
 	}
-	c.waker = c.After(max(at.Sub(c.picture.now)-time.Since(c.heard), minWake), func() {
+	c.waker = c.After(max(after-time.Since(c.heard), minWake), func() {
 		_ = c.fence(func(error) { // a failure ends the connection
 			c.wakeAt = time.Time{}
 			c.wake()

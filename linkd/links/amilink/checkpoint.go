@@ -1,8 +1,6 @@
 package amilink
 
 import (
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -10,25 +8,21 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
 // Asterisk's lists hold less than its events did, so the active link keeps a checkpoint of its picture
-// in the replicated state: the notes (notes.go), and the ID of the last event that they include.
+// in the replicated state: the graph's notes, and the ID of the last event that they include.
 //
 // A new connection starts from the lists, and keeps them and the events since. As soon as the
 // checkpoint is at one of these events, it takes the checkpoint and replays the rest, and from then on
 // has the same picture as the leader. If it must lead before that, events may be missing between the
 // checkpoint and the lists, and it takes only those calls that the lists confirm.
 
-// positionKey is the key of the note with the event's ID. It is absent while the notes are incomplete.
-const positionKey = "position"
-
 const (
 	// checkpointDelay is how long changes wait for a fact that can carry them.
 	checkpointDelay = 25 * time.Millisecond
-	// checkpointBytes is the size at which a checkpoint is continued in another fact.
-	checkpointBytes = 64 << 10
 	// maxOrigin bounds the events that a connection keeps until it has taken a checkpoint.
 	maxOrigin = 1 << 14
 )
@@ -37,10 +31,9 @@ const (
 type checkpoint struct {
 	origin  atomic.Pointer[origin] // nil: the checkpoint was taken, or too many events came first
 	taken   bool
-	last    *ami.Message      // the last event that has the same place in every connection's stream
-	written map[string]string // the state's notes once this link's facts are applied; nil: not read yet
-	claim   uint64            // of the switch, when written was last compared with the state
-	pending bool              // checkpointDelay is running
+	last    *ami.Message // the last event that has the same place in every connection's stream
+	writer  callgraph.Writer
+	pending bool // checkpointDelay is running
 
 	revision string // the note of revisionKey that the picture includes
 	revised  bool   // the lists have corrected the active link's picture since its last checkpoint
@@ -88,8 +81,8 @@ func (c *Conn) follow(m *ami.Message) {
 	if o == nil {
 		return
 	}
-	if x := c.picture.channels[m.Get("Uniqueid")]; x != nil && x.withheld {
-		o.withheld[x.id] = true
+	if x := c.picture.Channels[m.Get("Uniqueid")]; x != nil && x.Withheld {
+		o.withheld[x.ID] = true
 	}
 	if o.add(m); len(o.events) > maxOrigin {
 		c.checkpoint.origin.Store(nil)
@@ -99,10 +92,10 @@ func (c *Conn) follow(m *ami.Message) {
 // catchUp takes the checkpoint if it is at an event of this connection. It must be called in turn.
 func (c *Conn) catchUp() {
 	o := c.checkpoint.origin.Load()
-	if o == nil || !o.has(c.notebook.Note(positionKey)) {
+	if o == nil || !o.has(c.notebook.Note(callgraph.PositionKey)) {
 		return
 	}
-	if notes := c.notebook.Notes(); o.has(notes[positionKey]) { // the state may have advanced since
+	if notes := c.notebook.Notes(); o.has(notes[callgraph.PositionKey]) { // the state may have advanced since
 		c.applyCheckpoint(notes)
 	}
 }
@@ -114,7 +107,7 @@ func (c *Conn) awaitCheckpoint() {
 	needed := false
 	c.InTurn(func() {
 		c.catchUp()
-		needed = !c.checkpoint.taken && c.checkpoint.origin.Load() != nil && c.notebook.Note(positionKey) != ""
+		needed = !c.checkpoint.taken && c.checkpoint.origin.Load() != nil && c.notebook.Note(callgraph.PositionKey) != ""
 	})
 	passed := make(chan struct{})
 	if needed && c.fence(func(error) { close(passed) }) == nil {
@@ -135,62 +128,41 @@ func (c *Conn) takeCheckpoint() {
 
 func (c *Conn) applyCheckpoint(notes map[string]string) {
 	o, own := c.checkpoint.origin.Load(), c.picture
-	c.checkpoint.taken, c.checkpoint.revision = true, notes[revisionKey]
+	c.checkpoint.taken, c.checkpoint.revision = true, notes[callgraph.RevisionKey]
 	defer c.checkpoint.origin.Store(nil) // not before kept has the proof of an overlap
-	if notes[positionKey] == "" {
+	if notes[callgraph.PositionKey] == "" {
 		return
 	}
-	known, complete := restore(notes, own.directory)
+	known, complete := callgraph.Restore(notes, own.Directory)
 	if !complete {
 		c.log.Warn("replicated call details are incomplete: the affected calls are rebuilt from Asterisk's channel list")
 	}
-	known.takeUnreplicated(own)
+	known.TakeUnreplicated(own.Graph)
 	if o == nil {
-		own.takeListedCalls(known)
+		own.TakeListedCalls(known)
 		return
 	}
 	l := o.lists
-	at, exact := o.index[notes[positionKey]]
+	at, exact := o.index[notes[callgraph.PositionKey]]
 	if exact {
 		l.span = o.events[:at+1]
 	}
-	p := draw(l, own.directory, c.o.State.Parts)
-	if exact && complete {
-		p.takeCalls(known, func(string) bool { return true })
-	} else {
-		p.takeRetrievals(known)
-		p.keepHolds(known)
-		confirmed := p.confirmed(known)
-		c.checkpoint.revised = c.Sink != nil && slices.ContainsFunc(slices.Collect(maps.Keys(known.channels)), func(id string) bool { return !confirmed(id) })
-		p.takeCalls(known, confirmed)
+	p := draw(l, own.Directory, c.o.State.Parts)
+	if revised := p.TakeCheckpoint(known, exact && complete); !exact || !complete {
+		c.checkpoint.revised = revised && c.Sink != nil
 	}
-	p.tell, c.picture = c.told, p
+	p.Emit, c.picture = c.told, p
 	c.kept.restart(exact)
 	for i, m := range o.events[len(l.span):] {
-		if x := p.channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.id] {
-			x.withheld = true
+		if x := p.Channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.ID] {
+			x.Withheld = true
 		}
 		facts := c.factsOf(m)
 		driver.Received(o.arrived[len(l.span)+i], facts...)
-		c.kept.keep(facts, p.now, c.o.State)
+		c.kept.keep(facts, p.Now, c.o.State)
 	}
-	p.takeUnreplicated(own)
-	p.silently(func() { p.takeMembers(own) }) // they may have been listed again since
-}
-
-// takeUnreplicated completes the channels with what another picture has of them outside the notes.
-func (p *picture) takeUnreplicated(from *picture) {
-	for id, c := range p.channels {
-		o := from.channels[id]
-		if o == nil {
-			continue
-		}
-		c.withheld = c.withheld || o.withheld
-		c.noteName(o.callerName)
-		if c.visit != nil && o.visit != nil && c.visit.playing != "" {
-			c.visit.digits = o.visit.digits
-		}
-	}
+	p.TakeUnreplicated(own.Graph)
+	p.Silently(func() { p.takeQueues(own) }) // they may have been listed again since
 }
 
 // commit hands on the facts of an event. The last one carries the checkpoint, so that the state never
@@ -212,7 +184,7 @@ func (c *Conn) commit(facts []*fsmpb.Fact, fence bool) {
 
 // checkpointSoon writes the picture's changes, unless a fact carries them first.
 func (c *Conn) checkpointSoon() {
-	if c.checkpoint.pending || c.Sink == nil || !c.picture.changed.any() || c.notebook == nil || !c.notebook.KeepsNotes() {
+	if c.checkpoint.pending || c.Sink == nil || !c.picture.HasChanged() || c.notebook == nil || !c.notebook.KeepsNotes() {
 		return
 	}
 	c.checkpoint.pending = true
@@ -227,56 +199,17 @@ func (c *Conn) checkpointSoon() {
 	})
 }
 
-// unknownNote equals no note, so a key with this value in written is sent again or deleted.
-const unknownNote = "?"
-
-// compareWritten takes the state's notes after a claim. Another link may have written in between, and
-// this link's facts may have been rejected or may still be queued, so a note that differs is unknown.
-func (k *checkpoint) compareWritten(stored map[string]string) {
-	if k.written == nil {
-		k.written = stored
-		return
-	}
-	for _, notes := range []map[string]string{k.written, stored} {
-		for key := range notes {
-			if k.written[key] != stored[key] {
-				k.written[key] = unknownNote
-			}
-		}
-	}
-}
-
 // nextCheckpoint returns the notes that bring the state up to the picture, divided among facts. If
 // only the position would change, it does so on request.
-func (c *Conn) nextCheckpoint(move bool) (batches [][]*fsmpb.Note) {
+func (c *Conn) nextCheckpoint(move bool) [][]*fsmpb.Note {
 	k := &c.checkpoint
 	if c.notebook == nil || k.last == nil || !c.notebook.KeepsNotes() {
 		return nil
 	}
-	if claim, _ := c.o.State.Led(); k.written == nil || claim != k.claim {
-		k.claim, c.picture.changed = claim, nil
-		k.compareWritten(c.notebook.Notes())
+	position, revised := eventID(k.last), k.revised && driver.Level(c.o.State) >= fsm.LevelRevisions
+	if revised {
+		k.revised, k.revision = false, position
 	}
-	notes := c.picture.takeNotes(k.written)
-	if k.revised && driver.Level(c.o.State) >= fsm.LevelRevisions {
-		k.revised, k.revision = false, eventID(k.last)
-		notes[revisionKey] = k.revision
-	}
-	if len(notes) == 0 && !move {
-		return nil
-	}
-	var batch []*fsmpb.Note
-	size := 0
-	for _, key := range slices.Sorted(maps.Keys(notes)) {
-		note := notes[key]
-		if k.written[key] = note; note == "" || len(note) > fsm.MaxNoteBytes {
-			note = ""
-			delete(k.written, key)
-		}
-		batch = append(batch, &fsmpb.Note{Key: key, Value: []byte(note)})
-		if size += len(key) + len(note); size >= checkpointBytes {
-			batches, batch, size = append(batches, append(batch, &fsmpb.Note{Key: positionKey})), nil, 0
-		}
-	}
-	return append(batches, append(batch, &fsmpb.Note{Key: positionKey, Value: []byte(eventID(k.last))}))
+	claim, _ := c.o.State.Led()
+	return k.writer.Next(c.picture.Graph, c.notebook, claim, position, revised, move)
 }

@@ -1,13 +1,11 @@
 package amilink
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"testing"
-	"time"
 
-	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -25,35 +23,28 @@ func trunkChannel(id string) *ami.Message {
 	return message("Newchannel", map[string]string{"Uniqueid": id, "Channel": "PJSIP/trunk-" + id, "ChannelStateDesc": "Ring"})
 }
 
-func TestStandbyWithoutOriginKeepsItsNewerCallsAndTimers(t *testing.T) {
+func TestStandbyWithoutOriginKeepsItsNewerCalls(t *testing.T) {
 	l, _ := consultingLeader(t)
 	standby := connection(l.state, l.lists(nil))
 	standby.checkpoint.origin.Store(nil) // as after maxOrigin events
-	ended := timer{at: l.picture.now.Add(time.Hour), kind: wrapUpTimer, device: "1003"}
-	running := timer{at: ended.at, kind: wrapUpTimer, device: "1004"}
-	l.picture.schedule(ended)
 	l.play(trunkChannel("new"))
 	standby.event(trunkChannel("new"))
 	standby.event(message("VarSet", map[string]string{"Uniqueid": "new", "Variable": to, "Value": "1004"}))
-	standby.picture.schedule(running)
 
 	standby.takeCheckpoint()
 	p := standby.picture
-	if called := p.calls["new"].called; called != "1004" {
+	if called := p.Calls["new"].Called; called != "1004" {
 		t.Errorf("the new call is to %q", called)
 	}
-	if !slices.Equal(p.due, timers{running}) {
-		t.Errorf("timers %v, want %v", p.due, running)
-	}
-	for id, c := range p.channels {
-		if c.listed {
+	for id, c := range p.Channels {
+		if c.Listed {
 			t.Errorf("channel %s is still the one from the lists", id)
 		}
 	}
 }
 
 func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
-	for _, key := range []string{callKey + "other", channelKey + "other"} {
+	for _, key := range []string{callNote + "other", channelNote + "other"} {
 		l, _ := consultingLeader(t)
 		m := trunkChannel("other")
 		l.play(m)
@@ -66,23 +57,12 @@ func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
 			}
 			c := connection(l.state, now)
 			c.takeCheckpoint()
-			for id := range l.picture.channels {
-				if x := c.picture.channels[id]; x == nil || x.call == nil || id != "other" && x.listed {
+			for id := range l.picture.Channels {
+				if x := c.picture.Channels[id]; x == nil || x.Call == nil || id != "other" && x.Listed {
 					t.Errorf("without %s, channel %s is %+v", key, id, x)
 				}
 			}
 		}
-	}
-}
-
-func TestNoteOfAStandingConferenceStaysWithinItsLimit(t *testing.T) {
-	c := &call{calling: "1001"}
-	c.end("1001")
-	for i := range 3000 {
-		c.end(fmt.Sprint("+4930555", 10000+i))
-	}
-	if size := len(encode(c.fields())); size > fsm.MaxNoteBytes || !slices.Contains(c.left, "1001") || !slices.Contains(c.left, "+493055512999") {
-		t.Errorf("the note has %d bytes and %d former parties", size, len(c.left))
 	}
 }
 
@@ -92,7 +72,7 @@ func TestNewClaimCorrectsTheNotes(t *testing.T) {
 	l.nextCheckpoint(true)
 	l.factsOf(trunkChannel("queued"))
 	queued := l.nextCheckpoint(true)
-	l.state.notes[channelKey+"foreign"] = "name=x&"
+	l.state.notes[channelNote+"foreign"] = "name=x&"
 	l.state.claims += 2 // another node's, then this one's
 
 	l.factsOf(message("Hangup", map[string]string{"Uniqueid": "queued"}))
@@ -100,8 +80,8 @@ func TestNewClaimCorrectsTheNotes(t *testing.T) {
 	l.state.apply(slices.Concat(queued, next))
 	l.play(rest[0])
 	notes := l.state.Notes()
-	if delete(notes, positionKey); !maps.Equal(notes, l.picture.notes()) {
-		t.Errorf("the state's notes are\n%v, want\n%v", notes, l.picture.notes())
+	if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.picture.Notes()) {
+		t.Errorf("the state's notes are\n%v, want\n%v", notes, l.picture.Notes())
 	}
 }
 

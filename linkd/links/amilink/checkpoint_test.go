@@ -11,9 +11,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 	"google.golang.org/protobuf/proto"
 )
+
+// The prefixes of the notes' keys, which no release may change.
+const channelNote, callNote = "channel/", "call/"
 
 // notebook is a state that has notes, and the calls of a picture.
 type notebook struct {
@@ -23,7 +27,7 @@ type notebook struct {
 	claims uint64
 }
 
-func (n *notebook) DN(name string) string             { return everybody.dn(name) }
+func (n *notebook) DN(name string) string             { return everybody.DN(name) }
 func (n *notebook) Aliases(dn string) []string        { return aliases[dn] }
 func (n *notebook) Parts(device string) []driver.Part { return stateOf(n.calls)(device) }
 func (n *notebook) Led() (uint64, bool)               { return 1 + n.claims, false }
@@ -81,7 +85,7 @@ func (l *leader) lists(history []*ami.Message) lists {
 		}
 	}
 	now.queues = slices.DeleteFunc(now.queues, func(m *ami.Message) bool { // one that was there before the recording
-		return m.Event() == "QueueMember" && l.picture.members[keyOf(m)] == ""
+		return m.Event() == "QueueMember" && l.picture.Members[keyOf(m)] == ""
 	})
 	now.wrapUp = l.start.wrapUp
 	return now
@@ -89,7 +93,7 @@ func (l *leader) lists(history []*ami.Message) lists {
 
 // describe writes down all that facts, snapshots and requests are derived from. It uses reflection, so
 // that a field that the notes lack shows.
-func describe(p *picture) (lines []string) {
+func describe(p *callgraph.Graph) (lines []string) {
 	var text func(v reflect.Value, top bool) string
 	text = func(v reflect.Value, top bool) (s string) {
 		switch v.Kind() {
@@ -97,7 +101,7 @@ func describe(p *picture) (lines []string) {
 			switch {
 			case v.IsNil():
 				return "nil"
-			case !top && (v.Type() == reflect.TypeFor[*channel]() || v.Type() == reflect.TypeFor[*call]()):
+			case !top && (v.Type() == reflect.TypeFor[*callgraph.Channel]() || v.Type() == reflect.TypeFor[*callgraph.Call]()):
 				return v.Elem().Field(0).String()
 			}
 			return text(v.Elem(), false)
@@ -114,24 +118,27 @@ func describe(p *picture) (lines []string) {
 		default:
 			s = fmt.Sprint(v)
 		}
-		return strings.NewReplacer("left: ", "", "parts: ", "", "unsent: ", "").Replace(s) // empty lists
+		return strings.NewReplacer("left: ", "", "Parts: ", "", "unsent: ", "").Replace(s) // empty lists
 	}
-	for _, c := range p.channels {
+	for _, c := range p.Channels {
 		lines = append(lines, text(reflect.ValueOf(c), true))
 	}
-	for _, c := range p.calls {
+	for _, c := range p.Calls {
 		lines = append(lines, text(reflect.ValueOf(c), true))
 	}
-	for id, members := range p.bridges {
+	for id, members := range p.Bridges {
 		lines = append(lines, id+" "+text(reflect.ValueOf(members), false))
 	}
-	for device, a := range p.agents {
-		lines = append(lines, fmt.Sprint(device, a.state, a.busy, a.wrapsUp))
+	for device, a := range p.Agents {
+		lines = append(lines, fmt.Sprint(device, private(a, "state"), private(a, "busy"), private(a, "wrapsUp")))
 	}
-	lines = append(lines, fmt.Sprint(p.over, p.merging, len(p.due), len(p.stale), len(p.taps)))
+	lines = append(lines, fmt.Sprint(private(p, "over"), private(p, "merging"), private(p, "due").Len(), private(p, "stale").Len(), len(p.Taps)))
 	slices.Sort(lines)
 	return lines
 }
+
+// private returns a private field of the graph or of one of its objects.
+func private(of any, name string) reflect.Value { return reflect.ValueOf(of).Elem().FieldByName(name) }
 
 func differing(a, b []string) string {
 	only := func(a, b []string) string {
@@ -166,10 +173,10 @@ func TestRestartChangesNothing(t *testing.T) {
 			for i, m := range events {
 				all = append(all, l.play(m)...)
 				notes := l.state.Notes()
-				if delete(notes, positionKey); !maps.Equal(notes, l.picture.notes()) {
-					t.Fatalf("after event %d, %s, the state's notes are\n%v, want\n%v", i, m.Event(), notes, l.picture.notes())
+				if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.picture.Notes()) {
+					t.Fatalf("after event %d, %s, the state's notes are\n%v, want\n%v", i, m.Event(), notes, l.picture.Notes())
 				}
-				want := describe(l.picture)
+				want := describe(l.picture.Graph)
 				for _, standsBy := range []int{0, 3} {
 					successors = append(successors, &successor{Conn: connection(l.state, l.lists(events[:i+1])), leads: i + standsBy,
 						when: fmt.Sprintf("restarted after event %d, %s, and standing by for %d", i, m.Event(), standsBy)})
@@ -187,8 +194,8 @@ func TestRestartChangesNothing(t *testing.T) {
 						continue
 					}
 					s.takeCheckpoint()
-					if s.from = len(all); !slices.Equal(describe(s.picture), want) {
-						t.Fatalf("%s:\n%s", s.when, differing(describe(s.picture), want))
+					if s.from = len(all); !slices.Equal(describe(s.picture.Graph), want) {
+						t.Fatalf("%s:\n%s", s.when, differing(describe(s.picture.Graph), want))
 					}
 				}
 			}
@@ -267,8 +274,8 @@ func TestListsOverruleAnOutdatedCheckpoint(t *testing.T) {
 		}
 		c := connection(l.state, now)
 		c.takeCheckpoint()
-		c.picture.holdsAs(l.state.Parts)
-		clear(c.picture.agents)
+		c.picture.HoldsAs(l.state.Parts)
+		clear(c.picture.Agents)
 		if got := strings.Trim(c.picture.shape(), "; "); got != x.want {
 			t.Errorf("%s, without the events from %s to %s: %q, want %q", x.name, x.from, x.until, got, x.want)
 		}
@@ -281,7 +288,7 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 	for _, m := range events[:slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == "Hold" })] {
 		l.play(m)
 	}
-	l.picture.variables, l.picture.routes = []string{"TICKET"}, func() bool { return true }
+	l.picture.Variables, l.picture.Routes = []string{"TICKET"}, func() bool { return true }
 	agent := events[0].Get("Uniqueid")
 	for id, name := range map[string]string{"r": "Local/s@holdline-record-01;2", "s": "PJSIP/1003-02", "w": "PJSIP/trunk-03"} {
 		l.play(message("Newchannel", map[string]string{"Uniqueid": id, "Channel": name, "ChannelStateDesc": "Ring", "CallerIDName": "Pat Caller"}))
@@ -293,19 +300,19 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 	} {
 		l.play(message("VarSet", map[string]string{"Uniqueid": v[0], "Variable": v[1], "Value": v[2]}))
 	}
-	restored, _ := restore(l.state.notes, everybody)
-	restored.agents = l.picture.agents
-	if got, want := describe(restored), describe(l.picture); !slices.Equal(got, want) {
+	restored, _ := callgraph.Restore(l.state.notes, everybody)
+	restored.Agents = l.picture.Agents
+	if got, want := describe(restored), describe(l.picture.Graph); !slices.Equal(got, want) {
 		t.Error(differing(got, want))
 	}
 	l.play(message("VarSet", map[string]string{"Uniqueid": "w", "Variable": digitsVariable, "Value": "73914682"}))
-	if note := l.state.notes[channelKey+"w"]; !strings.Contains(note, "pin") || strings.Contains(note, "73914682") || strings.Contains(note, "Pat") {
+	if note := l.state.notes[channelNote+"w"]; !strings.Contains(note, "pin") || strings.Contains(note, "73914682") || strings.Contains(note, "Pat") {
 		t.Errorf("the caller's note is %s", note)
 	}
 	for key := range l.state.notes {
-		if notes := l.state.Notes(); strings.HasPrefix(key, callKey) || key == channelKey+agent {
+		if notes := l.state.Notes(); strings.HasPrefix(key, callNote) || key == channelNote+agent {
 			delete(notes, key)
-			if _, complete := restore(notes, everybody); complete {
+			if _, complete := callgraph.Restore(notes, everybody); complete {
 				t.Errorf("restored without %s", key)
 			}
 		}
@@ -319,14 +326,14 @@ func TestLargeCheckpointIsValidOnlyWhenComplete(t *testing.T) {
 		l.factsOf(m)
 		l.follow(m)
 	}
-	l.state.notes[positionKey] = "earlier"
+	l.state.notes[callgraph.PositionKey] = "earlier"
 	batches := l.nextCheckpoint(false)
 	for i := range batches {
-		if l.state.apply(batches[i : i+1]); len(batches) < 2 || (l.state.Note(positionKey) != "") != (i == len(batches)-1) {
-			t.Errorf("after part %d of %d the position is %q", i+1, len(batches), l.state.Note(positionKey))
+		if l.state.apply(batches[i : i+1]); len(batches) < 2 || (l.state.Note(callgraph.PositionKey) != "") != (i == len(batches)-1) {
+			t.Errorf("after part %d of %d the position is %q", i+1, len(batches), l.state.Note(callgraph.PositionKey))
 		}
 	}
-	if p, complete := restore(l.state.notes, everybody); !complete || len(p.calls) != 1000 {
+	if p, complete := callgraph.Restore(l.state.notes, everybody); !complete || len(p.Calls) != 1000 {
 		t.Error("the calls were not restored")
 	}
 }

@@ -33,9 +33,9 @@ func TestClockSetBackWhileWrappingUp(t *testing.T) {
 	var told [2][]string // by the older connection and the newer one
 	begin := func(n int) *picture {
 		p := draw(l, everybody, nobody)
-		p.tell = func(f *fsmpb.Fact) {
+		p.Emit = func(f *fsmpb.Fact) {
 			if a := f.GetAgent(); a != nil {
-				told[n] = append(told[n], stamp(p.now)+" "+a.Type.String())
+				told[n] = append(told[n], stamp(p.Now)+" "+a.Type.String())
 			}
 		}
 		return p
@@ -63,11 +63,11 @@ func TestClockSetBackWhileWrappingUp(t *testing.T) {
 		}
 	}
 	end := call(0, older)
-	if state, _ := older.agents["1001"].now(); state != fsmpb.AgentState_AGENT_WORKING_AFTER_CALL {
+	if state, _ := older.Agents["1001"].State(); state != fsmpb.AgentState_AGENT_WORKING_AFTER_CALL {
 		t.Fatalf("after the call: %v", state)
 	}
 	fences(end.Add(-time.Hour), older)
-	if state, _ := older.agents["1001"].now(); state != fsmpb.AgentState_AGENT_READY {
+	if state, _ := older.Agents["1001"].State(); state != fsmpb.AgentState_AGENT_READY {
 		t.Errorf("%v after the call: %v", 2*wrapUp, state)
 	}
 	told[0] = nil

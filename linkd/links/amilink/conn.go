@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -33,7 +34,7 @@ type Conn struct {
 	deaf       deaf
 	missing    missingEvents
 	making     map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
-	names      directory
+	names      callgraph.Directory
 	denied     atomic.Pointer[string] // the permissions that the user lacks
 
 	turns    map[string]chan struct{} // by call: closed when its last script has ended
@@ -60,14 +61,15 @@ var classes = []string{"system", "call", "agent", "dialplan"}
 func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
 	c := &Conn{
 		Line: driver.NewLine(l.Limits), monitors: driver.NewMonitors(), o: l, own: own, log: l.Logger.With("link", l.Name), client: client,
-		making: make(map[string]func(bool)), turns: make(map[string]chan struct{}), names: newDirectory(l.State, own),
+		making: make(map[string]func(bool)), turns: make(map[string]chan struct{}), names: directoryOf(l.State, own),
 		guarded: make(map[string]*guardedTap), probes: make(map[string]bool),
 	}
 	c.notebook, _ = l.State.(driver.Notebook)
 	if l.Relay != nil {
-		c.names.keep = l.Relay.Keep
+		c.names.Keep = l.Relay.Keep
 	}
-	c.picture = newPicture(c.names, c.told)
+	c.picture = newPicture(c.names)
+	c.picture.Emit = c.told
 	return c
 }
 
@@ -81,9 +83,7 @@ func (c *Conn) Lead(sink driver.Sink) {
 	c.InTurn(func() {
 		if c.Sink = sink; sink != nil {
 			c.takeCheckpoint()
-			c.picture.holdsAs(c.o.State.Parts)
-			c.picture.adopt(c.o.State.Parts)
-			c.picture.changed = nil
+			c.picture.Lead(c.o.State.Parts)
 			c.forward(c.kept.left(c.o.State))
 			c.checkpointSoon()
 			clear(c.guarded)
@@ -164,7 +164,7 @@ func (c *Conn) event(m *ami.Message) {
 	c.follow(m)
 	c.wake()
 	if c.Sink == nil {
-		c.kept.keep(facts, c.picture.now, c.o.State)
+		c.kept.keep(facts, c.picture.Now, c.o.State)
 		c.catchUp()
 		return
 	}
@@ -216,7 +216,7 @@ func (c *Conn) Watch(device string, done func(answered bool)) {
 	c.InTurn(func() {
 		c.monitors.Put(device, device)
 		c.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Up: true, Existing: true}))
-		c.Tell(c.picture.service(device))
+		c.Tell(c.picture.ServiceFact(device))
 		done(true)
 	})
 }

@@ -164,8 +164,8 @@ func (k *console) Settled(f func(bool)) { f(true) }
 // recordedState monitors the devices of the recorded PBX, and has no calls.
 type recordedState struct{ driver.State }
 
-func (recordedState) Wanted(device string) bool           { return everybody.wanted(device) }
-func (recordedState) Kind(device string) fsmpb.DeviceKind { return everybody.kind(device) }
+func (recordedState) Wanted(device string) bool           { return everybody.Wanted(device) }
+func (recordedState) Kind(device string) fsmpb.DeviceKind { return everybody.Kind(device) }
 func (recordedState) Aliases(string) []string             { return nil }
 func (recordedState) Parts(string) []driver.Part          { return nil }
 func (recordedState) Led() (uint64, bool)                 { return 1, false }

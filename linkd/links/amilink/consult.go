@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -26,23 +27,23 @@ func (r *request) consult() error {
 	if err := r.awaitBridge(c); err != nil {
 		return err
 	}
-	var first *call
+	var first *callgraph.Call
 	var restrict []ami.Action
 	if r.InTurn(func() {
-		switch first = c.call; {
-		case r.picture.held(c) != nil || c.held || r.picture.waits(c):
+		switch first = c.Call; {
+		case r.picture.HeldCall(c) != nil || c.Held || r.picture.IsAlone(c):
 			err = errWrongState
-		case c.restricted && !r.picture.trusted(c): // Atxfer would lift the restriction
+		case c.Restricted && !r.picture.trusted(c): // Atxfer would lift the restriction
 			err = errNoFeature
 		}
 		restrict = r.picture.restrictTransfers(first)
 	}); err != nil {
 		return err
 	}
-	if err := r.inDialplan(c.id, r.own.Context, exten, errDestination); err != nil {
+	if err := r.inDialplan(c.ID, r.own.Context, exten, errDestination); err != nil {
 		return err
 	}
-	switch features, err := r.get(c.id, "CHANNEL(dtmf_features)"); {
+	switch features, err := r.get(c.ID, "CHANNEL(dtmf_features)"); {
 	case err != nil:
 		return err
 	case !strings.Contains(features, "T"):
@@ -59,14 +60,14 @@ func (r *request) consult() error {
 		}
 	}
 	// No # ends the number: if Asterisk needs none, it starts a blind transfer.
-	return r.until(ami.NewAction("Atxfer", "Channel", c.id, "Exten", exten, "Context", r.own.Context), func() bool {
+	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", exten, "Context", r.own.Context), func() bool {
 		switch {
-		case c.call == nil || r.picture.channels[c.id] == nil:
+		case c.Call == nil || r.picture.Channels[c.ID] == nil:
 			r.result = refuse("operation", "invalidConnectionID")
-		case c.call == first:
+		case c.Call == first:
 			return false
 		default:
-			r.result.Connection = &fsmpb.SwitchConn{Call: c.call.name, Device: c.device}
+			r.result.Connection = &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}
 		}
 		return true
 	})
@@ -74,9 +75,9 @@ func (r *request) consult() error {
 
 // awaitBridge waits while a channel's call has been answered and its parties are still entering
 // their bridge. Established is reported at the answer, a moment before a transfer is possible.
-func (r *request) awaitBridge(c *channel) error {
+func (r *request) awaitBridge(c *callgraph.Channel) error {
 	w := &watcher{seen: make(chan error, 1), shows: func() bool {
-		return c.call == nil || !r.picture.waits(c) || c.call.find(func(x *channel) bool { return x.answered && x.dialler != nil }) == nil
+		return c.Call == nil || !r.picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.Answered && x.Dialler != nil }) == nil
 	}}
 	r.InTurn(func() {
 		if w.shows() {
@@ -93,12 +94,12 @@ func (r *request) awaitBridge(c *channel) error {
 }
 
 // consulting finds the channel that talks in the request's active call and holds its held one.
-func (r *request) consulting() (c *channel, active, held *call, err error) {
+func (r *request) consulting() (c *callgraph.Channel, active, held *callgraph.Call, err error) {
 	if c, err = r.connected(); err != nil {
 		return nil, nil, nil, err
 	}
 	r.InTurn(func() {
-		if active, held = c.call, r.picture.held(c); held == nil || held.name != r.Second.GetCall() {
+		if active, held = c.Call, r.picture.HeldCall(c); held == nil || held.Name != r.Second.GetCall() {
 			err = errNoFeature
 		}
 	})
@@ -112,8 +113,8 @@ func (r *request) reconnect() error {
 		return err
 	}
 	var swapped bool
-	r.InTurn(func() { swapped = c.swapped })
-	return r.leaveSide([]*channel{c}, active, swapped)
+	r.InTurn(func() { swapped = c.Swapped })
+	return r.leaveSide([]*callgraph.Channel{c}, active, swapped)
 }
 
 func (r *request) transfer() error {
@@ -121,7 +122,7 @@ func (r *request) transfer() error {
 	if err != nil {
 		return err
 	}
-	return r.until(ami.NewAction("Hangup", "Channel", c.id, "Cause", "16"), func() bool { return r.joined(active, held) })
+	return r.until(ami.NewAction("Hangup", "Channel", c.ID, "Cause", "16"), func() bool { return r.joined(active, held) })
 }
 
 func (r *request) conference() error {
@@ -137,28 +138,28 @@ func (r *request) alternate() error {
 	if err != nil {
 		return err
 	}
-	return r.feature(c, "atxferswap", r.until, func() bool { return c.call == held })
+	return r.feature(c, "atxferswap", r.until, func() bool { return c.Call == held })
 }
 
 // joined reports whether one of two calls is gone, and names the other in the result.
-func (r *request) joined(one, other *call) bool {
-	calls := r.picture.calls
-	if calls[one.name] == one && calls[other.name] == other {
+func (r *request) joined(one, other *callgraph.Call) bool {
+	calls := r.picture.Calls
+	if calls[one.Name] == one && calls[other.Name] == other {
 		return false
 	}
-	if calls[one.name] != one {
+	if calls[one.Name] != one {
 		one = other
 	}
-	r.result.Connection = &fsmpb.SwitchConn{Call: one.name, Device: r.First.Device}
-	if r.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.parts) > 0 {
-		r.result.Connection.Device = one.parts[len(one.parts)-1].device
+	r.result.Connection = &fsmpb.SwitchConn{Call: one.Name, Device: r.First.Device}
+	if r.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.Parts) > 0 {
+		r.result.Connection.Device = one.Parts[len(one.Parts)-1].Device
 	}
 	return true
 }
 
 // feature enters a code of features.conf on a channel, as its user would. last writes its last digit.
-func (r *request) feature(c *channel, name string, last func(ami.Action, func() bool) error, shows func() bool) error {
-	code, err := r.get(c.id, "FEATURE("+name+")")
+func (r *request) feature(c *callgraph.Channel, name string, last func(ami.Action, func() bool) error, shows func() bool) error {
+	code, err := r.get(c.ID, "FEATURE("+name+")")
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func (r *request) feature(c *channel, name string, last func(ami.Action, func() 
 	}
 	var keys []ami.Action
 	for _, digit := range code {
-		keys = append(keys, ami.NewAction("PlayDTMF", "Channel", c.id, "Digit", string(digit), "Receive", "true"))
+		keys = append(keys, ami.NewAction("PlayDTMF", "Channel", c.ID, "Digit", string(digit), "Receive", "true"))
 	}
 	if err := r.do(keys[:len(keys)-1]...); err != nil {
 		return err

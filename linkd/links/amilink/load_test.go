@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 	"google.golang.org/protobuf/testing/protocmp"
 )
@@ -18,10 +19,10 @@ import (
 var aliases = map[string][]string{"1002": {"991002"}, "1051": {"acme-desk-7"}, "7010": {"sales"}}
 
 // watching is a directory whose DNs are the monitored devices. Those that start with 7 are queues.
-func watching(wanted func(string) bool) directory {
-	return directory{
-		wanted: wanted, context: "from-internal", aliases: func(dn string) []string { return aliases[dn] },
-		dn: func(name string) string {
+func watching(wanted func(string) bool) callgraph.Directory {
+	return callgraph.Directory{
+		Dialect: asterisk(), Wanted: wanted, Context: "from-internal", Aliases: func(dn string) []string { return aliases[dn] },
+		DN: func(name string) string {
 			for dn, names := range aliases {
 				if slices.Contains(names, name) {
 					name = dn
@@ -32,7 +33,7 @@ func watching(wanted func(string) bool) directory {
 			}
 			return name
 		},
-		kind: func(dn string) fsmpb.DeviceKind {
+		Kind: func(dn string) fsmpb.DeviceKind {
 			if strings.HasPrefix(dn, "7") {
 				return fsmpb.DeviceKind_ACD
 			}
@@ -42,7 +43,7 @@ func watching(wanted func(string) bool) directory {
 }
 
 // everybody who is of the recorded PBX is watched.
-var everybody = watching(func(device string) bool { return len(device) == 4 && isNumber(device) && device[0] < '8' })
+var everybody = watching(func(device string) bool { return len(device) == 4 && callgraph.IsNumber(device) && device[0] < '8' })
 
 // sorted puts a snapshot's parties in an order.
 func sorted(s *fsmpb.DeviceSnapshot) *fsmpb.DeviceSnapshot {
@@ -73,12 +74,12 @@ func TestListsSayWhatEventsDid(t *testing.T) {
 			}
 		}
 		drawn := draw(l, everybody, nobody)
-		if !live.same(drawn) {
+		if !live.AgreesWith(drawn.Graph) {
 			t.Errorf("%d late events: the pictures differ", late)
 		}
 		calls := 0
 		for _, device := range []string{"1001", "1002", "1003", "1004", "7001"} {
-			want, got := sorted(live.snapshot(device)), sorted(drawn.snapshot(device))
+			want, got := sorted(live.Snapshot(device)), sorted(drawn.Snapshot(device))
 			calls += len(want.Calls)
 			if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 				t.Errorf("%d late events, %s: %s", late, device, diff)
@@ -96,18 +97,18 @@ func TestListsSayWhatEventsDid(t *testing.T) {
 // shape is who is in calls together and how, and what agents do.
 func (p *picture) shape() string {
 	var all []string
-	for _, c := range p.calls {
+	for _, c := range p.Calls {
 		var parts []string
-		for _, x := range c.parts {
-			if x.state != fsmpb.ConnectionState_FAIL { // no list has who couldn't be reached
-				parts = append(parts, x.device+" "+stateNames[x.state])
+		for _, x := range c.Parts {
+			if x.State != fsmpb.ConnectionState_FAIL { // no list has who couldn't be reached
+				parts = append(parts, x.Device+" "+stateNames[x.State])
 			}
 		}
 		slices.Sort(parts)
 		all = append(all, strings.Join(parts, ", "))
 	}
-	for device, a := range p.agents {
-		state, _ := a.now()
+	for device, a := range p.Agents {
+		state, _ := a.State()
 		all = append(all, fmt.Sprint(device, " ", state))
 	}
 	slices.Sort(all)
@@ -137,13 +138,13 @@ func TestListedAtAnyTime(t *testing.T) {
 				continue
 			case len(l.channels) > 0:
 				lists++
-				state := known(nobody)
+				state := callgraph.Known(nobody)
 				if name == "anonymous-callers-in-a-room" { // no list has the room as a party, or a suffix
 					state = stateOf(live)
 				}
 				drawn := draw(l, everybody, state)
-				drawn.keepHolds(live)
-				if got, want := drawn.shape(), live.shape(); got != want || !live.same(drawn) {
+				drawn.KeepHolds(live.Graph)
+				if got, want := drawn.shape(), live.shape(); got != want || !live.AgreesWith(drawn.Graph) {
 					t.Errorf("%s, before %s at %s:\n%s, by events\n%s", name, m.Event(), m.Get("Timestamp"), got, want)
 				}
 				l = before(t)
@@ -170,11 +171,11 @@ func TestHoldsInARoom(t *testing.T) {
 	}
 	const held, talks = "1010 hold, 1011 connected, 5550100 connected", "1010 connected, 1011 connected, 5550100 connected"
 	again, led := draw(l, everybody, nobody), draw(l, everybody, nobody)
-	again.keepHolds(live)
-	led.holdsAs(state)
+	again.KeepHolds(live.Graph)
+	led.HoldsAs(state)
 	l.span = all[unhold : unhold+1]
 	retrieved := draw(l, everybody, nobody)
-	retrieved.holdsAs(state)
+	retrieved.HoldsAs(state)
 	for name, x := range map[string]struct {
 		p    *picture
 		want string
@@ -202,11 +203,11 @@ func TestParkedCallsAreListedApart(t *testing.T) {
 		}
 	}
 	drawn := draw(l, everybody, nobody)
-	if !live.same(drawn) {
+	if !live.AgreesWith(drawn.Graph) {
 		t.Error("the pictures differ")
 	}
 	for _, device := range []string{"1003", "1004"} {
-		if calls := drawn.snapshot(device).Calls; len(calls) != 1 || len(calls[0].Parties) != 1 || calls[0].Call != live.snapshot(device).Calls[0].Call {
+		if calls := drawn.Snapshot(device).Calls; len(calls) != 1 || len(calls[0].Parties) != 1 || calls[0].Call != live.Snapshot(device).Calls[0].Call {
 			t.Errorf("%s: %v", device, calls)
 		}
 	}
@@ -229,11 +230,11 @@ func TestCallsKeepTheirNames(t *testing.T) {
 		return nil
 	}
 	p := draw(l, everybody, known)
-	s := p.snapshot("1001")
+	s := p.Snapshot("1001")
 	if len(s.Calls) != 1 || s.Calls[0].Call != "9.9" || s.Calls[0].State != fsmpb.ConnectionState_HOLD {
 		t.Errorf("%v", s)
 	}
-	if got := fmt.Sprintf("%d %s", len(p.snapshot("1002").Calls), p.snapshot("1002").GetCalls()[0].GetCall()); got != "1 1797494366.85" {
+	if got := fmt.Sprintf("%d %s", len(p.Snapshot("1002").Calls), p.Snapshot("1002").GetCalls()[0].GetCall()); got != "1 1797494366.85" {
 		t.Errorf("the other call: %s", got)
 	}
 }
@@ -252,7 +253,7 @@ func TestNamedWithoutState(t *testing.T) {
 				{Key: "Channel", Value: fmt.Sprintf("PJSIP/100%d-0000004c", i)}, {Key: "ChannelStateDesc", Value: "Up"}, {Key: "BridgeID", Value: "b"},
 			}})
 		}
-		s := draw(l, everybody, nobody).snapshot("1000")
+		s := draw(l, everybody, nobody).Snapshot("1000")
 		if len(s.Calls) != 1 || s.Calls[0].Call != "5.9" || len(s.Calls[0].Parties) != 2 {
 			t.Errorf("%s: %v", name, s.Calls)
 		}
@@ -301,7 +302,7 @@ func TestWrapUpFollowsTheCall(t *testing.T) {
 		l.wrapUp = 5 * time.Second
 		p := draw(l, everybody, nobody)
 		var told []fsmpb.EventType
-		p.tell = func(f *fsmpb.Fact) {
+		p.Emit = func(f *fsmpb.Fact) {
 			if a := f.GetAgent(); a != nil {
 				told = append(told, a.Type)
 			}
@@ -334,10 +335,10 @@ func TestListedWhileATransferRings(t *testing.T) {
 	}}, everybody, func(string) []driver.Part {
 		return []driver.Part{{Tracking: []string{"1798065235.13", "1798065236.15"}, Calling: "1001", Called: "1003"}}
 	})
-	if len(p.calls) != 1 || p.calls["1798065235.13"] == nil {
-		t.Fatalf("%d calls", len(p.calls))
+	if len(p.Calls) != 1 || p.Calls["1798065235.13"] == nil {
+		t.Fatalf("%d calls", len(p.Calls))
 	}
-	if c := p.calls["1798065235.13"]; len(c.parts) != 2 || c.state("1002") != fsmpb.ConnectionState_ALERTING || c.calling != "1001" {
+	if c := p.Calls["1798065235.13"]; len(c.Parts) != 2 || c.Part("1002").State != fsmpb.ConnectionState_ALERTING || c.Calling != "1001" {
 		t.Errorf("%+v", c)
 	}
 }
@@ -353,8 +354,8 @@ func TestListedCallerWithoutApplicationKeepsItsCall(t *testing.T) {
 		if got, want := p.shape(), "1002 connected, 5550142 alerting; 5550100 connected"; got != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
-		if c := p.channels["5.1"]; linked == c.id && c.call.calling != "5550100" {
-			t.Errorf("%s: the calling party is %q", name, c.call.calling)
+		if c := p.Channels["5.1"]; linked == c.ID && c.Call.Calling != "5550100" {
+			t.Errorf("%s: the calling party is %q", name, c.Call.Calling)
 		}
 	}
 }

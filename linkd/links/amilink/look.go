@@ -99,7 +99,7 @@ func (c *Conn) looked(l lists, err error) {
 		if (c.listed.IsZero() || r.revises && c.Sink == nil) && c.notebook != nil {
 			c.checkpoint.origin.Store(newOrigin(l))
 		}
-		c.compare(draw(l, c.picture.directory, c.o.State.Parts), r.whole)
+		c.compare(draw(l, c.picture.Directory, c.o.State.Parts), r.whole)
 	}
 	for _, done := range r.waiting {
 		done(err)
@@ -113,23 +113,23 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 	first := c.listed.IsZero()
 	c.listed = time.Now()
 	if whole && !first {
-		drawn.keepHolds(c.picture)
+		drawn.KeepHolds(c.picture.Graph)
 	}
-	if !whole || !first && c.picture.same(drawn) {
+	if !whole || !first && c.picture.AgreesWith(drawn.Graph) {
 		c.facts = nil
-		c.picture.takeMembers(drawn)
+		c.picture.takeQueues(drawn)
 		for _, f := range c.facts { // a standby drops them: the resync after a failover covers agents
 			c.Tell(f)
 		}
 		return
 	}
-	for id, x := range drawn.channels { // the lists lack a caller that came while they were read
-		x.withheld = x.withheld || c.picture.channels[id] != nil && c.picture.channels[id].withheld
+	for id, x := range drawn.Channels { // the lists lack a caller that came while they were read
+		x.Withheld = x.Withheld || c.picture.Channels[id] != nil && c.picture.Channels[id].Withheld
 	}
 	if !first {
-		drawn.takeCalls(c.picture, drawn.confirmed(c.picture))
+		drawn.TakeConfirmedCalls(c.picture.Graph)
 	}
-	drawn.tell = c.told
+	drawn.Emit = c.told
 	c.picture = drawn
 	c.wake()
 	c.checkpointSoon()
@@ -169,13 +169,13 @@ func (c *Conn) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
 		c.InTurn(func() {
 			tell := func(err error) {
 				if err == nil {
-					s := c.picture.snapshot(device)
+					s := c.picture.Snapshot(device)
 					if s.Began = c.Last(); ask.Continuous {
-						c.picture.omitUnmonitored(s)
+						c.picture.OmitUnmonitored(s)
 					}
 					c.Tell(driver.SnapshotFact(s))
-					for _, x := range c.picture.waitingAt(device) {
-						c.Tell(x.routeRequest())
+					for _, x := range c.picture.WaitingAt(device) {
+						c.Tell(x.RouteRequest())
 					}
 				}
 				c.Answered(driver.Background)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -31,7 +32,7 @@ func plainNumber(s string) string {
 		}
 		return r
 	}, number)
-	if !isNumber(number) {
+	if !callgraph.IsNumber(number) {
 		return s
 	}
 	return number
@@ -40,7 +41,7 @@ func plainNumber(s string) string {
 // destination is the extension that a request dials.
 func (r *request) destination() (string, error) {
 	to := r.Request.Destination
-	if r.names.dn(to) == "" {
+	if r.names.DN(to) == "" {
 		to = plainNumber(to)
 	}
 	if to == "" || !dialable(to) {
@@ -77,8 +78,8 @@ func (r *request) makeCall() error {
 func (r *request) contacts(dn string) (string, error) {
 	var endpoints []string
 	r.InTurn(func() {
-		for _, name := range r.picture.names(r.picture.resolve(dn)) {
-			if r.picture.dial[name] == "PJSIP/"+name && !r.picture.away[name] && dialable(name) {
+		for _, name := range r.picture.Names(r.picture.Resolve(dn)) {
+			if r.picture.DialStrings[name] == "PJSIP/"+name && !r.picture.Unregistered[name] && dialable(name) {
 				endpoints = append(endpoints, name)
 			}
 		}
@@ -118,7 +119,7 @@ func (r *request) originate(channel, context, exten string, variables []ami.Head
 	made := make(chan error, 1)
 	r.InTurn(func() {
 		r.making[id] = func(ok bool) {
-			if !ok && r.picture.channels[id] == nil {
+			if !ok && r.picture.Channels[id] == nil {
 				r.result = refuse("operation", "invalidCallingDeviceID") // it isn't registered
 			}
 			r.settle()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -87,28 +88,28 @@ func (j joined) now(name string) string {
 // talks writes down who talks to whom; not ok: somebody is on the way to somebody else.
 func (j joined) talks(p *picture) (list string, ok bool) {
 	var all []string
-	for _, c := range p.calls {
-		for _, x := range c.channels {
-			if (x.caller || x.answered) && (p.waits(x) || x.hanging) {
+	for _, c := range p.Calls {
+		for _, x := range c.Channels {
+			if (x.Caller || x.Answered) && (p.IsAlone(x) || x.Hanging) {
 				return "", false
 			}
 		}
-		for _, device := range c.talking("") {
-			all = append(all, j.now(c.name)+" "+device)
+		for _, device := range c.Talking("") {
+			all = append(all, j.now(c.Name)+" "+device)
 		}
 	}
 	slices.Sort(all)
-	return strings.Join(all, ", "), len(p.due)+len(p.stale) == 0
+	return strings.Join(all, ", "), private(p.Graph, "due").Len()+private(p.Graph, "stale").Len() == 0
 }
 
 // stateOf is a state that has the calls of a picture.
-func stateOf(p *picture) known {
+func stateOf(p *picture) callgraph.Known {
 	return func(device string) (parts []driver.Part) {
-		for _, c := range p.calls {
-			if c.part(device) != nil {
-				part := driver.Part{Tracking: []string{c.name}}
-				for _, x := range c.parts {
-					part.Parties = append(part.Parties, driver.Party{Device: x.device, State: x.state})
+		for _, c := range p.Calls {
+			if c.Part(device) != nil {
+				part := driver.Part{Tracking: []string{c.Name}}
+				for _, x := range c.Parts {
+					part.Parties = append(part.Parties, driver.Party{Device: x.Device, State: x.State})
 				}
 				parts = append(parts, part)
 			}
@@ -141,12 +142,12 @@ func beginsMidway(t *testing.T, current bool) {
 			}
 			start := before(t)
 			live, r, told := draw(start, everybody, nobody), newPBX(start), make(joined)
-			live.tell = told.told
+			live.Emit = told.told
 			for _, m := range events[:begin] {
 				live.event(m)
 				r.event(m)
 			}
-			state := known(nobody)
+			state := callgraph.Known(nobody)
 			if current {
 				state = stateOf(live)
 			}
@@ -154,7 +155,7 @@ func beginsMidway(t *testing.T, current bool) {
 			for i, m := range events[begin:] {
 				want, settled := told.talks(live)
 				if settled {
-					drawn.adopt(state) // as when it leads
+					drawn.Adopt(state) // as when it leads
 				}
 				if got, _ := told.talks(drawn); settled && got != want && i >= atOnce {
 					t.Errorf("%s, begun before %d %s, %d events later: %q, want %q", name, begin, events[begin].Event(), i, got, want)
@@ -204,7 +205,7 @@ func TestHalfTold(t *testing.T) {
 			}
 			p = draw(lists{channels: rows, span: events[random.IntN(len(events)):]}, everybody, nobody)
 			for _, device := range []string{"1001", "7001"} {
-				p.snapshot(device)
+				p.Snapshot(device)
 			}
 		}
 	}

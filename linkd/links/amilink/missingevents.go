@@ -58,10 +58,10 @@ func (p *picture) implies(m *ami.Message, typ string) bool {
 		return p.deviceImplies(m, typ)
 	}
 	id := m.Get("Uniqueid")
-	if m.Get("ChannelStateDesc") == "" || p.over[id] || endpointOf(m.Get("Channel")) == "" {
+	if m.Get("ChannelStateDesc") == "" || p.HasEnded(id) || endpointOf(m.Get("Channel")) == "" {
 		return false
 	}
-	c := p.channels[id]
+	c := p.Channels[id]
 	sets := func(name string) bool {
 		return m.Event() == "VarSet" && m.Get("Variable") == name && m.Get("Value") != ""
 	}
@@ -69,15 +69,15 @@ func (p *picture) implies(m *ami.Message, typ string) bool {
 	case "Newchannel":
 		return c == nil
 	case "Newstate":
-		return c != nil && c.desc != "Up" && m.Get("ChannelStateDesc") == "Up"
+		return c != nil && c.Phase != "Up" && m.Get("ChannelStateDesc") == "Up"
 	case "DialBegin":
-		return c != nil && !c.dialled && !c.listed && c.desc == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
+		return c != nil && !c.Dialled && !c.Listed && c.Phase == "Down" && m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Ringing"
 	case "DialEnd":
 		return sets("DIALEDPEERNAME")
 	case "BridgeEnter":
-		return c != nil && c.bridge == "" && sets("BRIDGEPEER")
+		return c != nil && c.Bridge == "" && sets("BRIDGEPEER")
 	case "BridgeLeave":
-		return c != nil && c.bridge != "" && m.Event() == "Hangup"
+		return c != nil && c.Bridge != "" && m.Event() == "Hangup"
 	}
 	return false
 }
@@ -90,8 +90,8 @@ func (p *picture) deviceImplies(m *ami.Message, typ string) bool {
 	if !isSIP || !busy && !idle {
 		return false
 	}
-	for _, c := range p.channels {
-		if c.endpoint == endpoint && (busy || c.desc == "Up") {
+	for _, c := range p.Channels {
+		if c.Endpoint == endpoint && (busy || c.Phase == "Up") {
 			return idle
 		}
 	}

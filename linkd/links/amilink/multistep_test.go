@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -140,9 +141,9 @@ func TestMultiStepCallsAreConfirmedByLists(t *testing.T) {
 		s := newScene(t)
 		eachListing(t, name, s, func(l lists, when string) {
 			drawn := draw(l, everybody, s.parts)
-			drawn.keepHolds(s.p)
-			for id := range s.p.channels {
-				if !s.p.same(drawn) || !drawn.confirmed(s.p)(id) {
+			drawn.KeepHolds(s.p.Graph)
+			for id := range s.p.Channels {
+				if !s.p.AgreesWith(drawn.Graph) || !drawn.Confirmed(s.p.Graph)(id) {
 					t.Errorf("%s: the lists contradict channel %s", when, id)
 				}
 			}
@@ -158,13 +159,13 @@ func TestConsultationAndScreeningFromListsAlone(t *testing.T) {
 		}
 		s := newScene(t)
 		eachListing(t, name, s, func(l lists, when string) {
-			for _, state := range []known{s.parts, nobody} {
+			for _, state := range []callgraph.Known{s.parts, nobody} {
 				drawn := draw(l, everybody, state)
-				drawn.holdsAs(s.parts)
-				drawn.adopt(s.parts)
-				for id, c := range s.p.channels {
-					if d := drawn.channels[id]; c.double != d.double || c.swapped != d.swapped || c.call.name != d.call.name {
-						t.Errorf("%s: %s is in call %s, consults %t, has alternated %t", when, c.name, d.call.name, d.double, d.swapped)
+				drawn.HoldsAs(s.parts)
+				drawn.Adopt(s.parts)
+				for id, c := range s.p.Channels {
+					if d := drawn.Channels[id]; c.Consulting != d.Consulting || c.Swapped != d.Swapped || c.Call.Name != d.Call.Name {
+						t.Errorf("%s: %s is in call %s, consults %t, has alternated %t", when, c.Name, d.Call.Name, d.Consulting, d.Swapped)
 					}
 				}
 				s.resync(drawn, when)
@@ -209,7 +210,7 @@ func TestRoomsAndRecallsBelowLevel12(t *testing.T) {
 	for name, want := range map[string]int{"room-with-dialler": 1, "recall-after-decline": 2} {
 		events, _, _ := recorded(t, "multi-step/"+name)
 		names := everybody
-		names.released = func() bool { return true }
+		names.Released = func() bool { return true }
 		calls := make(map[string]bool)
 		for _, e := range callEvents(events, draw(before(t), names, nobody)) {
 			if e.Subject.Device == "1001" && (e.Type == fsmpb.EventType_SERVICE_INITIATED || e.Type == fsmpb.EventType_CONNECTION_CLEARED) {

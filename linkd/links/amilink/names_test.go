@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -29,9 +30,8 @@ func TestNames(t *testing.T) {
 		{"Local/1001@from-queue-00000000;2", "1001", "", ""},
 		{"Announcer/ARI-00000000", "", "", ""},
 	} {
-		c := &channel{name: x.channel}
-		if p.identify(c, x.number, x.context); c.device != x.want {
-			t.Errorf("%s, %q is %q, want %q", x.channel, x.number, c.device, x.want)
+		if c := p.See(callgraph.Sighting{ID: x.channel + x.number + x.context, Name: x.channel, Number: x.number, Context: x.context}); c.Device != x.want {
+			t.Errorf("%s, %q is %q, want %q", x.channel, x.number, c.Device, x.want)
 		}
 	}
 	for _, x := range []struct{ channel, preset, dialString, number, want string }{
@@ -49,10 +49,9 @@ func TestNames(t *testing.T) {
 		{"PJSIP/alice-01", "103", "alice/sip:48213765@192.0.2.1", "103", "103"},
 		{"PJSIP/104-01", "", "104", "600", "104"}, // rung by a group
 	} {
-		c := &channel{name: x.channel}
-		p.identify(c, x.preset, "")
-		if p.identifyDialled(c, x.dialString, x.number); c.device != x.want {
-			t.Errorf("%s dialled as %s is %q, want %q", x.channel, x.dialString, c.device, x.want)
+		c := p.See(callgraph.Sighting{ID: x.dialString + x.number, Name: x.channel, Number: x.preset})
+		if p.identifyDialled(c, x.dialString, x.number); c.Device != x.want {
+			t.Errorf("%s dialled as %s is %q, want %q", x.channel, x.dialString, c.Device, x.want)
 		}
 	}
 	for interf, want := range map[string]string{"PJSIP/1001": "1001", "Local/1001@from-queue/n": "1001", "hint:1001@ext-local": "1001", "SIP/1001": "1001"} {
@@ -88,7 +87,7 @@ func TestCallerIDOfPhone(t *testing.T) {
 		for _, m := range events {
 			s.p.event(m)
 			s.check(m)
-			if got := s.p.dial["1003"]; got != "PJSIP/1003" {
+			if got := s.p.DialStrings["1003"]; got != "PJSIP/1003" {
 				t.Fatalf("%s: after %s, 1003 is called at %s", name, m.Event(), got)
 			}
 		}
@@ -109,20 +108,20 @@ func TestListedCallerIDOfPhone(t *testing.T) {
 	l := lists{channels: slices.DeleteFunc(rows, func(m *ami.Message) bool { return m.Event() != "Status" })}
 	for name, x := range map[string]struct {
 		devices []*ami.Message
-		wanted  directory
+		wanted  callgraph.Directory
 	}{
 		"listed":  {before(t).devices, watching(func(string) bool { return false })},
 		"watched": {nil, everybody},
 	} {
 		l.devices = x.devices
 		p := draw(l, x.wanted, nobody)
-		if calls := p.snapshot("1003").Calls; len(calls) != 1 { // its own to 1002
+		if calls := p.Snapshot("1003").Calls; len(calls) != 1 { // its own to 1002
 			t.Errorf("%s: 1003 is in %v", name, calls)
 		}
-		if calls := p.snapshot("trunk").Calls; len(calls) != 2 {
+		if calls := p.Snapshot("trunk").Calls; len(calls) != 2 {
 			t.Errorf("%s: the trunk is in %v", name, calls)
 		}
-		if got := p.dial["1003"]; got != "PJSIP/1003" {
+		if got := p.DialStrings["1003"]; got != "PJSIP/1003" {
 			t.Errorf("%s: 1003 is called at %s", name, got)
 		}
 	}
@@ -130,11 +129,10 @@ func TestListedCallerIDOfPhone(t *testing.T) {
 
 // A phone with a name is a device of that name if that is watched.
 func TestNamedPhone(t *testing.T) {
-	p := newPicture(watching(func(device string) bool { return device == "alice" }), nil)
+	p := newPicture(watching(func(device string) bool { return device == "alice" }))
 	for name, want := range map[string]string{"PJSIP/alice-0000004c": "alice", "PJSIP/bob-0000004d": "1003"} {
-		c := &channel{name: name}
-		if p.identify(c, "1003", ""); c.device != want {
-			t.Errorf("%s is %q, want %q", name, c.device, want)
+		if c := p.See(callgraph.Sighting{ID: name, Name: name, Number: "1003"}); c.Device != want {
+			t.Errorf("%s is %q, want %q", name, c.Device, want)
 		}
 	}
 }
@@ -142,14 +140,14 @@ func TestNamedPhone(t *testing.T) {
 // A device that is watched only once a caller has its number isn't called at the trunk either.
 func TestLearnsFromOwnEndpoint(t *testing.T) {
 	watched := false
-	p := newPicture(watching(func(string) bool { return watched }), nil)
+	p := newPicture(watching(func(string) bool { return watched }))
 	for _, x := range []struct{ endpoint, want string }{{"PJSIP/trunk", ""}, {"SIP/1003", "SIP/1003"}} {
 		m := &ami.Message{Headers: []ami.Header{{Key: "Uniqueid", Value: x.endpoint}, {Key: "Channel", Value: x.endpoint + "-0000004c"}, {Key: "CallerIDNum", Value: "1003"}}}
 		watched = false
 		p.seen(m, "")
 		watched = true
 		p.newChannel(m)
-		if got := p.dial["1003"]; got != x.want {
+		if got := p.DialStrings["1003"]; got != x.want {
 			t.Errorf("after a channel of %s, 1003 is called at %q, want %q", x.endpoint, got, x.want)
 		}
 	}

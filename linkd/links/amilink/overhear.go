@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -17,73 +18,16 @@ const (
 	listeningVariable = "HOLDLINE_LISTENING" // the channel that is listened to
 )
 
-// recording is what a recorder channel records.
-type recording struct {
-	name     string
-	recorder *channel
-	of       *channel
-	paused   bool // by a client
-	runs     bool // as last reported: neither paused nor muted
-}
-
-func (p *picture) recorderStep(c *channel, value string) {
-	f := strings.Split(value, ",")
-	if len(f) != 3 || p.channels[f[1]] == nil {
-		return
+// recorderStep takes a value of recordingVariable.
+func (p *picture) recorderStep(c *callgraph.Channel, value string) {
+	if f := strings.Split(value, ","); len(f) == 3 && p.Channels[f[1]] != nil {
+		p.Record(c, p.Channels[f[1]], f[2], f[0] == "paused")
 	}
-	if c.records == nil {
-		of := p.channels[f[1]]
-		c.records = &recording{name: strings.Clone(f[2]), recorder: c, of: of}
-		of.recorded = c.records
-		p.startTap(c, of)
-	}
-	c.records.paused = f[0] == "paused"
-	p.recordingChanged(c.records)
-}
-
-// recordingChanged reports that a recording has started, paused or resumed, if it has.
-func (p *picture) recordingChanged(x *recording) {
-	runs := !x.paused && x.recorder.tap.muted != "yes"
-	if runs == x.runs {
-		return
-	}
-	typ := fsmpb.EventType_SUSPEND_RECORD
-	if x.runs = runs; runs {
-		typ = fsmpb.EventType_RECORD
-	}
-	p.tellRecording(x, typ)
-}
-
-// endRecording reports the end of the recording that a channel makes, or that is made of it.
-func (p *picture) endRecording(c *channel) {
-	if x := cmp.Or(c.records, c.recorded); x != nil && x.of.recorded == x {
-		x.of.recorded = nil
-		p.tellRecording(x, fsmpb.EventType_STOP)
-	}
-}
-
-func (p *picture) tellRecording(x *recording, typ fsmpb.EventType) {
-	if x.of.call.part(x.of.device) != nil {
-		p.tellCall(x.of.call, typ, x.of.device, why{more: func(e *fsmpb.CallEvent) { e.Message = x.name }})
-	}
-}
-
-// listens makes a supervisor a party of the call of the channel that it listens to.
-func (p *picture) listens(c *channel, id string) {
-	target := p.channels[id]
-	if target == nil || c.listens { // it returns to ChanSpy after it was muted
-		return
-	}
-	if p.startTap(c, target); target.call == nil || target.call == c.call {
-		return
-	}
-	c.listens, c.caller, c.answered = true, false, true
-	p.confer(target.call, c.call, target.device)
 }
 
 // tapOn returns the variables of a channel that is to overhear c.
-func (r *request) tapOn(c *channel, more ami.Header) []ami.Header {
-	return []ami.Header{{Key: "HOLDLINE_TARGET", Value: c.name}, {Key: "HOLDLINE_TARGET_ID", Value: c.id}, {Key: clientVariable, Value: r.Client}, more}
+func (r *request) tapOn(c *callgraph.Channel, more ami.Header) []ami.Header {
+	return []ami.Header{{Key: "HOLDLINE_TARGET", Value: c.Name}, {Key: "HOLDLINE_TARGET_ID", Value: c.ID}, {Key: clientVariable, Value: r.Client}, more}
 }
 
 func (r *request) record() error {
@@ -92,33 +36,33 @@ func (r *request) record() error {
 		return err
 	}
 	if r.InTurn(func() {
-		if c.recorded != nil {
+		if c.Recorded != nil {
 			err = errWrongState
 		}
 	}); err != nil {
 		return err
 	}
-	if err := r.inDialplan(c.id, recordContext, "s", errNoDialplan); err != nil {
+	if err := r.inDialplan(c.ID, recordContext, "s", errNoDialplan); err != nil {
 		return err
 	}
 	name := r.channelID()
 	r.result.Option = name
 	a := originateAction(name, "Local/s@"+recordContext+"/n", recordContext, "idle", r.tapOn(c, ami.Header{Key: "HOLDLINE_NAME", Value: name}))
 	return r.until(a, func() bool {
-		if c.recorded == nil && r.picture.over[name] {
+		if c.Recorded == nil && r.picture.HasEnded(name) {
 			r.result = refuse("systemResourceAvailibility", "resourceOutOfService") // a module is missing
 		}
-		return c.recorded != nil || r.picture.over[name]
+		return c.Recorded != nil || r.picture.HasEnded(name)
 	})
 }
 
 // recording finds the recording of the request's connection.
-func (r *request) recording() (x *recording, err error) {
+func (r *request) recording() (x *callgraph.Recording, err error) {
 	c, err := r.connected()
 	if err != nil {
 		return nil, err
 	}
-	if r.InTurn(func() { x = c.recorded }); x == nil {
+	if r.InTurn(func() { x = c.Recorded }); x == nil {
 		return nil, errWrongState
 	}
 	return x, nil
@@ -133,17 +77,17 @@ func (r *request) muteRecording() error {
 	mute, state := true, "paused"
 	if r.Request.Service == fsmpb.Service_RESUME_RECORDING {
 		state = "on"
-		r.InTurn(func() { mute = r.barred(x.recorder) })
+		r.InTurn(func() { mute = r.barred(x.Recorder) })
 	}
-	return r.do(muteRecorder(x.recorder, mute), setvar(x.recorder.id, recordingVariable, state+","+x.of.id+","+x.name))
+	return r.do(muteRecorder(x.Recorder, mute), setvar(x.Recorder.ID, recordingVariable, state+","+x.Of.ID+","+x.Name))
 }
 
-func muteRecorder(recorder *channel, mute bool) ami.Action {
+func muteRecorder(recorder *callgraph.Channel, mute bool) ami.Action {
 	state := "0"
 	if mute {
 		state = "1"
 	}
-	return ami.NewAction("MixMonitorMute", "Channel", recorder.id, "Direction", "both", "State", state)
+	return ami.NewAction("MixMonitorMute", "Channel", recorder.ID, "Direction", "both", "State", state)
 }
 
 func (r *request) stopRecording() error {
@@ -151,7 +95,7 @@ func (r *request) stopRecording() error {
 	if err != nil {
 		return err
 	}
-	return r.until(ami.NewAction("Hangup", "Channel", x.recorder.id, "Cause", "16"), func() bool { return x.of.recorded != x })
+	return r.until(ami.NewAction("Hangup", "Channel", x.Recorder.ID, "Cause", "16"), func() bool { return x.Of.Recorded != x })
 }
 
 // listen is SingleStepConferenceCall: the joining device's phone rings, and then hears the connection.
@@ -160,13 +104,13 @@ func (r *request) listen() error {
 	if err != nil {
 		return err
 	}
-	joins, shows := r.names.resolve(r.Request.Destination), ""
+	joins, shows := r.names.Resolve(r.Request.Destination), ""
 	if r.InTurn(func() {
-		if c.call == nil || !dialable(joins) || r.picture.dial[r.picture.endpoint(joins)] == "" || c.call.part(joins) != nil {
+		if c.Call == nil || !dialable(joins) || r.picture.DialStrings[r.picture.Endpoint(joins)] == "" || c.Call.Part(joins) != nil {
 			err = errDestination
 			return
 		}
-		shows, r.result.Connection = c.device, &fsmpb.SwitchConn{Call: c.call.name, Device: joins}
+		shows, r.result.Connection = c.Device, &fsmpb.SwitchConn{Call: c.Call.Name, Device: joins}
 	}); err != nil {
 		return err
 	}
@@ -175,11 +119,11 @@ func (r *request) listen() error {
 		return refused("operation", "invalidParticipationType")
 	}
 	var conference bool
-	if r.InTurn(func() { conference = c.room || len(r.picture.bridges[c.bridge]) > 2 }); conference && mode == "active" {
+	if r.InTurn(func() { conference = c.Room || len(r.picture.Bridges[c.Bridge]) > 2 }); conference && mode == "active" {
 		r.log.Warn("barge-in refused: in a conference only one party would hear the supervisor; use participationType silent", "intent", r.intent)
 		return errNoFeature // ChanSpy reaches its target and, in a bridge of two, the other party
 	}
-	if err := r.inDialplan(c.id, listenContext, mode, errNoDialplan); err != nil {
+	if err := r.inDialplan(c.ID, listenContext, mode, errNoDialplan); err != nil {
 		return err
 	}
 	if !dialable(shows) { // a caller chooses its own number

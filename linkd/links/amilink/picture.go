@@ -1,103 +1,187 @@
 package amilink
 
 import (
-	"slices"
 	"strings"
-	"time"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
-// picture is the PBX as its events draw it. What it tells follows from the text of the events
-// alone, time included: every connection tells the same.
+// picture is a connection's graph of channels, and translates Asterisk's events into its operations.
 type picture struct {
-	directory
-	tell func(*fsmpb.Fact)
-
-	channels map[string]*channel // by Uniqueid
-	taps     map[string]*channel // those that overhear another, by Uniqueid
-	bridges  map[string][]*channel
-	calls    map[string]*call     // by name
-	over     map[string]bool      // channels that ended a moment ago
-	merging  map[string]int       // bridges into which another one's channels are being moved
-	agents   map[string]*agent    // by device
-	members  map[memberKey]string // the device of each queue member
-	queues   map[string]bool      // by Asterisk's names
-	contexts map[string]bool      // in which the queues that are DNs have members
-	dial     map[string]string    // endpoint → its dial string
-	away     map[string]bool      // endpoints that aren't registered
-	wrapUp   time.Duration        // of queue members who have none of their own
-	now      time.Time            // of the last event
-	due      timers
-	stale    timers
-	changed  *changes
+	*callgraph.Graph
+	contexts map[string]bool // in which the queues that are DNs have members
 }
 
-func newPicture(names directory, tell func(*fsmpb.Fact)) *picture {
-	return &picture{
-		directory: names, tell: tell, channels: make(map[string]*channel), bridges: make(map[string][]*channel), calls: make(map[string]*call),
-		over: make(map[string]bool), merging: make(map[string]int), agents: make(map[string]*agent), members: make(map[memberKey]string),
-		queues: make(map[string]bool), dial: make(map[string]string), away: make(map[string]bool), taps: make(map[string]*channel),
-		contexts: make(map[string]bool),
-	}
+func newPicture(names callgraph.Directory) *picture {
+	return &picture{Graph: callgraph.New(names), contexts: make(map[string]bool)}
 }
 
 // event takes one event.
 func (p *picture) event(m *ami.Message) {
-	if t := m.Time(); !t.IsZero() {
-		p.goTo(t)
-	}
-	p.runTimers(&p.stale)
-	p.runTimers(&p.due)
-	if f := handlers[m.Event()]; f != nil {
-		p.changed.channel(p.channels[m.Get("Uniqueid")])
-		f(p, m)
+	p.Apply(m.Time(), func() {
+		if f := handlers[m.Event()]; f != nil {
+			p.known(m)
+			f(p, m)
+		}
+	})
+}
+
+// seen returns the channel that an event describes with the headers of a prefix, or nil.
+func (p *picture) seen(m *ami.Message, prefix string) *callgraph.Channel {
+	return p.See(sightingOf(m, prefix))
+}
+
+// known returns an event's channel if the graph has it, or nil.
+func (p *picture) known(m *ami.Message) *callgraph.Channel { return p.Touch(m.Get("Uniqueid")) }
+
+// sightingOf reads a channel's headers. The graph's phases are words of ChannelStateDesc.
+func sightingOf(m *ami.Message, prefix string) callgraph.Sighting {
+	return callgraph.Sighting{
+		ID: m.Get(prefix + "Uniqueid"), Name: m.Get(prefix + "Channel"), Number: m.Get(prefix + "CallerIDNum"),
+		CallerName: m.Get(prefix + "CallerIDName"), Context: m.Get(prefix + "Context"), Phase: m.Get(prefix + "ChannelStateDesc"),
 	}
 }
 
-// handlers are of the events that say something. Others, such as AgentCalled, say it again.
+// handlers has the events that change the graph. Others, such as AgentCalled, repeat them.
 var handlers = map[string]func(*picture, *ami.Message){
-	"Newchannel":         (*picture).newChannel,
-	"Newstate":           (*picture).newState,
-	"VarSet":             (*picture).varSet,
-	"LocalBridge":        (*picture).localBridge,
-	"DialBegin":          (*picture).dialBegin,
-	"DialState":          (*picture).dialState,
-	"DialEnd":            (*picture).dialEnd,
-	"BridgeEnter":        (*picture).bridgeEnter,
-	"BridgeLeave":        (*picture).bridgeLeave,
-	"BridgeMerge":        (*picture).bridgeMerge,
-	"Hold":               func(p *picture, m *ami.Message) { p.hold(m, true) },
-	"Unhold":             func(p *picture, m *ami.Message) { p.hold(m, false) },
+	"Newchannel":  (*picture).newChannel,
+	"Newstate":    (*picture).newState,
+	"VarSet":      (*picture).varSet,
+	"LocalBridge": func(p *picture, m *ami.Message) { p.Pair(p.seen(m, "LocalOne"), p.seen(m, "LocalTwo")) },
+	"DialBegin":   (*picture).dialBegin,
+	"DialState":   (*picture).dialState,
+	"DialEnd":     (*picture).dialEnd,
+	"BridgeEnter": func(p *picture, m *ami.Message) {
+		p.EnterBridge(p.seen(m, ""), bridgeOf(m), m.Get("SwapUniqueid") != "")
+	},
+	"BridgeLeave":        func(p *picture, m *ami.Message) { p.LeaveBridge(p.known(m), bridgeOf(m)) },
+	"BridgeMerge":        func(p *picture, m *ami.Message) { p.MergeInto(m.Get("ToBridgeUniqueid")) },
+	"Hold":               func(p *picture, m *ami.Message) { p.Hold(p.seen(m, ""), true, m.Get("ConnectedLineNum")) },
+	"Unhold":             func(p *picture, m *ami.Message) { p.Hold(p.seen(m, ""), false, "") },
 	"HangupRequest":      (*picture).hangupRequest,
 	"SoftHangupRequest":  (*picture).softHangupRequest,
-	"Hangup":             (*picture).hangup,
-	"BlindTransfer":      (*picture).blindTransfer,
-	"AttendedTransfer":   (*picture).attendedTransfer,
-	"Pickup":             func(p *picture, m *ami.Message) { p.takeOver(m, "", "Target", "callPickup") },
-	"UnParkedCall":       func(p *picture, m *ami.Message) { p.takeOver(m, "Retriever", "Parkee", "unpark") },
-	"ParkedCall":         (*picture).parked,
-	"QueueCallerJoin":    (*picture).queueJoin,
-	"QueueCallerLeave":   (*picture).queueLeave,
-	"AgentConnect":       (*picture).agentConnects,
-	"AgentComplete":      (*picture).agentCompletes,
-	"QueueMemberAdded":   (*picture).memberTold,
-	"QueueMemberPause":   (*picture).memberTold,
-	"QueueMemberStatus":  (*picture).memberTold,
-	"QueueMemberRemoved": (*picture).memberGone,
+	"Hangup":             func(p *picture, m *ami.Message) { p.Hangup(p.known(m), m.Int("Cause")) },
+	"BlindTransfer":      (*picture).blindTransferred,
+	"AttendedTransfer":   (*picture).attendedTransferred,
+	"Pickup":             func(p *picture, m *ami.Message) { p.PickUp(p.seen(m, ""), p.seen(m, "Target")) },
+	"UnParkedCall":       func(p *picture, m *ami.Message) { p.Unpark(p.seen(m, "Retriever"), p.seen(m, "Parkee")) },
+	"ParkedCall":         func(p *picture, m *ami.Message) { p.Park(p.seen(m, "Parkee"), m.Get("ParkingSpace")) },
+	"QueueCallerJoin":    (*picture).callerJoins,
+	"QueueCallerLeave":   func(p *picture, m *ami.Message) { p.LeaveQueue(p.seen(m, "")) },
+	"AgentConnect":       func(p *picture, m *ami.Message) { p.ConnectAgent(p.deviceOf(keyOf(m)), p.seen(m, "Dest")) },
+	"AgentComplete":      func(p *picture, m *ami.Message) { p.CompleteAgent(p.deviceOf(keyOf(m)), keyOf(m), p.known(m)) },
+	"QueueMemberAdded":   (*picture).memberChanged,
+	"QueueMemberPause":   (*picture).memberChanged,
+	"QueueMemberStatus":  (*picture).memberChanged,
+	"QueueMemberRemoved": func(p *picture, m *ami.Message) { p.RemoveMember(p.deviceOf(keyOf(m)), keyOf(m)) },
 	"DeviceStateChange":  (*picture).deviceState,
 }
 
-func (p *picture) hold(m *ami.Message, held bool) {
-	if c := p.seen(m, ""); c != nil && c.call != nil {
-		c.held, c.unsure, c.resuming, c.heldPeer = held, false, false, ""
-		if members := p.bridges[c.bridge]; held && len(members) == 2 && !c.room {
-			c.heldPeer = members[1-slices.Index(members, c)].id
-		}
-		if held && !c.double {
-			c.heldLine = strings.Clone(m.Get("ConnectedLineNum"))
-		}
-		p.update(c.call, c.device, why{})
+func (p *picture) newChannel(m *ami.Message) {
+	if c := p.seen(m, ""); c != nil {
+		p.Create(c, m.Get("Context"), m.Get("Exten"), m.Get("Linkedid") == c.ID)
+	}
+}
+
+func (p *picture) newState(m *ami.Message) {
+	if c := p.seen(m, ""); c != nil {
+		p.EnterPhase(c, m.Get("Exten"), m.Get("Linkedid") == c.ID)
+	}
+}
+
+func (p *picture) dialBegin(m *ami.Message) {
+	from, to := p.seen(m, ""), p.seen(m, "Dest")
+	if !to.InCall() {
+		return
+	}
+	p.identifyDialled(to, m.Get("DialString"), m.Get("DestCallerIDNum"))
+	if from == nil && m.Get("DestLinkedid") != to.ID {
+		from = p.Channels[m.Get("DestLinkedid")] // it pages several phones
+	}
+	if from == nil {
+		p.Originate(to, m.Get("DestConnectedLineNum"))
+	} else {
+		p.BeginDial(from, to, m.Get("Exten"))
+	}
+}
+
+func (p *picture) dialState(m *ami.Message) {
+	if m.Get("DialStatus") == "PROGRESS" {
+		p.EarlyMedia(p.seen(m, "Dest"))
+	}
+}
+
+// unreached are the outcomes of a dial that mean that somebody can't be reached.
+var unreached = map[string]string{"BUSY": "busy", "CONGESTION": "networkCongestion", "CHANUNAVAIL": "destOutOfOrder", "INVALIDARGS": "destNotObtainable"}
+
+func (p *picture) dialEnd(m *ami.Message) {
+	from, to, status := p.seen(m, ""), p.seen(m, "Dest"), m.Get("DialStatus")
+	if to == nil {
+		return
+	}
+	p.EndDial(from, to, callgraph.DialResult{
+		Answered: status == "ANSWER", Unconfirmed: mayBeFollowMe(to, m), Forward: m.Get("Forward"), TimedOut: status == "NOANSWER", Failure: unreached[status],
+	})
+}
+
+// mayBeFollowMe reports whether FollowMe may have called the channel of a DialEnd. It calls Local channels
+// and leaves them their own extension, where Dial clears it at the answer.
+func mayBeFollowMe(to *callgraph.Channel, m *ami.Message) bool {
+	return to.Pair != nil && m.Get("DestExten") == interfaceDevice(to.Name)
+}
+
+// bridgeOf reads a bridge's headers.
+func bridgeOf(m *ami.Message) callgraph.Bridge {
+	b := callgraph.Bridge{ID: m.Get("BridgeUniqueid")}
+	switch {
+	case m.Get("BridgeType") == "agent_hold": // of AgentLogin
+		b.Kind = callgraph.AgentBridge
+	case m.Get("BridgeTechnology") == "holding_bridge":
+		b.Kind = callgraph.HoldingBridge
+	case m.Get("BridgeCreator") == "ConfBridge" || m.Get("BridgeType") == "base":
+		b.Kind = callgraph.RoomBridge
+	}
+	return b
+}
+
+func (p *picture) hangupRequest(m *ami.Message) {
+	p.RequestHangup(p.known(m), m.Int("Cause"), m.Get("ChannelStateDesc") == "Up")
+}
+
+// dialplanEnds is the Cause of the SoftHangupRequest that follows the end of any channel's dialplan. It
+// is a flag of Asterisk's, not a Q.850 cause.
+const dialplanEnds = 16
+
+func (p *picture) softHangupRequest(m *ami.Message) {
+	if m.Int("Cause") == dialplanEnds {
+		p.EndDialplan(p.known(m))
+	} else {
+		p.RequestHangup(p.known(m), 0, false)
+	}
+}
+
+func (p *picture) blindTransferred(m *ami.Message) {
+	if c := p.seen(m, "Transferer"); m.Get("Result") == "Success" {
+		p.BlindTransfer(c, m.Get("Extension"))
+	}
+}
+
+func (p *picture) attendedTransferred(m *ami.Message) {
+	switch one, two := p.seen(m, "OrigTransferer"), p.seen(m, "SecondTransferer"); {
+	case m.Get("Result") != "Success":
+	case m.Get("DestType") == "Threeway":
+		p.Conference(one, two)
+	case m.Get("DestType") == "App":
+		p.AttendedTransfer(one, two, p.Channels[m.Get("TransfereeUniqueid")])
+	default:
+		p.AttendedTransfer(one, two, nil)
+	}
+}
+
+// deviceState takes the registration of a phone or trunk.
+func (p *picture) deviceState(m *ami.Message) {
+	if tech, endpoint, ok := strings.Cut(m.Get("Device"), "/"); ok && tech != "Local" {
+		p.SetEndpoint(endpoint, m.Get("Device"), m.Get("State") != "UNAVAILABLE" && m.Get("State") != "INVALID")
 	}
 }

@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/transport/ami"
@@ -48,8 +47,8 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 	answered := func(answer ami.Answer, err error) {
 		gone := channelGone(err)
 		a.handle = func() {
-			if x := c.picture.channels[id]; x != nil { // an external caller that has hung up may have withheld it
-				x.withheld = x.withheld || err == nil && prohibited(answer.Response.Get("Value")) || gone && !x.phone
+			if x := c.picture.Channels[id]; x != nil { // an external caller that has hung up may have withheld it
+				x.Withheld = x.Withheld || err == nil && prohibited(answer.Response.Get("Value")) || gone && !x.Phone
 			}
 			c.event(m)
 		}
@@ -87,15 +86,4 @@ func (b *inbox) note(id string) {
 		b.known = make(map[string]bool)
 	}
 	b.known[strings.Clone(id)] = true
-}
-
-// withheldIn lists the parties of a call that withhold their numbers from a monitored device. A phone
-// that withholds it on an outgoing call hides nothing from the clients.
-func (p *picture) withheldIn(c *call) (devices []string) {
-	for _, x := range c.channels {
-		if x.withheld && !x.wire() && !slices.Contains(devices, x.device) && (!x.phone || p.watched(c, x.device) != "") {
-			devices = append(devices, x.device)
-		}
-	}
-	return devices
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/group/instant"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -119,7 +120,7 @@ func newScene(t *testing.T) *scene {
 	s.state = s.log.Join(func(err error) { t.Error(err) })
 	devices := []*fsmpb.DeviceSetup{{Id: "7001", Kind: fsmpb.DeviceKind_ACD}, {Id: "7002", Kind: fsmpb.DeviceKind_ACD}, {Id: "7003", Kind: fsmpb.DeviceKind_ACD}}
 	for _, n := range []string{"1001", "1002", "1003", "1004", "1005", "1010", "1011", "1012", "1013", "1014", "1051", "2001", "7004", "7010"} {
-		devices = append(devices, &fsmpb.DeviceSetup{Id: n, Kind: everybody.kind(n), Aliases: aliases[n]})
+		devices = append(devices, &fsmpb.DeviceSetup{Id: n, Kind: everybody.Kind(n), Aliases: aliases[n]})
 	}
 	s.put(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsm.Node{Id: "n1", Level: fsm.MaxLevel}}}})
 	s.put(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
@@ -136,9 +137,9 @@ func newScene(t *testing.T) *scene {
 	s.p = draw(before(t), everybody, nobody)
 	for _, d := range devices {
 		s.fact(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: d.Id, Up: true}))
-		s.fact(driver.SnapshotFact(s.p.snapshot(d.Id)))
+		s.fact(driver.SnapshotFact(s.p.Snapshot(d.Id)))
 	}
-	s.p.tell = func(f *fsmpb.Fact) {
+	s.p.Emit = func(f *fsmpb.Fact) {
 		s.told = append(s.told, s.line(f))
 		s.fact(f)
 	}
@@ -203,19 +204,19 @@ func (s *scene) check(m *ami.Message) {
 	s.t.Helper()
 	calls := 0
 	v := s.state.View()
-	for _, c := range s.p.calls {
+	for _, c := range s.p.Calls {
 		var is, want []string
 		watched := false
-		for _, x := range c.parts {
-			want = append(want, x.device+" "+stateNames[x.state])
-			watched = watched || s.p.wanted(x.device)
+		for _, x := range c.Parts {
+			want = append(want, x.Device+" "+stateNames[x.State])
+			watched = watched || s.p.Wanted(x.Device)
 		}
 		if !watched {
 			continue
 		}
 		calls++
 		for o := range v.Calls() {
-			if o.Linkage == c.name {
+			if o.Linkage == c.Name {
 				for _, x := range o.Connections {
 					is = append(is, x.Device+" "+stateNames[x.State])
 				}
@@ -232,9 +233,9 @@ func (s *scene) check(m *ami.Message) {
 // over is for the end of a recording: nothing is left, and the state machine took all as it came.
 func (s *scene) over() {
 	s.t.Helper()
-	maps.DeleteFunc(s.p.channels, func(_ string, c *channel) bool { return c.call == nil && c.device == "1004" }) // stays in AgentLogin
-	if len(s.p.channels)+len(s.p.calls)+len(s.p.bridges) > 0 {
-		s.t.Errorf("left: %d channels, %d calls, %d bridges", len(s.p.channels), len(s.p.calls), len(s.p.bridges))
+	maps.DeleteFunc(s.p.Channels, func(_ string, c *callgraph.Channel) bool { return c.Call == nil && c.Device == "1004" }) // stays in AgentLogin
+	if len(s.p.Channels)+len(s.p.Calls)+len(s.p.Bridges) > 0 {
+		s.t.Errorf("left: %d channels, %d calls, %d bridges", len(s.p.Channels), len(s.p.Calls), len(s.p.Bridges))
 	}
 	v := s.state.View()
 	if n := v.CallCount(); n != 0 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -207,10 +208,10 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	if plain, err := r.destination(); err == nil {
 		exten = plain
 	}
-	goTo := func(name string, on *channel) []ami.Action {
-		r.check = new(ami.NewAction("Getvar", "Channel", on.id, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
-		move := ami.NewAction(name, "Channel", on.id, "Context", r.own.Context, "Exten", exten, "Priority", "1")
-		return append(slices.Concat(r.setVariables(on.call), r.picture.restrictTransfers(on.call)), move)
+	goTo := func(name string, on *callgraph.Channel) []ami.Action {
+		r.check = new(ami.NewAction("Getvar", "Channel", on.ID, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
+		move := ami.NewAction(name, "Channel", on.ID, "Context", r.own.Context, "Exten", exten, "Priority", "1")
+		return append(slices.Concat(r.setVariables(on.Call), r.picture.restrictTransfers(on.Call)), move)
 	}
 	for _, s := range []string{exten, q.Device, q.Group} {
 		if !dialable(s) {
@@ -235,14 +236,14 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	switch q.Service {
 	case fsmpb.Service_CLEAR_CONNECTION, fsmpb.Service_CLEAR_CALL:
 		for _, x := range at {
-			list = append(list, ami.NewAction("Hangup", "Channel", x.id, "Cause", "16"))
+			list = append(list, ami.NewAction("Hangup", "Channel", x.ID, "Cause", "16"))
 		}
 	case fsmpb.Service_DEFLECT_CALL: // who called is sent on
 		by := at[0]
-		if device := r.picture.resolve(r.First.Device); by.queue != device && by.app != device {
+		if device := r.picture.Resolve(r.First.Device); by.Queue != device && by.App != device {
 			by = nil
-			if !at[0].talks() {
-				by = cmp.Or(at[0].source(), at[0].call.caller())
+			if !at[0].Talks() {
+				by = cmp.Or(at[0].Source(), at[0].Call.Caller())
 			}
 		}
 		if by == nil {
@@ -253,14 +254,14 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 		return goTo("BlindTransfer", at[0]), nil
 	case fsmpb.Service_GENERATE_DIGITS:
 		for _, d := range string(r.Secret.Digits) {
-			list = append(list, ami.NewAction("PlayDTMF", "Channel", at[0].id, "Digit", string(d), "Receive", "false"))
+			list = append(list, ami.NewAction("PlayDTMF", "Channel", at[0].ID, "Digit", string(d), "Receive", "false"))
 		}
 	default:
 		event := "talk"
 		if q.Service == fsmpb.Service_HOLD_CALL {
 			event = "hold"
 		}
-		return []ami.Action{ami.NewAction("PJSIPNotify", "Channel", at[0].name, "Variable", "Event="+event)}, nil
+		return []ami.Action{ami.NewAction("PJSIPNotify", "Channel", at[0].Name, "Variable", "Event="+event)}, nil
 	}
 	return list, nil
 }
@@ -273,17 +274,17 @@ func dialable(s string) bool {
 
 // channels are those that a request is about: a device's in a call, or all of the call. Of a device's
 // channels, the one that is connected comes first.
-func (r *request) channels() (list []*channel) {
+func (r *request) channels() (list []*callgraph.Channel) {
 	x := r.First
 	if x == nil {
 		return nil
 	}
-	device, all := r.picture.resolve(x.Device), r.Request.Service == fsmpb.Service_CLEAR_CALL
-	for _, y := range r.picture.calls[x.Call].members() {
+	device, all := r.picture.Resolve(x.Device), r.Request.Service == fsmpb.Service_CLEAR_CALL
+	for _, y := range r.picture.Calls[x.Call].Members() {
 		switch {
-		case y.device == device && y.talks() && !all:
+		case y.Device == device && y.Talks() && !all:
 			list = slices.Insert(list, 0, y)
-		case !y.wire() && (y.device == device || all), device != "" && (y.queue == device || y.app == device):
+		case !y.IsWire() && (y.Device == device || all), device != "" && (y.Queue == device || y.App == device):
 			list = append(list, y)
 		}
 	}
@@ -293,9 +294,9 @@ func (r *request) channels() (list []*channel) {
 // agent are the actions that change an agent's state: that of a device in one queue, or in all.
 func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 	q, p := r.Request, r.picture
-	device := p.resolve(q.Device)
-	id, reason := p.agentID(device), strings.TrimSpace(q.Reason)
-	if q.AgentId != "" && q.AgentId != id && p.resolve(q.AgentId) != device {
+	device := p.Resolve(q.Device)
+	id, reason := p.AgentID(device), strings.TrimSpace(q.Reason)
+	if q.AgentId != "" && q.AgentId != id && p.Resolve(q.AgentId) != device {
 		if id = q.AgentId; q.Option != "loggedOn" || !p.deskIsFree(device, id) {
 			return nil, refuse("operation", "invalidAgentIdentifier")
 		}
@@ -304,11 +305,11 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 	case !harmless(reason):
 		return nil, refuse("operation", "invalidParameterValue")
 	case q.Option == "workingAfterCall":
-		reason = wrapUpReason
+		reason = callgraph.WrapUpReason
 	}
-	var members []*member // in the group, if the request names one
-	if a := p.agents[device]; a != nil {
-		members = slices.DeleteFunc(slices.Clone(a.members), func(x *member) bool { return q.Group != "" && p.resolve(x.queue) != p.resolve(q.Group) })
+	var members []*callgraph.Member // in the group, if the request names one
+	if a := p.Agents[device]; a != nil {
+		members = slices.DeleteFunc(slices.Clone(a.Members), func(x *callgraph.Member) bool { return q.Group != "" && p.Resolve(x.Queue) != p.Resolve(q.Group) })
 	}
 	if q.Option == "loggedOn" {
 		switch {
@@ -319,18 +320,18 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 		}
 		return r.logOn(device, id), nil
 	}
-	var asked []memberKey
+	var asked []callgraph.MemberKey
 	for _, x := range members {
-		key := x.memberKey
-		if q.Group == "" && !p.sharesInterface(device, x.interf) {
-			key.queue = "" // one action pauses an interface in all queues
+		key := x.MemberKey
+		if q.Group == "" && !p.sharesInterface(device, x.Interface) {
+			key.Queue = "" // one action pauses an interface in all queues
 		}
 		switch {
-		case q.Option == "loggedOff" && x.dynamic:
-			list = append(list, ami.NewAction("QueueRemove", "Queue", x.queue, "Interface", x.interf))
+		case q.Option == "loggedOff" && x.Dynamic:
+			list = append(list, ami.NewAction("QueueRemove", "Queue", x.Queue, "Interface", x.Interface))
 		case (q.Option == "ready" || q.Option == "notReady" || q.Option == "workingAfterCall") && !slices.Contains(asked, key):
 			asked = append(asked, key)
-			list = append(list, ami.NewAction("QueuePause", "Queue", key.queue, "Interface", x.interf, "Paused", fmt.Sprint(q.Option != "ready"), "Reason", reason))
+			list = append(list, ami.NewAction("QueuePause", "Queue", key.Queue, "Interface", x.Interface, "Paused", fmt.Sprint(q.Option != "ready"), "Reason", reason))
 		}
 	}
 	if len(list) == 0 {
@@ -343,15 +344,15 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 // so. QueueAdd takes a reason only in recent versions, so QueuePause sets it.
 func (r *request) logOn(device, id string) []ami.Action {
 	p := r.picture
-	queue := p.queueName(r.Request.Group)
+	queue := p.QueueName(r.Request.Group)
 	interf, state := p.newMember(device, r.own)
 	add := []string{"Queue", queue, "Interface", interf, "StateInterface", state, "MemberName", id}
-	a := p.agents[device]
-	if a == nil || !a.paused() {
+	a := p.Agents[device]
+	if a == nil || !a.Paused() {
 		return []ami.Action{ami.NewAction("QueueAdd", add...)}
 	}
 	list := []ami.Action{ami.NewAction("QueueAdd", append(add, "Paused", "true")...)}
-	if reason := a.members[0].reason; reason != "" {
+	if reason := a.Members[0].Reason; reason != "" {
 		list = append(list, ami.NewAction("QueuePause", "Queue", queue, "Interface", interf, "Paused", "true", "Reason", reason))
 	}
 	return list
@@ -359,10 +360,10 @@ func (r *request) logOn(device, id string) []ami.Action {
 
 // deskIsFree reports whether an agent may log on at a device: it has no other, and the agent is at no other.
 func (p *picture) deskIsFree(device, id string) bool {
-	for desk, a := range p.agents {
-		if a.id == id && p.dn(desk) != "" {
+	for desk, a := range p.Agents {
+		if a.ID == id && p.DN(desk) != "" {
 			return false
 		}
 	}
-	return p.agentIDs && p.agents[device] == nil && harmless(id) && len(id) <= maxCallerName
+	return p.AgentIDs && p.Agents[device] == nil && harmless(id) && len(id) <= callgraph.MaxCallerName
 }

@@ -49,7 +49,7 @@ func TestActions(t *testing.T) {
 		"log on nowhere":               {agent("loggedOn", ""), false, []string{"invalidAgentGroup"}},
 		"log a static member off":      {agent("loggedOff", ""), false, []string{"invalidAgentState"}},
 	} {
-		r := &request{Conn: &Conn{picture: p, names: p.directory, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Order: x.order, result: &fsmpb.Outcome{}}
+		r := &request{Conn: &Conn{picture: p, names: p.Directory, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Order: x.order, result: &fsmpb.Outcome{}}
 		actions, refusal := r.actions()
 		var got []string
 		for _, a := range actions {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 )
 
 // A connection may begin after any event. If a transfer or conference then precedes the resync, the
@@ -23,7 +24,7 @@ func TestMergerAfterAGapFollowsItsPartiesStates(t *testing.T) {
 			}
 			p := draw(pbx.lists(start.devices), everybody, nobody)
 			reported := make(map[[2]string]bool) // call and device
-			p.tell = func(f *fsmpb.Fact) {
+			p.Emit = func(f *fsmpb.Fact) {
 				for _, c := range f.GetDeviceSnapshot().GetCalls() {
 					for _, x := range c.Parties {
 						reported[[2]string{c.Call, x.Device}] = true
@@ -33,8 +34,8 @@ func TestMergerAfterAGapFollowsItsPartiesStates(t *testing.T) {
 				reported[[2]string{e.GetSubject().GetCall(), e.GetSubject().GetDevice()}] = true
 				for _, x := range e.GetConnections() {
 					old, now := x.OldConnection, x.NewConnection
-					isStation := p.calls[now.Call].find(func(c *channel) bool { return c.device == now.Device && c.phone }) != nil
-					if isStation && p.wanted(now.Device) && !reported[[2]string{old.Call, old.Device}] {
+					isStation := p.Calls[now.Call].Find(func(c *callgraph.Channel) bool { return c.Device == now.Device && c.Phone }) != nil
+					if isStation && p.Wanted(now.Device) && !reported[[2]string{old.Call, old.Device}] {
 						t.Errorf("%s, begun after event %d: %s lists %s, whose connection was never reported", name, begin, e.Type, old.Device)
 					}
 					reported[[2]string{now.Call, now.Device}] = true

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -17,7 +18,7 @@ import (
 type pbx struct {
 	rows
 	bridges map[string]*ami.Message
-	members map[memberKey]map[string]string
+	members map[callgraph.MemberKey]map[string]string
 	waiting map[string]string // Uniqueid → queue
 	heirs   map[string]string // Uniqueid → that of the transferee who took over its application
 	holds   map[string]bool   // by Uniqueid of the channel that is held
@@ -26,7 +27,7 @@ type pbx struct {
 func newPBX(l lists) *pbx {
 	x := &pbx{
 		rows: rows{of: make(map[string]map[string]string)}, bridges: make(map[string]*ami.Message),
-		members: make(map[memberKey]map[string]string), waiting: make(map[string]string), holds: make(map[string]bool), heirs: make(map[string]string),
+		members: make(map[callgraph.MemberKey]map[string]string), waiting: make(map[string]string), holds: make(map[string]bool), heirs: make(map[string]string),
 	}
 	for _, m := range l.queues {
 		x.member(m)
@@ -37,7 +38,7 @@ func newPBX(l lists) *pbx {
 func (x *pbx) member(m *ami.Message) {
 	key := keyOf(m)
 	x.members[key] = map[string]string{
-		"Queue": key.queue, "Location": key.interf, "StateInterface": m.Get("StateInterface"), "Paused": m.Get("Paused"),
+		"Queue": key.Queue, "Location": key.Interface, "StateInterface": m.Get("StateInterface"), "Paused": m.Get("Paused"),
 		"PausedReason": m.Get("PausedReason"), "InCall": x.members[key]["InCall"],
 	}
 }
@@ -162,7 +163,7 @@ func (s *scene) resync(p *picture, when string) {
 	s.t.Helper()
 	was, records := s.calls(), s.state.View().Feed().Total()
 	for d := range s.state.View().Devices("pbx") {
-		if snapshot := p.snapshot(d.Id); len(d.Calls) > 0 || len(snapshot.Calls) > 0 {
+		if snapshot := p.Snapshot(d.Id); len(d.Calls) > 0 || len(snapshot.Calls) > 0 {
 			snapshot.Began = s.last
 			s.fact(driver.SnapshotFact(snapshot))
 		}
@@ -175,8 +176,8 @@ func (s *scene) resync(p *picture, when string) {
 
 // bridging reports whether a party has answered and is still on its way into the bridge, which no list shows.
 func (p *picture) bridging() bool {
-	for _, c := range p.channels {
-		if c.answered && c.dialler != nil && c.bridge == "" {
+	for _, c := range p.Channels {
+		if c.Answered && c.Dialler != nil && c.Bridge == "" {
 			return true
 		}
 	}
@@ -201,20 +202,20 @@ func TestResyncChangesNothing(t *testing.T) {
 				}
 				when := fmt.Sprintf("after event %d, %s", i, m.Event())
 				drawn := draw(x.lists(start.devices), everybody, s.parts)
-				if drawn.keepHolds(s.p); !s.p.same(drawn) {
-					for id, c := range s.p.channels {
-						if d := drawn.channels[id]; d == nil || !c.confirmedBy(d) {
+				if drawn.KeepHolds(s.p.Graph); !s.p.AgreesWith(drawn.Graph) {
+					for id, c := range s.p.Channels {
+						if d := drawn.Channels[id]; d == nil || !drawn.Confirmed(s.p.Graph)(id) {
 							t.Errorf("events: %+v\nlists: %+v", c, d)
 						}
 					}
 					t.Fatalf("%s, the lists contradict the picture", when)
 				}
-				s.p.takeMembers(drawn)
+				s.p.takeQueues(drawn)
 				s.resync(s.p, when)
 				resyncs++
 				if i+1 < len(events) && events[i+1].Time().Sub(m.Time()) >= rest && !s.p.bridging() {
 					drawn = draw(x.lists(start.devices), everybody, s.parts)
-					drawn.holdsAs(s.parts)
+					drawn.HoldsAs(s.parts)
 					s.resync(drawn, "from lists "+when)
 					failovers++
 				}

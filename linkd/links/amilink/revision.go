@@ -1,24 +1,21 @@
 package amilink
 
+import "github.com/holdline/holdline/linkd/links/internal/callgraph"
+
 // All pictures are equal as long as they follow from the events alone. When Asterisk's lists correct the
 // active link's, as after a Hangup that never came, no event tells the standbys. So the active link
 // notes a revision. A standby that finds one reads the lists too, and takes the checkpoint again.
-
-// revisionKey is the key of the note that names the last revision, by the ID of the event before it.
-const revisionKey = "revision"
 
 // followRevision calls done once the picture includes the last revision, or the lists could not be read.
 // It must be called in turn.
 func (c *Conn) followRevision(done func()) {
 	k := &c.checkpoint
-	if c.notebook == nil || !k.taken || c.Sink != nil || c.notebook.Note(revisionKey) == k.revision {
+	if c.notebook == nil || !k.taken || c.Sink != nil || c.notebook.Note(callgraph.RevisionKey) == k.revision {
 		done()
 		return
 	}
-	revision := c.notebook.Note(revisionKey)
-	for id, x := range c.picture.channels { // the active link has already waited for their Hangup
-		x.overdue = x.overdue || c.notebook.Note(channelKey+id) == ""
-	}
+	revision := c.notebook.Note(callgraph.RevisionKey)
+	c.picture.ExpectHangups(c.notebook)
 	r := c.reading
 	if r == nil || !r.revises { // any other may have read its lists before the revision
 		r = c.nextReading()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -19,7 +20,7 @@ var errLeft = refused("operation", fsm.LeftRoutePoint)
 
 // Route implements driver.Conn. Asterisk needs no registration, only the shipped dialplan.
 func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
-	if !c.names.routes() {
+	if !c.names.Routes() {
 		c.Line.Route(device, done, aborted)
 		return
 	}
@@ -45,16 +46,16 @@ func (c *Conn) Route(device string, done func(up, answered bool), aborted func()
 
 // waiter is the caller at a route point whom a request is about; nil if there is none. It must be
 // called in turn.
-func (r *request) waiter() *channel {
+func (r *request) waiter() *callgraph.Channel {
 	if id := r.Request.SwitchRoute; id != "" {
-		for _, c := range r.picture.waitingAt(r.picture.resolve(r.Request.Device)) {
-			if c.visit.id == id {
+		for _, c := range r.picture.WaitingAt(r.picture.Resolve(r.Request.Device)) {
+			if c.Visit.ID == id {
 				return c
 			}
 		}
 	}
-	for _, c := range r.picture.calls[r.First.GetCall()].members() {
-		if c.visit != nil && c.queue == r.picture.resolve(r.First.Device) {
+	for _, c := range r.picture.Calls[r.First.GetCall()].Members() {
+		if c.Visit != nil && c.Queue == r.picture.Resolve(r.First.Device) {
 			return c
 		}
 	}
@@ -69,13 +70,13 @@ func (r *request) command(next string, prepare func(channel string) error) error
 	if r.Request.SwitchRoute != "" {
 		gone = errLeft
 	}
-	var c *channel
-	var v *visit
+	var c *callgraph.Channel
+	var v *callgraph.Visit
 	var data []ami.Action
 	if r.InTurn(func() {
 		if c = r.waiter(); c != nil {
-			if v, data = c.visit, r.setVariables(c.call); next == "select" {
-				data = append(data, r.picture.restrictTransfers(c.call)...)
+			if v, data = c.Visit, r.setVariables(c.Call); next == "select" {
+				data = append(data, r.picture.restrictTransfers(c.Call)...)
 			}
 		}
 	}); c == nil {
@@ -88,7 +89,7 @@ func (r *request) command(next string, prepare func(channel string) error) error
 		}
 		return gone
 	}
-	err := prepare(c.id)
+	err := prepare(c.ID)
 	if err == nil {
 		err = r.claim(c, v, next, data, gone)
 	}
@@ -98,31 +99,31 @@ func (r *request) command(next string, prepare func(channel string) error) error
 	return err
 }
 
-func (r *request) claim(c *channel, v *visit, next string, data []ami.Action, gone error) error {
+func (r *request) claim(c *callgraph.Channel, v *callgraph.Visit, next string, data []ami.Action, gone error) error {
 	if err := r.do(data...); err != nil {
 		return err
 	}
 	claimed := time.Now()
-	if err := r.do(setvar(c.id, "HOLDLINE_CLAIM", next)); err != nil {
+	if err := r.do(setvar(c.ID, "HOLDLINE_CLAIM", next)); err != nil {
 		return err
 	}
-	value, err := r.get(c.id, stateVariable)
+	value, err := r.get(c.ID, stateVariable)
 	if err != nil {
 		return err
 	}
-	context, err := r.get(c.id, "CONTEXT")
+	context, err := r.get(c.ID, "CONTEXT")
 	switch s, _ := parseStep(value); {
 	case err != nil:
 		return err
-	case !s.stays() || s.visit != v.id || context != routeContext:
+	case !s.Stays() || s.Visit != v.ID || context != routeContext:
 		return gone
 	case time.Since(claimed) > claimFor:
 		return refused("systemResourceAvailibility", "resourceBusy")
 	}
 	var steps int
-	r.InTurn(func() { steps = v.steps })
-	return r.until(ami.NewAction("Redirect", "Channel", c.id, "Context", routeContext, "Exten", "command", "Priority", "1"), func() bool {
-		return c.visit != v || r.picture.channels[c.id] == nil || v.steps > steps && (next == "stop" || next == "play" && v.playing != "")
+	r.InTurn(func() { steps = v.Steps })
+	return r.until(ami.NewAction("Redirect", "Channel", c.ID, "Context", routeContext, "Exten", "command", "Priority", "1"), func() bool {
+		return c.Visit != v || r.picture.Channels[c.ID] == nil || v.Steps > steps && (next == "stop" || next == "play" && v.Playing != "")
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -61,7 +62,7 @@ func (r *request) script() (s script, earlier <-chan struct{}, release func()) {
 	}
 	key := r.First.GetCall()
 	if c != nil {
-		key = c.call.name
+		key = c.Call.Name
 	}
 	if s == nil || key == "" {
 		return s, nil, func() {}
@@ -222,12 +223,12 @@ func (r *request) refusedWith(err error) *fsmpb.Outcome {
 }
 
 // connected finds the channel of the request's first connection, which must have been answered.
-func (r *request) connected() (c *channel, err error) {
+func (r *request) connected() (c *callgraph.Channel, err error) {
 	r.InTurn(func() {
 		switch at := r.channels(); {
 		case len(at) == 0:
 			err = errNoConnection
-		case !at[0].talks() || at[0].device != r.picture.resolve(r.First.Device):
+		case !at[0].Talks() || at[0].Device != r.picture.Resolve(r.First.Device):
 			err = errWrongState
 		default:
 			c = at[0]

@@ -28,7 +28,7 @@ func rewritten(t *testing.T, name string, change func(m *ami.Message, h *ami.Hea
 
 // callEvents plays events, and returns the call events that they produce.
 func callEvents(events []*ami.Message, p *picture) (all []*fsmpb.CallEvent) {
-	p.tell = func(f *fsmpb.Fact) {
+	p.Emit = func(f *fsmpb.Fact) {
 		if e := f.GetCall(); e != nil {
 			all = append(all, e)
 		}
@@ -127,7 +127,7 @@ func TestAliasAddedDuringACall(t *testing.T) {
 		p.event(m)
 	}
 	aliases = saved
-	if calls := p.snapshot("1002").Calls; len(calls) != 1 || calls[0].State != fsmpb.ConnectionState_CONNECTED || len(calls[0].Parties) != 2 {
+	if calls := p.Snapshot("1002").Calls; len(calls) != 1 || calls[0].State != fsmpb.ConnectionState_CONNECTED || len(calls[0].Parties) != 2 {
 		t.Errorf("%v", calls)
 	}
 }
@@ -215,17 +215,17 @@ func TestDeflectFindsTheCaller(t *testing.T) {
 		events, _, _ := recorded(t, name)
 		p := draw(before(t), everybody, nobody)
 		for _, m := range events {
-			if p.event(m); len(p.snapshot("1001").Calls) > 0 {
+			if p.event(m); len(p.Snapshot("1001").Calls) > 0 {
 				break
 			}
 		}
 		for _, device := range []string{"1001", "7001"} {
-			r := &request{Conn: &Conn{picture: p, names: p.directory, own: &Settings{Context: "c"}}, Order: &driver.Order{
+			r := &request{Conn: &Conn{picture: p, names: p.Directory, own: &Settings{Context: "c"}}, Order: &driver.Order{
 				Request: &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "1004"},
-				First:   &fsmpb.SwitchConn{Call: p.snapshot("1001").Calls[0].Call, Device: device},
+				First:   &fsmpb.SwitchConn{Call: p.Snapshot("1001").Calls[0].Call, Device: device},
 			}}
 			actions, refusal := r.actions()
-			if refusal != nil || !strings.HasPrefix(p.channels[actions[0].Headers[0].Value].name, want) {
+			if refusal != nil || !strings.HasPrefix(p.Channels[actions[0].Headers[0].Value].Name, want) {
 				t.Errorf("%s at %s: %v %v", name, device, actions, refusal)
 			}
 		}
@@ -273,7 +273,7 @@ func TestLateHangupOfCancelledEndpoint(t *testing.T) {
 		}
 	}
 	listed := draw(x.lists(nil), everybody, nobody)
-	if first, second := live.same(listed), live.same(listed); !first || second {
+	if first, second := live.AgreesWith(listed.Graph), live.AgreesWith(listed.Graph); !first || second {
 		t.Errorf("the lists confirm the picture: %t at first, %t the second time", first, second)
 	}
 }
@@ -290,8 +290,8 @@ func TestTransferOvertakesBridge(t *testing.T) {
 		for _, m := range slices.Concat(events[:at], order) {
 			s.p.event(m)
 		}
-		if c := s.p.channels[transfer.Get("TransfereeUniqueid")]; c.bridge != enter.Get("BridgeUniqueid") {
-			t.Errorf("order %d: the transferee is in bridge %q", i, c.bridge)
+		if c := s.p.Channels[transfer.Get("TransfereeUniqueid")]; c.Bridge != enter.Get("BridgeUniqueid") {
+			t.Errorf("order %d: the transferee is in bridge %q", i, c.Bridge)
 		}
 		for _, m := range events[at+3:] {
 			s.p.event(m)

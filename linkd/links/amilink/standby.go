@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -59,7 +60,7 @@ func eventID(m *ami.Message) string {
 	return fmt.Sprintf("%s-%08x", m.Get("Timestamp"), h.Sum32())
 }
 
-// numbered gives the facts of an event its ID, except the snapshots of restate.
+// numbered gives the facts of an event its ID, except the snapshots that precede a merger.
 func numbered(facts []*fsmpb.Fact, m *ami.Message) {
 	facts = slices.DeleteFunc(slices.Clone(facts), func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
 	if len(facts) == 0 {
@@ -151,7 +152,7 @@ func (c *Conn) Overlapped() bool {
 	defer k.mu.Unlock()
 	if !k.overlapped && c.notebook != nil {
 		o := c.checkpoint.origin.Load()
-		k.overlapped = o != nil && o.has(c.notebook.Note(positionKey)) ||
+		k.overlapped = o != nil && o.has(c.notebook.Note(callgraph.PositionKey)) ||
 			slices.ContainsFunc(k.facts, func(x keptFact) bool { return x.isCommitted(c.o.State) })
 	}
 	return k.overlapped
@@ -165,4 +166,26 @@ func (c *Conn) Uncommitted() time.Time {
 		return left[0].came
 	}
 	return time.Time{}
+}
+
+// forward sends the facts of events to the state. It omits a snapshot if the state has the event that
+// it precedes from another connection, because the snapshot would undo that event.
+func (c *Conn) forward(facts []*fsmpb.Fact) {
+	outdated := make(map[*fsmpb.Fact]bool)
+	next := ""
+	for _, f := range slices.Backward(facts) {
+		if f.GetDeviceSnapshot() == nil {
+			next = f.Event
+		} else if next != "" {
+			outdated[f], _ = c.o.State.Heard(next)
+		}
+	}
+	for _, f := range facts {
+		if s := f.GetDeviceSnapshot(); s != nil {
+			s.Began = c.Last()
+		}
+		if !outdated[f] {
+			c.Tell(f)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -19,14 +20,6 @@ const (
 )
 
 var tapVariables = []string{clientVariable, modeVariable, mutedVariable}
-
-// tap is the part of a recorder's or a supervisor's channel that overhears another channel.
-type tap struct {
-	target *channel // nil until ChanSpy starts
-	client string   // empty: an earlier release started it
-	mode   string   // a supervisor's extension in listenContext
-	muted  string   // the value of mutedVariable
-}
 
 // muting is the state that a tap must have.
 type muting struct {
@@ -43,51 +36,45 @@ type guardedTap struct {
 }
 
 // tapVariable takes one of the variables of a tap.
-func (p *picture) tapVariable(c *channel, name, value string) {
+func (p *picture) tapVariable(c *callgraph.Channel, name, value string) {
 	switch name {
 	case clientVariable:
-		c.tap.client = value
+		c.Tap.Client = value
 	case modeVariable:
-		c.tap.mode = value
+		c.Tap.Mode = value
 	case mutedVariable:
-		if c.tap.muted = value; c.records != nil {
-			p.recordingChanged(c.records)
-		}
+		p.MuteTap(c, value)
 	}
-}
-
-func (p *picture) startTap(c, target *channel) {
-	c.tap.target, p.taps[c.id] = target, c
 }
 
 // audible lists the devices that a tap on a channel can carry: the parties of its call, also those
 // that still ring, and of the calls that its phone mixes in.
-func (c *Conn) audible(target *channel) (devices []string) {
+func (c *Conn) audible(target *callgraph.Channel) (devices []string) {
 	p := c.picture
-	channels := p.connected(target)
-	for _, part := range c.o.State.Parts(target.device) {
-		for _, x := range p.calls[part.Tracking[0]].members() {
-			if x.device == target.device && x != target && x.talks() && !x.held && !target.held {
-				channels = append(channels, p.connected(x)...)
+	channels := p.Connected(target)
+	for _, part := range c.o.State.Parts(target.Device) {
+		for _, x := range p.Calls[part.Tracking[0]].Members() {
+			if x.Device == target.Device && x != target && x.Talks() && !x.Held && !target.Held {
+				channels = append(channels, p.Connected(x)...)
 			}
 		}
 	}
-	for _, x := range p.taps {
-		if x.listens && slices.Contains(channels, x.tap.target) {
-			devices = append(devices, x.device)
+	for _, x := range p.Taps {
+		if x.Listens && slices.Contains(channels, x.Tap.Target) {
+			devices = append(devices, x.Device)
 		}
 	}
 	for _, x := range channels {
-		if !x.wire() {
-			devices = append(devices, x.device)
+		if !x.IsWire() {
+			devices = append(devices, x.Device)
 		}
 	}
 	return devices
 }
 
 // barred reports whether a tap's client may not overhear its target now.
-func (c *Conn) barred(x *channel) bool {
-	return x.tap.client != "" && !c.o.MayOverhear(x.tap.client, x.records == nil, c.audible(x.tap.target))
+func (c *Conn) barred(x *callgraph.Channel) bool {
+	return x.Tap.Client != "" && !c.o.MayOverhear(x.Tap.Client, x.Records == nil, c.audible(x.Tap.Target))
 }
 
 // changesAudience has the events after which a tap may carry other parties, or need other muting.
@@ -98,20 +85,20 @@ var changesAudience = map[string]bool{
 
 // guardTapsAfter checks the taps that an event may concern. It must be called in turn, on the active link.
 func (c *Conn) guardTapsAfter(m *ami.Message) {
-	if len(c.picture.taps) == 0 {
+	if len(c.picture.Taps) == 0 {
 		return
 	}
 	if name := m.Get("Variable"); !changesAudience[m.Event()] && name != recordingVariable && name != listeningVariable {
 		return
 	}
 	near := make(map[string]bool)
-	if x := c.picture.channels[cmp.Or(m.Get("Uniqueid"), m.Get("DestUniqueid"))]; x != nil {
-		for _, y := range c.picture.connected(cmp.Or(x.tap.target, x)) {
-			near[y.device] = true
+	if x := c.picture.Channels[cmp.Or(m.Get("Uniqueid"), m.Get("DestUniqueid"))]; x != nil {
+		for _, y := range c.picture.Connected(cmp.Or(x.Tap.Target, x)) {
+			near[y.Device] = true
 		}
 	}
-	for id, x := range c.picture.taps {
-		if near[x.tap.target.device] || c.guarded[id] != nil && c.guarded[id].barred {
+	for id, x := range c.picture.Taps {
+		if near[x.Tap.Target.Device] || c.guarded[id] != nil && c.guarded[id].barred {
 			c.guardTap(x)
 		}
 	}
@@ -120,21 +107,21 @@ func (c *Conn) guardTapsAfter(m *ami.Message) {
 // guardTaps checks every tap, because rights change without an event, and repeats refused actions.
 // It must be called in turn, on the active link.
 func (c *Conn) guardTaps() {
-	maps.DeleteFunc(c.guarded, func(id string, g *guardedTap) bool { return c.picture.taps[id] == nil || g.refused })
-	for _, x := range c.picture.taps {
+	maps.DeleteFunc(c.guarded, func(id string, g *guardedTap) bool { return c.picture.Taps[id] == nil || g.refused })
+	for _, x := range c.picture.Taps {
 		c.guardTap(x)
 	}
 }
 
 // guardTap gives a tap the muting that it must have, unless this link has done so already.
-func (c *Conn) guardTap(x *channel) {
-	want := muting{ended: c.picture.channels[x.tap.target.id] == nil}
+func (c *Conn) guardTap(x *callgraph.Channel) {
+	want := muting{ended: c.picture.Channels[x.Tap.Target.ID] == nil}
 	if !want.ended {
-		want.barred, want.paused = c.barred(x), x.records != nil && x.records.paused
+		want.barred, want.paused = c.barred(x), x.Records != nil && x.Records.Paused
 	}
-	g := c.guarded[x.id]
+	g := c.guarded[x.ID]
 	switch {
-	case g == nil && !want.barred && x.tap.muted == "":
+	case g == nil && !want.barred && x.Tap.Muted == "":
 		return
 	case g == nil:
 	case g.muting == want:
@@ -144,14 +131,14 @@ func (c *Conn) guardTap(x *channel) {
 		return
 	}
 	if (g != nil && g.barred) != want.barred && !want.ended {
-		c.log.Info("listen-in or recording muted or resumed to match its client's rights", "client", x.tap.client, "channel", x.id, "muted", want.barred)
+		c.log.Info("listen-in or recording muted or resumed to match its client's rights", "client", x.Tap.Client, "channel", x.ID, "muted", want.barred)
 	}
 	g = &guardedTap{muting: want}
-	c.guarded[x.id] = g
+	c.guarded[x.ID] = g
 	c.enforce(func(err error) {
 		g.refused = true
-		c.log.Warn("cannot mute or resume a listen-in or recording", "channel", x.id, "error", err)
-	}, x.mute(want)...)
+		c.log.Warn("cannot mute or resume a listen-in or recording", "channel", x.ID, "error", err)
+	}, muteActions(x, want)...)
 }
 
 // drainTime is how long ChanSpy's queue may still hold the audio of a party that has left.
@@ -172,20 +159,20 @@ func (c *Conn) drained(g *guardedTap) bool {
 	return time.Since(g.allowed) >= drainTime
 }
 
-// mute returns the actions that give a tap a muting. A supervisor leaves ChanSpy for the recorders'
+// muteActions returns the actions that give a tap a muting. A supervisor leaves ChanSpy for the recorders'
 // idle extension, because MuteAudio needs a module and a permission that Holdline does not have.
-func (c *channel) mute(to muting) []ami.Action {
-	mark := setvar(c.id, mutedVariable, "no")
+func muteActions(c *callgraph.Channel, to muting) []ami.Action {
+	mark := setvar(c.ID, mutedVariable, "no")
 	if to.barred {
-		mark = setvar(c.id, mutedVariable, "yes")
+		mark = setvar(c.ID, mutedVariable, "yes")
 	}
 	switch {
 	case to.ended: // only ChanSpy ends with its target
-		return []ami.Action{ami.NewAction("Hangup", "Channel", c.id, "Cause", "16")}
-	case c.records != nil:
+		return []ami.Action{ami.NewAction("Hangup", "Channel", c.ID, "Cause", "16")}
+	case c.Records != nil:
 		return []ami.Action{muteRecorder(c, to.barred || to.paused), mark}
 	case to.barred:
-		return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.id, "Context", recordContext, "Exten", "idle", "Priority", "1")}
+		return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.ID, "Context", recordContext, "Exten", "idle", "Priority", "1")}
 	}
-	return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.id, "Context", listenContext, "Exten", c.tap.mode, "Priority", "1")}
+	return []ami.Action{mark, ami.NewAction("Redirect", "Channel", c.ID, "Context", listenContext, "Exten", c.Tap.Mode, "Priority", "1")}
 }

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 )
 
 // Tenants of one Asterisk have the same extension numbers in different contexts. A number in a queue
@@ -12,36 +15,38 @@ import (
 // memberDevice returns the device of a queue member. The state interface names the phone behind a
 // Local channel, unless it is a custom hint and the interface itself names a DN. Another tenant's
 // member gets a name that is no DN.
-func (p *picture) memberDevice(key memberKey, stateInterface string) string {
-	own, state := interfaceDevice(key.interf), interfaceDevice(stateInterface)
-	dn := cmp.Or(p.dn(state), p.dn(own))
-	switch endpoint := interfaceEndpoint(cmp.Or(stateInterface, key.interf)); {
-	case p.asReleased(), dn == "" || p.dn(endpoint) != "" || p.dn(interfaceEndpoint(key.interf)) != "":
+func (p *picture) memberDevice(key callgraph.MemberKey, stateInterface string) string {
+	own, state := interfaceDevice(key.Interface), interfaceDevice(stateInterface)
+	dn := cmp.Or(p.DN(state), p.DN(own))
+	switch endpoint := interfaceEndpoint(cmp.Or(stateInterface, key.Interface)); {
+	case p.AsReleased(), dn == "" || p.DN(endpoint) != "" || p.DN(interfaceEndpoint(key.Interface)) != "":
 	case endpoint != "" && p.hasEndpoint(dn):
 		return strings.Clone(endpoint)
 	case endpoint == "" && p.otherTenants(dn, key, stateInterface):
-		return strings.Clone(key.interf)
+		return strings.Clone(key.Interface)
 	}
 	return strings.Clone(cmp.Or(dn, state, own))
 }
 
-func (p *picture) hasEndpoint(dn string) bool { return len(p.aliases(dn)) > 0 || p.dial[dn] != "" }
+func (p *picture) hasEndpoint(dn string) bool {
+	return len(p.Aliases(dn)) > 0 || p.DialStrings[dn] != ""
+}
 
 // otherTenants reports whether a member that names a DN's number, and no endpoint, is another tenant's:
 // neither its queue nor its contexts are this switch's, and there is a sign that tenants exist.
-func (p *picture) otherTenants(dn string, key memberKey, stateInterface string) bool {
-	contexts := memberContexts(key.interf, stateInterface)
-	isOwn := func(context string) bool { return context == p.context || p.contexts[context] }
-	if p.dn(key.queue) != "" || len(contexts) == 0 || slices.ContainsFunc(contexts, isOwn) {
+func (p *picture) otherTenants(dn string, key callgraph.MemberKey, stateInterface string) bool {
+	contexts := memberContexts(key.Interface, stateInterface)
+	isOwn := func(context string) bool { return context == p.Context || p.contexts[context] }
+	if p.DN(key.Queue) != "" || len(contexts) == 0 || slices.ContainsFunc(contexts, isOwn) {
 		return false
 	}
-	return len(p.aliases(dn)) > 0 && len(p.contexts) > 0 || p.hasNamesake(dn)
+	return len(p.Aliases(dn)) > 0 && len(p.contexts) > 0 || p.hasNamesake(dn)
 }
 
 // hasNamesake reports whether an endpoint that is no DN is named after a DN's number, as beta-100 is.
 func (p *picture) hasNamesake(dn string) bool {
-	for endpoint := range p.dial {
-		if strings.Contains(endpoint, dn) && p.dn(endpoint) == "" &&
+	for endpoint := range p.DialStrings {
+		if strings.Contains(endpoint, dn) && p.DN(endpoint) == "" &&
 			slices.Contains(strings.FieldsFunc(endpoint, func(r rune) bool { return r < '0' || r > '9' }), dn) {
 			return true
 		}
@@ -51,10 +56,10 @@ func (p *picture) hasNamesake(dn string) bool {
 
 // learnContexts records the contexts of a member as this switch's, if its queue is a DN. Such a member
 // always adds the phones' context, so contexts is empty only if nothing shows the switch's own queues.
-func (p *picture) learnContexts(key memberKey, stateInterface string) {
-	if p.dn(key.queue) != "" && key.interf != "" {
-		p.contexts[p.context] = true
-		for _, context := range memberContexts(key.interf, stateInterface) {
+func (p *picture) learnContexts(key callgraph.MemberKey, stateInterface string) {
+	if p.DN(key.Queue) != "" && key.Interface != "" {
+		p.contexts[p.Context] = true
+		for _, context := range memberContexts(key.Interface, stateInterface) {
 			p.contexts[strings.Clone(context)] = true
 		}
 	}
@@ -91,14 +96,34 @@ func interfaceEndpoint(interf string) string {
 	return interfaceDevice(interf)
 }
 
-// ofOtherTenant reports whether a caller is another tenant's phone: it is no DN, and yet it presents
-// an internal number, which external replaces by the endpoint's name.
-func (c *channel) ofOtherTenant() bool { return c.isExternal() && c.preset && c.device == c.endpoint }
-
 // sharesInterface reports whether another device is a queue member with the same interface.
 func (p *picture) sharesInterface(device, interf string) bool {
-	for key, other := range p.members {
-		if key.interf == interf && other != device {
+	for key, other := range p.Members {
+		if key.Interface == interf && other != device {
+			return true
+		}
+	}
+	return false
+}
+
+// mayJoin reports whether this switch's agents may join a queue. Queue names are global in Asterisk, so
+// on a PBX with tenants only the switch's ACD devices are its own.
+func (p *picture) mayJoin(queue string) bool {
+	dn := p.DN(queue)
+	return dn != "" && p.Kind(dn) == fsmpb.DeviceKind_ACD || !p.hasTenants()
+}
+
+// hasTenants reports whether another tenant uses the number of one of the switch's DNs, for a queue
+// member or in the name of an endpoint.
+func (p *picture) hasTenants() bool {
+	isDN := func(name string) bool { return p.DN(name) != "" }
+	for key, device := range p.Members {
+		if !isDN(device) && isDN(interfaceDevice(key.Interface)) {
+			return true
+		}
+	}
+	for endpoint := range p.DialStrings {
+		if !isDN(endpoint) && slices.ContainsFunc(strings.FieldsFunc(endpoint, func(r rune) bool { return r < '0' || r > '9' }), isDN) {
 			return true
 		}
 	}

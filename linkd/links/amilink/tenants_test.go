@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -37,7 +38,7 @@ func TestMembersOfOtherTenants(t *testing.T) {
 		{"other", "Local/2001@agents/n", "PJSIP/hot-desk"}:    "2001",
 	} {
 		p := tenants(member, [3]string{"sales", "Local/1005@acme/n", ""})
-		if got := p.dn(p.members[memberKey{member[0], member[1]}]); got != want {
+		if got := p.DN(p.Members[callgraph.MemberKey{Queue: member[0], Interface: member[1]}]); got != want {
 			t.Errorf("%s is DN %q, want %q", member, got, want)
 		}
 	}
@@ -64,7 +65,7 @@ func TestAliasIsASignOfTenantsOnceAQueueIsADN(t *testing.T) {
 	foreign := [3]string{"other", "Local/1002@beta/n", "hint:1002@beta"}
 	for queue, want := range map[string]string{"sales": "", "other": "1002"} {
 		p := tenants(foreign, [3]string{queue, "PJSIP/1003", ""})
-		if got := p.dn(p.members[memberKey{foreign[0], foreign[1]}]); got != want {
+		if got := p.DN(p.Members[callgraph.MemberKey{Queue: foreign[0], Interface: foreign[1]}]); got != want {
 			t.Errorf("with a phone in queue %s the member is DN %q, want %q", queue, got, want)
 		}
 	}
@@ -72,8 +73,8 @@ func TestAliasIsASignOfTenantsOnceAQueueIsADN(t *testing.T) {
 
 func TestTenantsNeedTheirLevel(t *testing.T) {
 	p := tenants()
-	p.released = func() bool { return true }
-	if got := p.memberDevice(memberKey{"other", "Local/1051@beta/n"}, "PJSIP/beta-1051"); got != "1051" {
+	p.Released = func() bool { return true }
+	if got := p.memberDevice(callgraph.MemberKey{Queue: "other", Interface: "Local/1051@beta/n"}, "PJSIP/beta-1051"); got != "1051" {
 		t.Errorf("the member is %q", got)
 	}
 	headers := map[string]string{"Uniqueid": "1.1", "Channel": "PJSIP/beta-1004-01", "CallerIDNum": "1004", "ChannelStateDesc": "Ring", "Exten": "1051", "Cause": "17"}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -22,55 +23,51 @@ const (
 
 // trusted reports whether a channel is one of the PBX's own phones. Its caller ID does not count,
 // because an external caller chooses that.
-func (p *picture) trusted(c *channel) bool {
-	if dn := p.dn(c.endpoint); dn != "" {
-		return p.kind(dn) == fsmpb.DeviceKind_STATION
+func (p *picture) trusted(c *callgraph.Channel) bool {
+	if dn := p.DN(c.Endpoint); dn != "" {
+		return p.Kind(dn) == fsmpb.DeviceKind_STATION
 	}
-	return !c.wire() && c.home == p.context && (c.phone || !c.dialled)
+	return !c.IsWire() && c.Context == p.Context && (c.Phone || !c.Dialled)
 }
 
 // restrictTransfers returns the actions that bar transfers by a call's external parties, and by the
 // Local channels that relay their digits.
-func (p *picture) restrictTransfers(c *call) (list []ami.Action) {
-	if c == nil || c.find(func(x *channel) bool { return x.talks() && !p.trusted(x) }) == nil {
+func (p *picture) restrictTransfers(c *callgraph.Call) (list []ami.Action) {
+	if c == nil || c.Find(func(x *callgraph.Channel) bool { return x.Talks() && !p.trusted(x) }) == nil {
 		return nil
 	}
-	for _, x := range c.channels {
-		if !x.hanging && !x.restricted && !p.trusted(x) && (x.talks() || x.bridge != "" || x.isSecondHalf() && !x.pair.abandoned) {
-			list = append(list, setvar(x.id, transferVariable, noTransfer))
+	for _, x := range c.Channels {
+		if !x.Hanging && !x.Restricted && !p.trusted(x) && (x.Talks() || x.Bridge != "" || x.IsSecondHalf() && !x.Pair.Abandoned) {
+			list = append(list, setvar(x.ID, transferVariable, noTransfer))
 		}
 	}
 	return list
 }
 
-// isSecondHalf reports whether a channel is the half of a Local pair that runs the dialplan. It
-// reads the digits of the party that called the pair.
-func (c *channel) isSecondHalf() bool { return c.pair != nil && strings.HasSuffix(c.name, ";2") }
-
 // guardTransfers gives a phone its transfer context back at a route point, and extends an external
 // party's restriction to the Local channels that its call passes through later. It must be called
 // in turn, on the active link.
 func (c *Conn) guardTransfers(m *ami.Message) {
-	x := c.picture.channels[m.Get("Uniqueid")]
+	x := c.picture.Channels[m.Get("Uniqueid")]
 	switch {
 	case x == nil:
 	case m.Event() == "VarSet" && m.Get("Variable") == formerTransferVariable && c.picture.trusted(x):
-		c.setTransferContext(x, cmp.Or(strings.Clone(m.Get("Value")), x.home))
+		c.setTransferContext(x, cmp.Or(strings.Clone(m.Get("Value")), x.Context))
 	case m.Event() == "BridgeEnter":
-		joined := c.picture.connected(x)
-		if !slices.ContainsFunc(joined, func(y *channel) bool { return y.restricted && !y.wire() && !c.picture.trusted(y) }) {
+		joined := c.picture.Connected(x)
+		if !slices.ContainsFunc(joined, func(y *callgraph.Channel) bool { return y.Restricted && !y.IsWire() && !c.picture.trusted(y) }) {
 			return
 		}
 		for _, y := range joined {
-			if y.isSecondHalf() && !y.restricted {
+			if y.IsSecondHalf() && !y.Restricted {
 				c.setTransferContext(y, noTransfer)
 			}
 		}
 	}
 }
 
-func (c *Conn) setTransferContext(x *channel, context string) {
+func (c *Conn) setTransferContext(x *callgraph.Channel, context string) {
 	c.enforce(func(err error) {
-		c.log.Warn("cannot set the channel's transfer context", "channel", x.id, "error", err)
-	}, setvar(x.id, transferVariable, context))
+		c.log.Warn("cannot set the channel's transfer context", "channel", x.ID, "error", err)
+	}, setvar(x.ID, transferVariable, context))
 }

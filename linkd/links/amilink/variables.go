@@ -1,12 +1,11 @@
 package amilink
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -18,6 +17,11 @@ const (
 	privateVariable = "HOLDLINE_PRIVATE"
 	// transfererVariable is Asterisk's. On the Local channel of a consultation it names the consulting one.
 	transfererVariable = "TRANSFERERNAME"
+	// voicemailVariable is set when the VoiceMail application returns. It is the only sign of a mailbox
+	// on a channel that was answered earlier.
+	voicemailVariable = "VMSTATUS"
+	// to is the destination of a call that Asterisk makes for a client.
+	to = "HOLDLINE_TO"
 )
 
 // listedVariables are read with the channel list.
@@ -37,113 +41,35 @@ func variable(m *ami.Message, name string) string {
 }
 
 func (p *picture) varSet(m *ami.Message) {
-	c := p.channels[m.Get("Uniqueid")]
-	if c == nil || c.call == nil {
+	c := p.known(m)
+	if !c.InCall() {
 		return
 	}
 	switch name, value := m.Get("Variable"), m.Get("Value"); name {
 	case to:
-		c.call.called, c.call.requested = strings.Clone(value), true
+		p.RequestedFor(c, value)
 	case stateVariable:
-		p.routeStep(p.seen(m, ""), value)
-	case digitsVariable:
-		if c.visit != nil && value != "" {
-			c.visit.digits = strings.Clone(value)
+		c := p.seen(m, "")
+		if s, ok := parseStep(value); ok {
+			p.RouteStep(c, s)
 		}
+	case digitsVariable:
+		p.Collect(c, value)
 	case voicemailVariable:
-		p.tellVoicemail(c)
+		p.Voicemail(c)
 	case transferVariable:
-		c.restricted = value == noTransfer
+		c.Restricted = value == noTransfer
 	case clientVariable, modeVariable, mutedVariable:
 		p.tapVariable(c, name, strings.Clone(value))
 	case recordingVariable:
 		p.recorderStep(c, value)
 	case listeningVariable:
-		p.listens(c, value)
+		p.Listen(c, p.Channels[value])
 	case privateVariable:
-		c.private = strings.Fields(strings.Clone(value))
+		p.SkipData(c, strings.Fields(strings.Clone(value)))
 	default:
-		if i := slices.Index(p.variables, strings.TrimLeft(name, "_")); i >= 0 {
-			p.dataSet(c, p.variables[i], value)
-		}
+		p.SetData(c, strings.TrimLeft(name, "_"), value)
 	}
-}
-
-// dataSet takes a value of a variable that is attached data.
-func (p *picture) dataSet(c *channel, name, value string) {
-	if i := slices.Index(c.private, name); i >= 0 {
-		c.private = slices.Delete(c.private, i, i+1)
-	} else if c.call.setVariable(name, value) && len(c.call.parts) > 0 && c.call.via != "" {
-		p.tellCall(c.call, fsmpb.EventType_CALL_INFORMATION, c.call.parts[0].device, why{})
-	}
-}
-
-// listedState takes the variables of a row of the channel list, once the calls are put together.
-func (p *picture) listedState(m *ami.Message) {
-	c := p.channels[m.Get("Uniqueid")]
-	c.restricted = variable(m, transferVariable) == noTransfer
-	c.withheld = !c.dialled && prohibited(variable(m, presentationVariable))
-	p.listedVisit(c, m)
-	for _, name := range tapVariables {
-		p.tapVariable(c, name, strings.Clone(variable(m, name)))
-	}
-	p.recorderStep(c, variable(m, recordingVariable))
-	if target := p.channels[variable(m, listeningVariable)]; target != nil && (m.Get("Application") == "ChanSpy" || c.tap.muted != "") {
-		p.startTap(c, target)
-		c.listens, c.caller, c.answered = true, false, true
-		p.join(c, target)
-	}
-	for _, name := range p.variables {
-		if value := variable(m, name); value != "" && (c.call.variables[name] == "" || c.caller && !c.wire() && !c.double) {
-			c.call.setVariable(name, value)
-		}
-	}
-	c.call.unsent = nil // the state has them, or later ones
-}
-
-// setVariable reports whether a variable has changed. The call's next event carries it.
-func (c *call) setVariable(name, value string) bool {
-	if c.variables[name] == value {
-		return false
-	}
-	if c.variables == nil {
-		c.variables = make(map[string]string)
-	}
-	if c.variables[name] = strings.Clone(value); !slices.Contains(c.unsent, name) {
-		c.unsent = append(c.unsent, name)
-	}
-	return true
-}
-
-// inherit takes the variables of an absorbed call that this one lacks.
-func (c *call) inherit(from *call) {
-	for _, name := range slices.Sorted(maps.Keys(from.variables)) {
-		if _, ok := c.variables[name]; !ok {
-			c.setVariable(name, from.variables[name])
-		}
-	}
-}
-
-// addVariables gives an event the variables that have changed since the last one.
-func (c *call) addVariables(e *fsmpb.CallEvent) {
-	if e.Type != fsmpb.EventType_TRANSFERRED && e.Type != fsmpb.EventType_CONFERENCED {
-		e.Attach, c.unsent = c.variableSet(c.unsent), nil
-	}
-}
-
-func (c *call) allVariables() *fsmpb.CallData {
-	return c.variableSet(slices.Sorted(maps.Keys(c.variables)))
-}
-
-func (c *call) variableSet(names []string) *fsmpb.CallData {
-	if len(names) == 0 {
-		return nil
-	}
-	set := new(fsmpb.VariableSet)
-	for _, name := range names {
-		set.Variables = append(set.Variables, &fsmpb.Variable{Name: name, Value: []byte(c.variables[name])})
-	}
-	return &fsmpb.CallData{Named: set}
 }
 
 // harmless reports whether a client's text stays text wherever a dialplan substitutes it: in an
@@ -171,12 +97,12 @@ func (r *request) assignments() (list []ami.Header, skipped bool) {
 }
 
 // setVariables are the actions that put a request's variables on the channels of a call.
-func (r *request) setVariables(c *call) (list []ami.Action) {
+func (r *request) setVariables(c *callgraph.Call) (list []ami.Action) {
 	set, _ := r.assignments()
-	for _, x := range c.members() {
+	for _, x := range c.Members() {
 		for _, v := range set {
-			if !x.hanging && r.picture.held(x) == nil && (x.talks() || x.visit != nil) {
-				list = append(list, setvar(x.id, v.Key, v.Value))
+			if !x.Hanging && r.picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
+				list = append(list, setvar(x.ID, v.Key, v.Value))
 			}
 		}
 	}
@@ -184,26 +110,26 @@ func (r *request) setVariables(c *call) (list []ami.Action) {
 }
 
 // setPrivate returns the actions that set variables on a channel without changing its call's data.
-func setPrivate(c *channel, variables []ami.Header) (list []ami.Action) {
+func setPrivate(c *callgraph.Channel, variables []ami.Header) (list []ami.Action) {
 	if len(variables) == 0 {
 		return nil
 	}
 	var names []string
 	for _, v := range variables {
-		names, list = append(names, strings.TrimLeft(v.Key, "_")), append(list, setvar(c.id, v.Key, v.Value))
+		names, list = append(names, strings.TrimLeft(v.Key, "_")), append(list, setvar(c.ID, v.Key, v.Value))
 	}
-	return slices.Insert(list, 0, setvar(c.id, privateVariable, strings.Join(names, " ")))
+	return slices.Insert(list, 0, setvar(c.ID, privateVariable, strings.Join(names, " ")))
 }
 
 // resetPrivate gives a channel the values of a call again, for the channels that it creates later. It
 // must be called in turn.
-func (c *Conn) resetPrivate(x *channel, variables []ami.Header, of *call) {
+func (c *Conn) resetPrivate(x *callgraph.Channel, variables []ami.Header, of *callgraph.Call) {
 	variables = slices.Clone(variables)
 	for i, v := range variables {
-		variables[i].Value = of.variables[strings.TrimLeft(v.Key, "_")]
+		variables[i].Value = of.Variables[strings.TrimLeft(v.Key, "_")]
 	}
 	c.enforce(func(err error) {
-		c.log.Warn("variables not reset after a consultation", "channel", x.id, "error", err)
+		c.log.Warn("variables not reset after a consultation", "channel", x.ID, "error", err)
 	}, setPrivate(x, variables)...)
 }
 
@@ -217,11 +143,6 @@ func (r *request) associate() error {
 		return refused("operation", "invalidParameterValue")
 	}
 	var actions []ami.Action
-	r.InTurn(func() { actions = r.setVariables(r.picture.calls[r.First.GetCall()]) })
+	r.InTurn(func() { actions = r.setVariables(r.picture.Calls[r.First.GetCall()]) })
 	return r.do(actions...)
-}
-
-func sortedByAge(list []*channel) []*channel {
-	slices.SortFunc(list, func(a, b *channel) int { return byAge(a.id, b.id) })
-	return list
 }

@@ -1,11 +1,11 @@
-package amilink
+package callgraph
 
 import (
 	"slices"
 	"time"
 )
 
-// timers run on the timestamps of Asterisk's events, so they fire at the same place in the stream
+// timers run on the timestamps of the PBX's events, so they fire at the same place in the stream
 // on every connection. They are ordered by time.
 type timers []timer
 
@@ -29,33 +29,33 @@ const (
 
 // queueOf returns the queue of a timer. Housekeeping can wait for the next event. The other timers
 // may produce facts, so on a quiet PBX the leader sets a fence for them.
-func (p *picture) queueOf(t timer) *timers {
+func (g *Graph) queueOf(t timer) *timers {
 	if t.kind == overTimer || t.kind == mergeTimer {
-		return &p.stale
+		return &g.stale
 	}
-	return &p.due
+	return &g.due
 }
 
 // later starts a timer.
-func (p *picture) later(d time.Duration, t timer) {
-	t.at = p.now.Add(d)
-	p.schedule(t)
+func (g *Graph) later(d time.Duration, t timer) {
+	t.at = g.Now.Add(d)
+	g.schedule(t)
 }
 
 // schedule queues a timer, and begins the condition that the timer ends.
-func (p *picture) schedule(t timer) {
-	q := p.queueOf(t)
+func (g *Graph) schedule(t timer) {
+	q := g.queueOf(t)
 	i := len(*q)
 	for i > 0 && (*q)[i-1].at.After(t.at) {
 		i--
 	}
 	*q = slices.Insert(*q, i, t)
-	p.changed.timer(t, true)
-	switch a := p.agents[t.device]; {
+	g.changed.timer(t, true)
+	switch a := g.Agents[t.device]; {
 	case t.kind == overTimer:
-		p.over[t.subject] = true
+		g.over[t.subject] = true
 	case t.kind == mergeTimer:
-		p.merging[t.subject]++
+		g.merging[t.subject]++
 	case t.kind == wrapUpTimer && a != nil:
 		a.wrapsUp++
 	case t.kind == freeTimer && a != nil:
@@ -64,43 +64,43 @@ func (p *picture) schedule(t timer) {
 }
 
 // cancel stops the timers of a kind for a device and a subject.
-func (p *picture) cancel(kind, device, subject string) {
-	p.due = slices.DeleteFunc(p.due, func(t timer) bool {
+func (g *Graph) cancel(kind, device, subject string) {
+	g.due = slices.DeleteFunc(g.due, func(t timer) bool {
 		stops := t.kind == kind && t.device == device && t.subject == subject
 		if stops {
-			p.changed.timer(t, false)
+			g.changed.timer(t, false)
 		}
 		return stops
 	})
 }
 
-func (p *picture) runTimers(q *timers) {
-	for len(*q) > 0 && !p.now.Before((*q)[0].at) {
+func (g *Graph) runTimers(q *timers) {
+	for len(*q) > 0 && !g.Now.Before((*q)[0].at) {
 		t := (*q)[0]
 		*q = (*q)[1:]
-		p.changed.timer(t, false)
-		p.fire(t)
+		g.changed.timer(t, false)
+		g.fire(t)
 	}
 }
 
-func (p *picture) fire(t timer) {
-	c := p.channels[t.subject]
-	p.changed.channel(c)
-	switch a := p.agents[t.device]; {
+func (g *Graph) fire(t timer) {
+	c := g.Channels[t.subject]
+	g.changed.channel(c)
+	switch a := g.Agents[t.device]; {
 	case t.kind == meetTimer && c != nil:
-		p.meet(c)
+		g.meet(c)
 	case t.kind == answerTimer && c != nil:
-		p.answeredByDialplan(c, t.device)
+		g.answeredByDialplan(c, t.device)
 	case t.kind == freeTimer:
-		p.agentFree(t.device, t.subject)
+		g.agentFree(t.device, t.subject)
 	case t.kind == wrapUpTimer && a != nil:
 		a.wrapsUp--
-		p.agentChanged(t.device)
+		g.agentChanged(t.device)
 	case t.kind == overTimer:
-		delete(p.over, t.subject)
+		delete(g.over, t.subject)
 	case t.kind == mergeTimer:
-		if p.merging[t.subject]--; p.merging[t.subject] == 0 {
-			delete(p.merging, t.subject)
+		if g.merging[t.subject]--; g.merging[t.subject] == 0 {
+			delete(g.merging, t.subject)
 		}
 	}
 }
@@ -109,14 +109,23 @@ func (p *picture) fire(t timer) {
 const disorder = time.Second
 
 // goTo advances to the time of an event. If the PBX's clock was set back, timers move with it.
-func (p *picture) goTo(t time.Time) {
-	if step := t.Sub(p.now); step < -disorder {
-		for _, q := range []timers{p.due, p.stale} {
+func (g *Graph) goTo(t time.Time) {
+	if step := t.Sub(g.Now); step < -disorder {
+		for _, q := range []timers{g.due, g.stale} {
 			for i := range q {
 				q[i].at = q[i].at.Add(step)
 			}
 		}
-		p.changed = nil
+		g.changed = nil
 	}
-	p.now = t
+	g.Now = t
+}
+
+// NextDue returns when the next timer that can produce facts is due, and how long after the last event
+// that is. The time is zero if there is none.
+func (g *Graph) NextDue() (at time.Time, after time.Duration) {
+	if len(g.due) == 0 {
+		return time.Time{}, 0
+	}
+	return g.due[0].at, g.due[0].at.Sub(g.Now)
 }

@@ -1,4 +1,4 @@
-package amilink
+package callgraph
 
 import (
 	"cmp"
@@ -8,74 +8,76 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// call is what ECMA-269 calls so: channels that belong together, however many bridges and Local
+// Call is what ECMA-269 calls so: channels that belong together, however many bridges and Local
 // pairs are between them. It keeps its name, which is that of its first channel and so the same on
 // every connection, while channels come and go.
-type call struct {
-	name      string
-	channels  []*channel
-	parts     []*part  // that somebody may be told of, in their order
+type Call struct {
+	Name      string
+	Channels  []*Channel
+	Parts     []*Part  // that somebody may be told of, in their order
 	left      []string // devices whose part ended, at most maxLeft
-	calling   string
-	called    string
-	clicked   bool   // Asterisk calls its caller first
+	Calling   string
+	Called    string
+	clicked   bool   // The PBX calls its caller first
 	ending    bool   // a party hung up, and nobody was dialled since
 	requested bool   // a client asked for it, and called is the client's destination
 	guest     bool   // an external party is in it, or was
 	parked    string // where it waits to be taken back
 	via       string // the last device for which it was told
 
-	variables map[string]string // attached data on its channels
+	Variables map[string]string // attached data on its channels
 	unsent    []string          // variables that no event has carried yet
 }
 
-// part is a device's part in a call as it was last told.
-type part struct {
-	device string
-	state  fsmpb.ConnectionState
+// Part is a device's part in a call as it was last told.
+type Part struct {
+	Device string
+	State  fsmpb.ConnectionState
 	// kept is a part without a channel in the call: the device failed and the caller hears so, or
 	// it holds the call with a channel that is in another one.
 	kept bool
 }
 
-func (p *picture) newCall(name string) *call {
-	for p.calls[name] != nil {
+func (g *Graph) newCall(name string) *Call {
+	for g.Calls[name] != nil {
 		name += "'" // its first channel is in another call by now
 	}
-	c := &call{name: name}
-	p.calls[name] = c
-	p.changed.call(c)
+	c := &Call{Name: name}
+	g.Calls[name] = c
+	g.changed.call(c)
 	return c
 }
 
-func (c *call) members() []*channel {
+// Members returns the channels of a call, which may be nil.
+func (c *Call) Members() []*Channel {
 	if c == nil {
 		return nil
 	}
-	return c.channels
+	return c.Channels
 }
 
-func (c *call) part(device string) *part {
+// Part returns a device's connection in a call, which may be nil; nil if it has none.
+func (c *Call) Part(device string) *Part {
 	if c == nil {
 		return nil
 	}
-	for _, x := range c.parts {
-		if x.device == device {
+	for _, x := range c.Parts {
+		if x.Device == device {
 			return x
 		}
 	}
 	return nil
 }
 
-// caller is the channel of whom the call is; nil: Asterisk's own, or not known.
-func (c *call) caller() *channel {
-	return c.find(func(x *channel) bool { return x.caller })
+// Caller is the channel of whom the call is; nil: the PBX's own, or not known.
+func (c *Call) Caller() *Channel {
+	return c.Find(func(x *Channel) bool { return x.Caller })
 }
 
-// find finds the first channel that is somebody's and so; nil: there is none.
-func (c *call) find(is func(*channel) bool) *channel {
-	for _, x := range c.channels {
-		if !x.wire() && is(x) {
+// Find finds the first channel that is somebody's and so; nil: there is none.
+func (c *Call) Find(is func(*Channel) bool) *Channel {
+	for _, x := range c.Channels {
+		if !x.IsWire() && is(x) {
 			return x
 		}
 	}
@@ -83,15 +85,15 @@ func (c *call) find(is func(*channel) bool) *channel {
 }
 
 // alone tells whether nobody in the call but one channel called or was called and answered.
-func (c *call) alone(but *channel) bool {
-	return c.find(func(x *channel) bool { return x != but && (x.caller || x.answered) }) == nil
+func (c *Call) alone(but *Channel) bool {
+	return c.Find(func(x *Channel) bool { return x != but && (x.Caller || x.Answered) }) == nil
 }
 
-// talking are the devices that are connected or hold, but for one.
-func (c *call) talking(but string) (devices []string) {
-	for _, x := range c.parts {
-		if x.device != but && (x.state == fsmpb.ConnectionState_CONNECTED || x.state == fsmpb.ConnectionState_HOLD) {
-			devices = append(devices, x.device)
+// Talking are the devices that are connected or hold, but for one.
+func (c *Call) Talking(but string) (devices []string) {
+	for _, x := range c.Parts {
+		if x.Device != but && (x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD) {
+			devices = append(devices, x.Device)
 		}
 	}
 	return devices
@@ -99,30 +101,30 @@ func (c *call) talking(but string) (devices []string) {
 
 // state is a device's part as it is now. A phone that is called at several contacts has several
 // channels: the one that is furthest counts.
-func (c *call) state(device string) (state fsmpb.ConnectionState) {
+func (c *Call) state(device string) (state fsmpb.ConnectionState) {
 	far := []fsmpb.ConnectionState{ // the last one is the furthest
 		fsmpb.ConnectionState_NULL, fsmpb.ConnectionState_FAIL, fsmpb.ConnectionState_INITIATED, fsmpb.ConnectionState_ALERTING,
 		fsmpb.ConnectionState_HOLD, fsmpb.ConnectionState_CONNECTED,
 	}
-	for _, x := range c.channels {
-		if x.device == device && slices.Index(far, x.state()) > slices.Index(far, state) {
+	for _, x := range c.Channels {
+		if x.Device == device && slices.Index(far, x.state()) > slices.Index(far, state) {
 			state = x.state()
 		}
-		if x.queue == device && device != "" {
+		if x.Queue == device && device != "" {
 			return fsmpb.ConnectionState_QUEUED_STATE
 		}
-		if x.app == device && device != "" {
+		if x.App == device && device != "" {
 			return fsmpb.ConnectionState_CONNECTED
 		}
 	}
-	if x := c.part(device); state == fsmpb.ConnectionState_NULL && x != nil && x.kept {
-		return x.state
+	if x := c.Part(device); state == fsmpb.ConnectionState_NULL && x != nil && x.kept {
+		return x.State
 	}
 	return state
 }
 
-// why says more of a change than the states before and after it.
-type why struct {
+// detail says more of a change than the states before and after it.
+type detail struct {
 	cause string
 	by    string       // who did it, if it isn't the device itself
 	to    *fsmpb.Party // the call goes on there without the device
@@ -131,38 +133,38 @@ type why struct {
 }
 
 // update tells what has changed for a device in a call, if anything has.
-func (p *picture) update(c *call, device string, w why) {
+func (g *Graph) update(c *Call, device string, w detail) {
 	if c == nil || device == "" {
 		return
 	}
-	p.changed.call(c)
+	g.changed.call(c)
 	was, is := fsmpb.ConnectionState_NULL, c.state(device)
-	x := c.part(device)
+	x := c.Part(device)
 	if x != nil {
-		was = x.state
+		was = x.State
 	}
 	if was == is {
 		return
 	}
 	back := was == fsmpb.ConnectionState_NULL && slices.Contains(c.left, device)
-	typ := eventOf(was, is, w.to != nil, c.calling == device && !back)
+	typ := eventOf(was, is, w.to != nil, c.Calling == device && !back)
 	if x == nil {
-		x = &part{device: device}
-		c.parts = append(c.parts, x)
+		x = &Part{Device: device}
+		c.Parts = append(c.Parts, x)
 	}
-	x.state = is
-	first := was == fsmpb.ConnectionState_NULL && p.wanted(device) && p.watched(c, device) == ""
-	if first && !p.asReleased() { // the state ignores variables that are set while no party is monitored
-		c.unsent = slices.Sorted(maps.Keys(c.variables))
+	x.State = is
+	first := was == fsmpb.ConnectionState_NULL && g.Wanted(device) && g.watched(c, device) == ""
+	if first && !g.AsReleased() { // the state ignores variables that are set while no party is monitored
+		c.unsent = slices.Sorted(maps.Keys(c.Variables))
 	}
 	if typ == fsmpb.EventType_ESTABLISHED && first {
 		// Nobody who listens knows of the call, so that it begins here for them.
-		p.tellCall(c, fsmpb.EventType_DELIVERED, device, why{last: w.last, more: func(e *fsmpb.CallEvent) { e.Local = fsmpb.ConnectionState_ALERTING }})
+		g.report(c, fsmpb.EventType_DELIVERED, device, detail{last: w.last, more: func(e *fsmpb.CallEvent) { e.Local = fsmpb.ConnectionState_ALERTING }})
 	}
-	p.tellCall(c, typ, device, w)
+	g.report(c, typ, device, w)
 	if is == fsmpb.ConnectionState_NULL {
 		c.end(device)
-		p.endIfEmpty(c)
+		g.endIfEmpty(c)
 	}
 }
 
@@ -170,13 +172,13 @@ func (p *picture) update(c *call, device string, w why) {
 const maxLeft = 100
 
 // end ends a device's part.
-func (c *call) end(device string) {
-	c.parts = slices.DeleteFunc(c.parts, func(x *part) bool { return x.device == device })
+func (c *Call) end(device string) {
+	c.Parts = slices.DeleteFunc(c.Parts, func(x *Part) bool { return x.Device == device })
 	if !slices.Contains(c.left, device) {
 		c.left = append(c.left, device)
 	}
 	if len(c.left) > maxLeft {
-		oldest := slices.IndexFunc(c.left, func(x string) bool { return x != c.calling }) // the caller's return is no new call
+		oldest := slices.IndexFunc(c.left, func(x string) bool { return x != c.Calling }) // the caller's return is no new call
 		c.left = slices.Delete(c.left, oldest, oldest+1)
 	}
 }
@@ -215,46 +217,46 @@ var causes = map[fsmpb.EventType]string{
 	fsmpb.EventType_QUEUED: "newCall", fsmpb.EventType_CONNECTION_CLEARED: "normalClearing", fsmpb.EventType_DIVERTED: "redirected",
 }
 
-// tellCall tells an event of a call, if somebody watches a device that is in it.
-func (p *picture) tellCall(c *call, typ fsmpb.EventType, device string, w why) *fsmpb.CallEvent {
-	via := p.via(c, device)
+// report tells an event of a call, if somebody watches a device that is in it.
+func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) *fsmpb.CallEvent {
+	via := g.via(c, device)
 	if via == "" {
 		return nil
 	}
 	c.via = via
-	p.changed.call(c)
+	g.changed.call(c)
 	e := &fsmpb.CallEvent{
-		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.name, Device: device}, Device: party(cmp.Or(w.by, device)),
-		Linkage: c.name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.calling), Called: partyOr(c.called),
-		NewDestination: w.to, Local: c.state(via), HasLocal: true, Withheld: p.withheldIn(c),
+		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Name, Device: device}, Device: party(cmp.Or(w.by, device)),
+		Linkage: c.Name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.Calling), Called: partyOr(c.Called),
+		NewDestination: w.to, Local: c.state(via), HasLocal: true, Withheld: g.withheldIn(c),
 	}
 	if w.last != "" {
 		e.LastRedirection = party(w.last)
 	}
-	c.addCallerName(e)
+	c.addCallerName(e, g.Dialect.Namespace)
 	c.addVariables(e)
 	if w.more != nil {
 		w.more(e)
 	}
-	p.tell(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+	g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
 	return e
 }
 
 // via is the device for which something is told of a call: the one that it is about, if somebody
 // watches that, else any; empty: nobody watches one.
-func (p *picture) via(c *call, device string) string {
-	if p.wanted(device) {
+func (g *Graph) via(c *Call, device string) string {
+	if g.Wanted(device) {
 		return device
 	}
-	return cmp.Or(p.watched(c, device), c.via)
+	return cmp.Or(g.watched(c, device), c.via)
 }
 
 // watched is the first device with a part in a call that somebody watches, but for one; empty: there is
 // none.
-func (p *picture) watched(c *call, but string) string {
-	for _, x := range c.parts {
-		if x.device != but && p.wanted(x.device) {
-			return x.device
+func (g *Graph) watched(c *Call, but string) string {
+	for _, x := range c.Parts {
+		if x.Device != but && g.Wanted(x.Device) {
+			return x.Device
 		}
 	}
 	return ""
@@ -272,49 +274,49 @@ func partyOr(device string) *fsmpb.Party {
 }
 
 // refresh updates all that have channels in a call: somebody came whom they waited for.
-func (p *picture) refresh(c *call, w why) {
-	c.guest = c.guest || c.find((*channel).isExternal) != nil
-	if x := c.caller(); x != nil && c.calling == "" {
-		c.calling, c.called = x.device, cmp.Or(c.called, x.exten)
+func (g *Graph) refresh(c *Call, w detail) {
+	c.guest = c.guest || c.Find((*Channel).isExternal) != nil
+	if x := c.Caller(); x != nil && c.Calling == "" {
+		c.Calling, c.Called = x.Device, cmp.Or(c.Called, x.exten)
 	}
-	for _, x := range slices.Clone(c.channels) {
-		p.update(c, x.device, w)
+	for _, x := range slices.Clone(c.Channels) {
+		g.update(c, x.Device, w)
 	}
 }
 
 // enter puts a channel into a call; what anybody was told of it where it was is the caller's affair.
-func (p *picture) enter(x *channel, c *call) {
-	p.changed.channel(x)
-	if from := x.call; from != nil {
-		from.channels = slices.DeleteFunc(from.channels, func(y *channel) bool { return y == x })
-		p.endIfEmpty(from)
+func (g *Graph) enter(x *Channel, c *Call) {
+	g.changed.channel(x)
+	if from := x.Call; from != nil {
+		from.Channels = slices.DeleteFunc(from.Channels, func(y *Channel) bool { return y == x })
+		g.endIfEmpty(from)
 	}
-	if x.call = c; c != nil {
-		c.channels = append(c.channels, x)
+	if x.Call = c; c != nil {
+		c.Channels = append(c.Channels, x)
 	}
 }
 
 // absorb puts all of one call into another.
-func (p *picture) absorb(into, from *call) {
-	into.called, into.clicked = cmp.Or(into.called, from.called), into.clicked || from.clicked
+func (g *Graph) absorb(into, from *Call) {
+	into.Called, into.clicked = cmp.Or(into.Called, from.Called), into.clicked || from.clicked
 	into.via = cmp.Or(into.via, from.via)
 	into.inherit(from)
-	p.changed.call(from)
-	from.parts = nil
-	for _, x := range slices.Clone(from.channels) {
-		p.enter(x, into)
+	g.changed.call(from)
+	from.Parts = nil
+	for _, x := range slices.Clone(from.Channels) {
+		g.enter(x, into)
 	}
-	delete(p.calls, from.name)
+	delete(g.Calls, from.Name)
 }
 
 // endIfEmpty forgets a call without channels, and tells that parts end that were kept for them.
-func (p *picture) endIfEmpty(c *call) {
-	if len(c.channels) > 0 || p.calls[c.name] != c {
+func (g *Graph) endIfEmpty(c *Call) {
+	if len(c.Channels) > 0 || g.Calls[c.Name] != c {
 		return
 	}
-	delete(p.calls, c.name)
-	for _, x := range slices.Clone(c.parts) {
+	delete(g.Calls, c.Name)
+	for _, x := range slices.Clone(c.Parts) {
 		x.kept = false
-		p.update(c, x.device, why{})
+		g.update(c, x.Device, detail{})
 	}
 }

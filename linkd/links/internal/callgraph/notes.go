@@ -1,4 +1,4 @@
-package amilink
+package callgraph
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// The picture's channels, calls and timers are replicated as one note each (checkpoint.go). A note is
+// The graph's channels, calls and timers are replicated as one note each (checkpoint.go). A note is
 // a query string without its zero values, so later releases can add fields. Never rename a field.
 
 // The prefixes of the notes' keys.
@@ -30,36 +30,36 @@ type field struct {
 
 // fields omits what only the lists set, and what must stay out of the Raft log: collected digits,
 // and the name of an external caller.
-func (c *channel) fields() []field {
+func (c *Channel) fields() []field {
 	list := []field{
-		{"name", &c.name}, {"endpoint", &c.endpoint}, {"device", &c.device}, {"phone", &c.phone}, {"preset", &c.preset},
-		{"withheld", &c.withheld}, {"home", &c.home}, {"restricted", &c.restricted}, {"exten", &c.exten}, {"desc", &c.desc},
-		{"dialled", &c.dialled}, {"ringing", &c.ringing}, {"caller", &c.caller}, {"answered", &c.answered}, {"held", &c.held},
-		{"heldPeer", &c.heldPeer}, {"heldLine", &c.heldLine}, {"resuming", &c.resuming}, {"double", &c.double}, {"swapped", &c.swapped},
-		{"hanging", &c.hanging}, {"request", &c.request}, {"leftFirst", &c.leftFirst}, {"abandoned", &c.abandoned},
-		{"released", &c.released}, {"failed", &c.failed}, {"bridge", &c.bridge}, {"place", &c.place}, {"room", &c.room},
-		{"host", &c.host}, {"idle", &c.idle}, {"pair", &c.pair}, {"dialler", &c.dialler}, {"successor", &c.successor}, {"awaits", &c.awaits},
-		{"recalls", &c.recalls}, {"recalled", &c.recalled}, {"queue", &c.queue}, {"taken", &c.taken}, {"app", &c.app},
-		{"agent", &c.agent}, {"call", &c.call}, {"private", &c.private}, {"listens", &c.listens},
-		{"tap", &c.tap.target}, {"tapClient", &c.tap.client}, {"tapMode", &c.tap.mode}, {"tapMuted", &c.tap.muted},
+		{"name", &c.Name}, {"endpoint", &c.Endpoint}, {"device", &c.Device}, {"phone", &c.Phone}, {"preset", &c.Preset},
+		{"withheld", &c.Withheld}, {"home", &c.Context}, {"restricted", &c.Restricted}, {"exten", &c.exten}, {"desc", &c.Phase},
+		{"dialled", &c.Dialled}, {"ringing", &c.ringing}, {"caller", &c.Caller}, {"answered", &c.Answered}, {"held", &c.Held},
+		{"heldPeer", &c.heldPeer}, {"heldLine", &c.heldLine}, {"resuming", &c.resuming}, {"double", &c.Consulting}, {"swapped", &c.Swapped},
+		{"hanging", &c.Hanging}, {"request", &c.request}, {"leftFirst", &c.leftFirst}, {"abandoned", &c.Abandoned},
+		{"released", &c.released}, {"failed", &c.failed}, {"bridge", &c.Bridge}, {"place", &c.place}, {"room", &c.Room},
+		{"host", &c.host}, {"idle", &c.idle}, {"pair", &c.Pair}, {"dialler", &c.Dialler}, {"successor", &c.successor}, {"awaits", &c.awaits},
+		{"recalls", &c.recalls}, {"recalled", &c.recalled}, {"queue", &c.Queue}, {"taken", &c.taken}, {"app", &c.App},
+		{"agent", &c.agent}, {"call", &c.Call}, {"private", &c.private}, {"listens", &c.Listens},
+		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
 	}
-	if c.phone {
+	if c.Phone {
 		list = append(list, field{"callerName", &c.callerName})
 	}
-	if v := c.visit; v != nil {
-		list = append(list, field{"visit", &v.id}, field{"visitWait", &v.waitMS}, field{"visitPlaying", &v.playing}, field{"visitSteps", &v.steps})
+	if v := c.Visit; v != nil {
+		list = append(list, field{"visit", &v.ID}, field{"visitWait", &v.waitMS}, field{"visitPlaying", &v.Playing}, field{"visitSteps", &v.Steps})
 	}
-	if r := c.records; r != nil {
-		list = append(list, field{"records", &r.of}, field{"recording", &r.name}, field{"recordingPaused", &r.paused}, field{"recordingRuns", &r.runs})
+	if r := c.Records; r != nil {
+		list = append(list, field{"records", &r.Of}, field{"recording", &r.Name}, field{"recordingPaused", &r.Paused}, field{"recordingRuns", &r.runs})
 	}
 	return list
 }
 
-func (c *call) fields() []field {
+func (c *Call) fields() []field {
 	return []field{
-		{"channel", &c.channels}, {"part", &c.parts}, {"left", &c.left}, {"calling", &c.calling}, {"called", &c.called},
+		{"channel", &c.Channels}, {"part", &c.Parts}, {"left", &c.left}, {"calling", &c.Calling}, {"called", &c.Called},
 		{"clicked", &c.clicked}, {"ending", &c.ending}, {"requested", &c.requested}, {"guest", &c.guest}, {"parked", &c.parked},
-		{"via", &c.via}, {"variable", &c.variables}, {"unsent", &c.unsent},
+		{"via", &c.via}, {"variable", &c.Variables}, {"unsent", &c.unsent},
 	}
 }
 
@@ -105,21 +105,21 @@ func (f field) texts() (list []string) {
 		return []string{strconv.FormatInt(v.UnixMicro(), 10)}
 	case *[]string:
 		return *v
-	case **channel:
+	case **Channel:
 		if *v != nil {
-			return []string{(*v).id}
+			return []string{(*v).ID}
 		}
-	case **call:
+	case **Call:
 		if *v != nil {
-			return []string{(*v).name}
+			return []string{(*v).Name}
 		}
-	case *[]*channel:
+	case *[]*Channel:
 		for _, c := range *v {
-			list = append(list, c.id)
+			list = append(list, c.ID)
 		}
-	case *[]*part:
+	case *[]*Part:
 		for _, x := range *v {
-			list = append(list, strconv.Itoa(int(x.state))+"."+strconv.FormatBool(x.kept)+"."+x.device)
+			list = append(list, strconv.Itoa(int(x.State))+"."+strconv.FormatBool(x.kept)+"."+x.Device)
 		}
 	case *map[string]string:
 		for _, name := range slices.Sorted(maps.Keys(*v)) {
@@ -129,10 +129,10 @@ func (f field) texts() (list []string) {
 	return list
 }
 
-// decoder restores a picture.
+// decoder restores a graph.
 type decoder struct {
-	*picture
-	ended   map[string]*channel // channels that have hung up, but that others still refer to
+	*Graph
+	ended   map[string]*Channel // channels that have hung up, but that others still refer to
 	damaged bool                // the current note is malformed, or refers to a missing one
 	losses  int                 // damaged notes
 }
@@ -181,24 +181,24 @@ func (d *decoder) set(f field, text string) {
 		*v = time.UnixMicro(d.number(text))
 	case *[]string:
 		*v = append(*v, text)
-	case **channel:
-		if *v = cmp.Or(d.channels[text], d.ended[text]); *v == nil {
-			*v = &channel{id: text}
+	case **Channel:
+		if *v = cmp.Or(d.Channels[text], d.ended[text]); *v == nil {
+			*v = &Channel{ID: text}
 			d.ended[text] = *v
 		}
-	case **call:
-		*v = d.calls[text]
+	case **Call:
+		*v = d.Calls[text]
 		d.damaged = d.damaged || *v == nil
-	case *[]*channel:
-		if c := d.channels[text]; c != nil {
+	case *[]*Channel:
+		if c := d.Channels[text]; c != nil {
 			*v = append(*v, c)
 		} else {
 			d.damaged = true
 		}
-	case *[]*part:
+	case *[]*Part:
 		state, rest, _ := strings.Cut(text, ".")
 		kept, device, _ := strings.Cut(rest, ".")
-		*v = append(*v, &part{device: device, state: fsmpb.ConnectionState(d.number(state)), kept: kept == "true"})
+		*v = append(*v, &Part{Device: device, State: fsmpb.ConnectionState(d.number(state)), kept: kept == "true"})
 	case *map[string]string:
 		if *v == nil {
 			*v = make(map[string]string)
@@ -208,15 +208,15 @@ func (d *decoder) set(f field, text string) {
 	}
 }
 
-// restore makes a picture of notes, without devices and agents. If a note is missing, as when it
-// exceeded a limit of the state, the picture lacks that note's group of channels and is not complete.
-func restore(notes map[string]string, names directory) (p *picture, complete bool) {
-	d := &decoder{picture: newPicture(names, func(*fsmpb.Fact) {}), ended: make(map[string]*channel)}
+// Restore makes a graph of notes, without devices and agents. If a note is missing, as when it
+// exceeded a limit of the state, the graph lacks that note's group of channels and is not complete.
+func Restore(notes map[string]string, names Directory) (g *Graph, complete bool) {
+	d := &decoder{Graph: New(names), ended: make(map[string]*Channel)}
 	for _, key := range slices.Sorted(maps.Keys(notes)) {
 		if id, ok := strings.CutPrefix(key, channelKey); ok {
-			d.channels[id] = &channel{id: id}
+			d.Channels[id] = &Channel{ID: id}
 		} else if name, ok := strings.CutPrefix(key, callKey); ok {
-			d.calls[name] = &call{name: name}
+			d.Calls[name] = &Call{Name: name}
 		} else if strings.HasPrefix(key, timerKey) {
 			var t timer
 			if d.decode(d.parse(notes[key]), t.fields()); d.intact() {
@@ -224,69 +224,70 @@ func restore(notes map[string]string, names directory) (p *picture, complete boo
 			}
 		}
 	}
-	var affected []*channel
-	for name, c := range d.calls {
+	var affected []*Channel
+	for name, c := range d.Calls {
 		if d.decode(d.parse(notes[callKey+name]), c.fields()); !d.intact() {
-			affected = append(affected, c.channels...)
+			affected = append(affected, c.Channels...)
 		}
 	}
-	for id, c := range d.channels {
+	for id, c := range d.Channels {
 		if d.channel(c, d.parse(notes[channelKey+id])); !d.intact() {
 			affected = append(affected, c)
 		}
 	}
 	if d.losses > 0 {
-		for _, c := range d.channels {
-			if c.double && d.held(c) == nil {
+		for _, c := range d.Channels {
+			if c.Consulting && d.HeldCall(c) == nil {
 				affected = append(affected, c)
 			}
 		}
 		d.discardGroups(affected)
 	}
-	for _, members := range d.bridges {
-		slices.SortFunc(members, func(a, b *channel) int { return cmp.Compare(a.place, b.place) })
+	for _, members := range d.Bridges {
+		slices.SortFunc(members, func(a, b *Channel) int { return cmp.Compare(a.place, b.place) })
 	}
-	return d.picture, d.losses == 0
+	return d.Graph, d.losses == 0
 }
 
-func (d *decoder) channel(c *channel, values url.Values) {
-	c.phone = values.Has("phone")
+func (d *decoder) channel(c *Channel, values url.Values) {
+	c.Phone = values.Has("phone")
 	if values.Has("visit") {
-		c.visit = new(visit)
+		c.Visit = new(Visit)
 	}
 	if values.Has("records") {
-		c.records = &recording{recorder: c}
+		c.Records = &Recording{Recorder: c}
 	}
 	d.decode(values, c.fields())
-	if c.records != nil && d.channels[c.records.of.id] != nil {
-		c.records.of.recorded = c.records
+	c.parsed = d.Dialect.Parse(c.Name)
+	if c.Records != nil && d.Channels[c.Records.Of.ID] != nil {
+		c.Records.Of.Recorded = c.Records
 	}
-	if c.tap.target != nil {
-		d.taps[c.id] = c
+	if c.Tap.Target != nil {
+		d.Taps[c.ID] = c
 	}
-	if c.bridge != "" {
-		d.bridges[c.bridge] = append(d.bridges[c.bridge], c)
+	if c.Bridge != "" {
+		d.Bridges[c.Bridge] = append(d.Bridges[c.Bridge], c)
 	}
 }
 
 // changes are the objects that may have changed since their notes were taken. A nil *changes stands
 // for all of them, and records nothing.
 type changes struct {
-	channels map[*channel]bool
-	calls    map[*call]bool
+	channels map[*Channel]bool
+	calls    map[*Call]bool
 	timers   map[timer]bool // false: it has ended
 }
 
 // channel records a channel and its call.
-func (s *changes) channel(c *channel) {
+func (s *changes) channel(c *Channel) {
 	if s != nil && c != nil {
 		s.channels[c] = true
-		s.call(c.call)
+		s.call(c.Call)
 	}
 }
 
 // call records a call and its channels.
-func (s *changes) call(c *call) {
+func (s *changes) call(c *Call) {
 	if s != nil && c != nil {
 		s.calls[c] = true
 	}
@@ -300,56 +301,39 @@ func (s *changes) timer(t timer, runs bool) {
 
 func (s *changes) any() bool { return s == nil || len(s.channels)+len(s.calls)+len(s.timers) > 0 }
 
-// notes returns all notes of the picture.
-func (p *picture) notes() map[string]string {
+// Notes returns all notes of the graph.
+func (g *Graph) Notes() map[string]string {
 	notes := make(map[string]string)
-	for id, c := range p.channels {
+	for id, c := range g.Channels {
 		notes[channelKey+id] = encode(c.fields())
 	}
-	for name, c := range p.calls {
+	for name, c := range g.Calls {
 		notes[callKey+name] = encode(c.fields())
 	}
-	for _, t := range slices.Concat(p.due, p.stale) {
+	for _, t := range slices.Concat(g.due, g.stale) {
 		notes[t.key()] = encode(t.fields())
 	}
 	return notes
 }
 
-// takeNotes returns the notes that differ from the written ones. An empty note deletes its key.
-func (p *picture) takeNotes(written map[string]string) (notes map[string]string) {
-	if p.changed != nil {
-		notes = p.changedNotes()
-	} else {
-		notes = p.notes()
-		for key := range written {
-			if _, ok := notes[key]; !ok && key != positionKey && key != revisionKey {
-				notes[key] = ""
-			}
-		}
-	}
-	p.changed = &changes{channels: make(map[*channel]bool), calls: make(map[*call]bool), timers: make(map[timer]bool)}
-	maps.DeleteFunc(notes, func(key, note string) bool { return written[key] == note })
-	return notes
-}
-
-func (p *picture) changedNotes() map[string]string {
-	notes, s := make(map[string]string), p.changed
+func (g *Graph) changedNotes() map[string]string {
+	notes, s := make(map[string]string), g.changed
 	for c := range s.channels {
-		s.call(c.call)
+		s.call(c.Call)
 	}
 	for c := range s.calls {
-		notes[callKey+c.name] = ""
-		if c := p.calls[c.name]; c != nil {
-			notes[callKey+c.name] = encode(c.fields())
-			for _, x := range c.channels {
+		notes[callKey+c.Name] = ""
+		if c := g.Calls[c.Name]; c != nil {
+			notes[callKey+c.Name] = encode(c.fields())
+			for _, x := range c.Channels {
 				s.channels[x] = true
 			}
 		}
 	}
 	for c := range s.channels {
-		notes[channelKey+c.id] = ""
-		if c := p.channels[c.id]; c != nil {
-			notes[channelKey+c.id] = encode(c.fields())
+		notes[channelKey+c.ID] = ""
+		if c := g.Channels[c.ID]; c != nil {
+			notes[channelKey+c.ID] = encode(c.fields())
 		}
 	}
 	for t, runs := range s.timers {

@@ -1,4 +1,4 @@
-package amilink
+package callgraph
 
 import (
 	"encoding/xml"
@@ -14,34 +14,33 @@ import (
 // clients that look the number up. It travels as private data, and as a call variable for operators.
 const (
 	nameElement   = "callingName"
-	nameNamespace = "urn:holdline:asterisk"
-	maxCallerName = 80 // characters
+	MaxCallerName = 80 // characters
 )
 
 // noteName keeps the caller ID name of a channel that called in. The dialplan may look an external
 // caller's name up, so the latest counts. A phone keeps its first, because outbound routes replace
 // it with the company's.
-func (c *channel) noteName(name string) {
-	if name != "" && name != c.callerName && !c.wire() && !c.dialled && (!c.phone || c.callerName == "") {
+func (c *Channel) noteName(name string) {
+	if name != "" && name != c.callerName && !c.IsWire() && !c.Dialled && (!c.Phone || c.callerName == "") {
 		c.callerName = strings.Clone(name)
 	}
 }
 
 // addCallerName adds the calling party's name to the events that present a call to a device.
-func (c *call) addCallerName(e *fsmpb.CallEvent) {
+func (c *Call) addCallerName(e *fsmpb.CallEvent, namespace string) {
 	if e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_QUEUED && e.Type != fsmpb.EventType_ESTABLISHED {
 		return
 	}
-	caller := c.find(func(x *channel) bool { return x.device == c.calling && !x.dialled })
-	if caller == nil || caller.withheld {
+	caller := c.Find(func(x *Channel) bool { return x.Device == c.Calling && !x.Dialled })
+	if caller == nil || caller.Withheld {
 		return
 	}
 	name := printable(caller.callerName)
-	if name == "" || name == caller.device {
+	if name == "" || name == caller.Device {
 		return
 	}
 	var text strings.Builder
-	text.WriteString("<" + nameElement + ` xmlns="` + nameNamespace + `">`)
+	text.WriteString("<" + nameElement + ` xmlns="` + namespace + `">`)
 	_ = xml.EscapeText(&text, []byte(name)) // a strings.Builder does not fail
 	text.WriteString("</" + nameElement + ">")
 	e.Private = cstamap.PackData(&csta.PrivateData{Private: csta.RawXML(text.String())})
@@ -52,7 +51,7 @@ func (c *call) addCallerName(e *fsmpb.CallEvent) {
 func printable(name string) string {
 	var kept []rune
 	for _, r := range name {
-		if unicode.IsGraphic(r) && len(kept) < maxCallerName {
+		if unicode.IsGraphic(r) && len(kept) < MaxCallerName {
 			kept = append(kept, r)
 		}
 	}

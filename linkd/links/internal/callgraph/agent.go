@@ -1,0 +1,229 @@
+package callgraph
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Queues and who answers for them. The PBX knows a member for each queue, ECMA-269 an agent: who
+// is a member of any queue is logged on, and not ready if paused in all of them.
+
+// Agent is a device that is a member of some queue.
+type Agent struct {
+	Members    []*Member
+	state      fsmpb.AgentState // as it was last told
+	busy       map[string]bool  // IDs of the channels by which queues gave it calls
+	wrapsUp    int
+	ID, reason string // as they were last reported
+}
+
+// MemberKey identifies a queue member by the PBX's names.
+type MemberKey struct{ Queue, Interface string }
+
+// Member is a device in one queue.
+type Member struct {
+	MemberKey
+	StateInterface string
+	Name           string
+	Dynamic        bool
+	Paused         bool
+	Reason         string
+	WrapUp         time.Duration
+}
+
+func (a *Agent) in(key MemberKey) *Member {
+	for _, x := range a.Members {
+		if x.MemberKey == key {
+			return x
+		}
+	}
+	return nil
+}
+
+// agentAt returns the agent at a device, and creates it if necessary.
+func (g *Graph) agentAt(device string) *Agent {
+	if g.Agents[device] == nil {
+		g.Agents[device] = &Agent{state: fsmpb.AgentState_AGENT_NULL, busy: make(map[string]bool)}
+	}
+	return g.Agents[device]
+}
+
+// PutMember adds or changes a device's membership in a queue. The graph keeps its strings.
+func (g *Graph) PutMember(device string, m Member) {
+	if was, ok := g.Members[m.MemberKey]; ok && was != device {
+		g.RemoveMember(was, m.MemberKey)
+	}
+	a := g.agentAt(device)
+	if x := a.in(m.MemberKey); x != nil {
+		m.StateInterface = x.StateInterface
+		*x = m
+	} else {
+		a.Members = append(a.Members, &m)
+		g.Members[m.MemberKey], g.queues[m.Queue] = device, true
+	}
+	g.agentChanged(device)
+}
+
+// RemoveMember ends a device's membership in a queue.
+func (g *Graph) RemoveMember(device string, key MemberKey) {
+	delete(g.Members, key)
+	if a := g.Agents[device]; a != nil {
+		a.Members = slices.DeleteFunc(a.Members, func(x *Member) bool { return x.MemberKey == key })
+		g.agentChanged(device)
+	}
+}
+
+// TakeMembers takes the queues and members of a graph drawn from lists, and reports the agents
+// that change. A reload adds and removes members without events.
+func (g *Graph) TakeMembers(drawn *Graph) {
+	g.queues, g.Members = drawn.queues, drawn.Members
+	for device := range drawn.Agents {
+		g.agentAt(device)
+	}
+	for _, device := range slices.Sorted(maps.Keys(g.Agents)) {
+		g.Agents[device].Members = nil
+		if a := drawn.Agents[device]; a != nil {
+			g.Agents[device].Members = a.Members
+		}
+		g.agentChanged(device)
+	}
+}
+
+// ConnectAgent makes the agent at a device busy with the call for which a queue has dialled a channel.
+func (g *Graph) ConnectAgent(device string, c *Channel) {
+	if !c.InCall() || g.Agents[device] == nil {
+		return
+	}
+	if c.IsWire() { // the PBX may take it out of the call at any moment, and the phone talks on
+		c = cmp.Or(c.Call.Find(func(x *Channel) bool { return x.Answered && x.Device == device }), c.Call.Find(func(x *Channel) bool { return x.Answered }), c)
+	}
+	g.serves(c, device)
+}
+
+// serves notes that a channel is by which an agent has a queue's call.
+func (g *Graph) serves(c *Channel, device string) {
+	c.agent = device
+	g.Agents[device].busy[c.ID] = true
+	g.changed.channel(c)
+	g.agentChanged(device)
+}
+
+// CompleteAgent ends the conversation of a member at a device with a queue's caller, which may be nil.
+func (g *Graph) CompleteAgent(device string, key MemberKey, caller *Channel) {
+	a := g.Agents[device]
+	if a == nil {
+		return
+	}
+	if x := a.in(key); x != nil && cmp.Or(x.WrapUp, g.WrapUp) > 0 {
+		g.later(cmp.Or(x.WrapUp, g.WrapUp), timer{kind: wrapUpTimer, device: device}) // no event reports its end
+	}
+	for id := range a.busy {
+		if x := g.Channels[id]; x == nil || x.Call == nil || caller != nil && x.Call == caller.Call {
+			g.agentFree(device, id)
+		}
+	}
+}
+
+// completeWait is how long completeAgent may take behind the end of a phone that was called through a
+// local channel. It says whether the agent wraps up.
+const completeWait = 250 * time.Millisecond
+
+// agentLeaves frees the agent whose channel leaves a queue's call, unless completeAgent does so first.
+func (g *Graph) agentLeaves(c *Channel) {
+	if c.agent != "" {
+		g.later(completeWait, timer{kind: freeTimer, subject: c.ID, device: c.agent})
+	}
+}
+
+// agentFree is for a channel by which an agent had a call. The channel may have hung up.
+func (g *Graph) agentFree(device, id string) {
+	g.cancel(freeTimer, device, id)
+	if c := g.Channels[id]; c != nil {
+		c.agent = ""
+		g.changed.channel(c)
+	}
+	if a := g.Agents[device]; a != nil {
+		delete(a.busy, id)
+		g.agentChanged(device)
+	}
+}
+
+// WrapUpReason is the pause reason that stands for work after a call.
+const WrapUpReason = "wrap-up"
+
+// AgentID is the ID of the agent at a device. A member without a name is named by its interface.
+func (g *Graph) AgentID(device string) string {
+	if a := g.Agents[device]; g.AgentIDs && a != nil && len(a.Members) > 0 && a.Members[0].Name != a.Members[0].Interface {
+		return cmp.Or(printable(a.Members[0].Name), device)
+	}
+	return device
+}
+
+// Paused reports whether an agent is paused in all of its queues.
+func (a *Agent) Paused() bool {
+	return len(a.Members) > 0 && !slices.ContainsFunc(a.Members, func(x *Member) bool { return !x.Paused })
+}
+
+// State is an agent's state; null: the device is in no queue.
+func (a *Agent) State() (state fsmpb.AgentState, reason string) {
+	paused := a.Paused()
+	switch {
+	case len(a.Members) == 0:
+		return fsmpb.AgentState_AGENT_NULL, ""
+	case len(a.busy) > 0:
+		return fsmpb.AgentState_AGENT_BUSY, ""
+	case paused && a.Members[0].Reason == WrapUpReason:
+		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL, ""
+	case paused:
+		return fsmpb.AgentState_AGENT_NOT_READY, a.Members[0].Reason
+	case a.wrapsUp > 0:
+		return fsmpb.AgentState_AGENT_WORKING_AFTER_CALL, ""
+	}
+	return fsmpb.AgentState_AGENT_READY, ""
+}
+
+// agentEvents are the events by which the states are told.
+var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
+	fsmpb.AgentState_AGENT_NULL:               fsmpb.EventType_AGENT_LOGGED_OFF,
+	fsmpb.AgentState_AGENT_READY:              fsmpb.EventType_AGENT_READY_EVENT,
+	fsmpb.AgentState_AGENT_NOT_READY:          fsmpb.EventType_AGENT_NOT_READY_EVENT,
+	fsmpb.AgentState_AGENT_BUSY:               fsmpb.EventType_AGENT_BUSY_EVENT,
+	fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT,
+}
+
+func (g *Graph) agentChanged(device string) {
+	a := g.Agents[device]
+	if a == nil {
+		return
+	}
+	is, reason := a.State()
+	if id := g.AgentID(device); is != fsmpb.AgentState_AGENT_NULL && id != a.ID {
+		if a.state != fsmpb.AgentState_AGENT_NULL { // another agent has taken the desk
+			a.state, a.reason = fsmpb.AgentState_AGENT_NULL, ""
+			g.reportAgent(fsmpb.EventType_AGENT_LOGGED_OFF, device, a.ID, "")
+		}
+		a.ID = id
+	}
+	was := a.state
+	if is == was && reason == a.reason {
+		return
+	}
+	if a.state, a.reason = is, reason; is == fsmpb.AgentState_AGENT_NULL {
+		delete(g.Agents, device)
+		g.cancel(wrapUpTimer, device, "")
+	}
+	if was == fsmpb.AgentState_AGENT_NULL {
+		g.reportAgent(fsmpb.EventType_AGENT_LOGGED_ON, device, a.ID, "")
+	}
+	g.reportAgent(agentEvents[is], device, a.ID, printable(reason))
+}
+
+func (g *Graph) reportAgent(typ fsmpb.EventType, device, id, reason string) {
+	if g.Wanted(device) {
+		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: typ, Via: device, Device: device, AgentId: id, Reason: reason}}})
+	}
+}

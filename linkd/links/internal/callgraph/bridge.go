@@ -1,0 +1,131 @@
+package callgraph
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// BridgeKind is the purpose of a bridge.
+type BridgeKind int
+
+// The kinds of bridge.
+const (
+	TalkBridge    BridgeKind = iota
+	RoomBridge               // a conference room
+	HoldingBridge            // its channels are parked or wait, and do not hear each other
+	AgentBridge              // a holding bridge in which agents wait off hook for calls
+)
+
+// Bridge is a bridge as an event or a list shows it.
+type Bridge struct {
+	ID   string
+	Kind BridgeKind
+}
+
+func (b Bridge) holds() bool { return b.Kind == HoldingBridge || b.Kind == AgentBridge }
+
+// meetingWait is how long the event of a transfer may follow those of its bridges. Recordings show
+// microseconds.
+const meetingWait = 250 * time.Millisecond
+
+// EnterBridge takes a channel's entry into a bridge. replaces means that it takes another's place. A PBX
+// reports only afterwards whether that was a transfer, so the meeting of the two calls waits.
+func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
+	if c == nil {
+		return
+	}
+	if b.Kind == AgentBridge {
+		g.agentWaits(c)
+	}
+	if b.holds() {
+		return
+	}
+	if c.Call == nil { // it was transferred away, and yet it goes on
+		g.enter(c, g.newCall(c.ID))
+	}
+	g.leaveRoutePoint(c, partyOr(""))
+	g.addToBridge(c, b.ID)
+	c.Room = b.Kind == RoomBridge
+	if replaces || g.merging[c.Bridge] > 0 {
+		g.later(meetingWait, timer{kind: meetTimer, subject: c.ID})
+		return
+	}
+	g.meet(c)
+}
+
+// LeaveBridge takes a channel's exit from a bridge.
+func (g *Graph) LeaveBridge(c *Channel, b Bridge) {
+	if c == nil {
+		return
+	}
+	if c.Call != nil && b.holds() {
+		c.Call.parked = "" // it was retrieved, or its time is over
+	}
+	if c.Bridge != "" && c.Bridge != b.ID {
+		return // a transfer has already moved it on
+	}
+	c.leftFirst = len(g.Bridges[c.Bridge]) == 2
+	id, room := c.Bridge, c.Room
+	if g.removeFromBridge(c); room {
+		g.roomLeft(id)
+	}
+}
+
+// MergeInto announces that the channels of another bridge are about to enter one.
+func (g *Graph) MergeInto(bridge string) {
+	g.later(meetingWait, timer{kind: mergeTimer, subject: strings.Clone(bridge)})
+}
+
+func (g *Graph) addToBridge(c *Channel, bridge string) {
+	g.removeFromBridge(c)
+	c.Bridge = strings.Clone(bridge)
+	if members := g.Bridges[c.Bridge]; len(members) > 0 {
+		c.place = members[len(members)-1].place + 1
+	}
+	g.Bridges[c.Bridge] = append(g.Bridges[c.Bridge], c)
+}
+
+func (g *Graph) removeFromBridge(c *Channel) {
+	if c.Bridge == "" {
+		return
+	}
+	rest := slices.DeleteFunc(g.Bridges[c.Bridge], func(x *Channel) bool { return x == c })
+	if g.Bridges[c.Bridge] = rest; len(rest) == 0 {
+		delete(g.Bridges, c.Bridge)
+	}
+	c.Bridge, c.place, c.Room, c.host, c.Dialler = "", 0, false, false, nil
+	for _, x := range c.Call.Members() {
+		if x.Dialler == c && x.Answered {
+			x.Dialler = nil
+		}
+	}
+}
+
+// meet makes one call of those whom a channel meets in its bridge.
+func (g *Graph) meet(c *Channel) {
+	if c.Call == nil || c.Bridge == "" {
+		return
+	}
+	if !g.IsAlone(c) {
+		for _, x := range g.Bridges[c.Bridge] {
+			g.leaveDialplan(x, nil)
+		}
+	}
+	if first := g.HeldCall(c); first != nil && slices.ContainsFunc(g.Bridges[c.Bridge], func(x *Channel) bool { return x.Call == first }) {
+		g.comeBack(c, first)
+	} else if g.leavesOthers(c) {
+		g.depart(c, g.newCall(c.Bridge))
+	}
+	g.makeRoom(c)
+	for _, x := range slices.Clone(g.Bridges[c.Bridge]) {
+		if x != c && x.Call != nil {
+			g.join(c, x)
+		}
+	}
+	if !c.Caller && !c.Answered {
+		g.answers(c)
+	}
+	g.refresh(c.Call, detail{})
+	g.wakeHosts(c.Call)
+}

@@ -1,0 +1,226 @@
+package callgraph
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Channel is a phone's or trunk's leg of a call, or wire between others, such as one half of a local
+// pair. Wire is never reported.
+type Channel struct {
+	ID, Name   string
+	parsed     NameParts
+	Endpoint   string // empty: wire
+	Device     string // whom it is told as; empty: wire
+	Phone      bool   // device is the endpoint's own, not the number of an external party
+	Preset     bool   // it had a caller ID when it was first seen
+	callerName string
+	Withheld   bool   // its caller ID must not be presented
+	Context    string // its endpoint's context; empty if it was first seen in a list
+	Restricted bool   // the driver has barred it from transferring calls
+	exten      string // that it dialled
+	Phase      string // the PBX's state of it: one of the phases, or any other word before them
+	Dialled    bool   // The PBX called it
+	ringing    bool
+	Caller     bool   // it called, or the PBX called it first to make a call for it
+	Answered   bool   // it was called, and took the call
+	Held       bool   // its phone holds the call
+	resuming   bool   // it is back in a call that it held, and Unhold is still to come
+	heldPeer   string // the ID of the only other channel in its bridge when it began to hold
+	heldLine   string // its connected line number then
+	offHold    bool   // the list showed that no party holds it
+	Listed     bool   // it was first seen in a list
+	runs       bool   // the list showed it in an application that calls no other party
+	unsure     bool   // only the PBX's lists have told of it, and they don't know all who hold
+	Consulting bool   // it is in another call, too, which it holds
+	Hanging    bool   // its end was asked for
+	request    int    // the place of its hangup request in its call; 0: it made none
+	leftFirst  bool   // it left its last bridge while the other party was still in it
+	Abandoned  bool   // its dial ended without an answer
+	overdue    bool   // a list has lacked it before
+	released   bool   // its connection was cleared ahead of its Hangup
+	failed     string
+	Bridge     string
+	place      int      // orders the channels of a bridge
+	Room       bool     // its bridge is a ConfBridge room
+	host       bool     // it was in its room before the customer, who is the only external party there
+	idle       bool     // it waits in a room for the next party
+	Pair       *Channel // the other half of a local pair
+	Dialler    *Channel // who called it, until one of the two leaves a bridge
+	successor  *Channel // the transferee that took over its application
+	awaits     *Channel // it has picked up, and this local channel has not joined the caller yet
+	recalls    string   // the call that it transferred to a ringing party
+	recalled   bool     // it rings because that transfer failed
+	Queue      string   // the device of the queue that it waits in
+	taken      bool     // a party that it dialled has answered since it joined the queue
+	App        string   // the device of the dialplan application that answered it
+	agent      string   // whose call from a queue it is
+	Call       *Call    // nil: it has left its call
+
+	Visit             *Visit   // its stay at the route point in queue
+	Swapped           bool     // it is double, and back in the call that it consulted from
+	private           []string // variables whose next value is not call data
+	Listens           bool     // it is a supervisor's, and hears its call without a bridge
+	Tap               Tap
+	Records, Recorded *Recording // that it makes, and that is made of it
+}
+
+// IsWire reports whether a channel only connects others.
+func (c *Channel) IsWire() bool { return c.Device == "" }
+
+// Talks reports whether a party is connected to its call, or holds it.
+func (c *Channel) Talks() bool { return !c.IsWire() && (c.Caller || c.Answered) }
+
+// The phases of a channel that the graph interprets. Checkpoints contain these words.
+const (
+	PhaseCalling = "Ring"    // it has called in, and is not answered
+	PhaseRinging = "Ringing" // it was called, and rings
+	PhaseUp      = "Up"
+)
+
+// Sighting is what an event or a list shows of a channel. Only the ID is required.
+type Sighting struct {
+	ID, Name           string
+	Number, CallerName string // its caller ID
+	Context            string // in the dialplan
+	Phase              string
+}
+
+// See returns the channel of a sighting, and creates it if necessary: events of one moment come in no
+// fixed order. It returns nil for an empty ID, and for a channel that has just ended.
+func (g *Graph) See(s Sighting) *Channel {
+	if s.ID == "" || g.over[s.ID] {
+		return nil
+	}
+	c := g.Touch(s.ID)
+	if c != nil && c.successor != nil && g.Channels[c.successor.ID] != nil {
+		g.changed.channel(c.successor)
+		return c.successor // until the transfer is complete, the application's events name c
+	}
+	if c == nil {
+		c = &Channel{ID: strings.Clone(s.ID), Name: strings.Clone(s.Name)}
+		c.parsed = g.Dialect.Parse(c.Name)
+		g.identify(c, s.Number, s.Context)
+		c.Call = g.newCall(c.ID)
+		c.Call.Channels = append(c.Call.Channels, c)
+		g.Channels[c.ID] = c
+		g.changed.channel(c)
+	} else if !c.IsWire() && !c.Phone && !c.Dialled && c.Device == c.Endpoint && c.Call != nil && c.Call.Part(c.Device) == nil {
+		c.Device = g.external(c, s.Number) // the number may arrive after the channel
+	}
+	if s.Phase != "" && s.Phase != c.Phase {
+		c.Phase = strings.Clone(s.Phase)
+	}
+	c.noteName(s.CallerName)
+	return c
+}
+
+// InCall reports whether a channel, which may be nil, is in a call.
+func (c *Channel) InCall() bool { return c != nil && c.Call != nil }
+
+// IsSecondHalf reports whether a channel is the half of a local pair that runs the dialplan. It reads the
+// digits of the party that called the pair.
+func (c *Channel) IsSecondHalf() bool { return c.Pair != nil && c.parsed.SecondHalf }
+
+// Hold takes the start or the end of a hold. line is the number that the holder's phone shows.
+func (g *Graph) Hold(c *Channel, held bool, line string) {
+	if !c.InCall() {
+		return
+	}
+	c.Held, c.unsure, c.resuming, c.heldPeer = held, false, false, ""
+	if members := g.Bridges[c.Bridge]; held && len(members) == 2 && !c.Room {
+		c.heldPeer = members[1-slices.Index(members, c)].ID
+	}
+	if held && !c.Consulting {
+		c.heldLine = strings.Clone(line)
+	}
+	g.update(c.Call, c.Device, detail{})
+}
+
+// state is the channel's part in its call as ECMA-269 has it; null: none that anybody is told of.
+func (c *Channel) state() fsmpb.ConnectionState {
+	switch {
+	case c.IsWire() || c.released:
+		return fsmpb.ConnectionState_NULL
+	case c.failed != "":
+		return fsmpb.ConnectionState_FAIL
+	case c.Held && (c.Caller || c.Answered):
+		return fsmpb.ConnectionState_HOLD
+	case c.Caller || c.Answered:
+		return fsmpb.ConnectionState_CONNECTED
+	case !c.ringing:
+		return fsmpb.ConnectionState_NULL
+	case !c.Call.alone(c):
+		return fsmpb.ConnectionState_ALERTING
+	case c.Call.clicked:
+		return fsmpb.ConnectionState_INITIATED // its own phone rings for the call that it is to make
+	}
+	return fsmpb.ConnectionState_NULL // who calls is told in a moment
+}
+
+// reaches lists the channels that are one call with c as the PBX has it now: through bridges,
+// local pairs, and those who are being called.
+func (g *Graph) reaches(c *Channel) map[*Channel]bool {
+	found := map[*Channel]bool{c: true}
+	for next := []*Channel{c}; len(next) > 0; {
+		x := next[0]
+		next = next[1:]
+		near := slices.Clone(g.Bridges[x.Bridge])
+		near = append(near, x.Pair, x.Dialler)
+		for _, y := range x.Call.Members() {
+			if y.Dialler == x {
+				near = append(near, y)
+			}
+		}
+		for _, y := range near {
+			if y != nil && !found[y] {
+				found[y] = true
+				next = append(next, y)
+			}
+		}
+	}
+	return found
+}
+
+// Connected lists the channels of c's call, and those that the PBX has already joined to it.
+func (g *Graph) Connected(c *Channel) []*Channel {
+	found := g.reaches(c)
+	for _, x := range c.Call.Members() {
+		found[x] = true
+	}
+	return g.sortedByAge(slices.Collect(maps.Keys(found)))
+}
+
+// leavesOthers tells whether somebody else of c's call talks on where c isn't any more.
+func (g *Graph) leavesOthers(c *Channel) bool {
+	var with map[*Channel]bool
+	for _, x := range c.Call.Members() {
+		if x == c || x.IsWire() || x.Bridge == "" || x.Hanging || x.awaits != nil {
+			continue
+		}
+		if with == nil {
+			with = g.reaches(c)
+		}
+		if !with[x] {
+			return true
+		}
+	}
+	return false
+}
+
+// IsAlone tells whether a channel is in no bridge with another one.
+func (g *Graph) IsAlone(c *Channel) bool { return len(g.Bridges[c.Bridge]) < 2 }
+
+// withheldIn lists the parties of a call that withhold their numbers from a monitored device. A phone
+// that withholds it on an outgoing call hides nothing from the clients.
+func (g *Graph) withheldIn(c *Call) (devices []string) {
+	for _, x := range c.Channels {
+		if x.Withheld && !x.IsWire() && !slices.Contains(devices, x.Device) && (!x.Phone || g.watched(c, x.Device) != "") {
+			devices = append(devices, x.Device)
+		}
+	}
+	return devices
+}

@@ -1,0 +1,257 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Call set-up. A caller's first phase depends on its technology. A channel that was not dialled is
+// therefore a caller from the first event that shows it in the dialplan: it calls in, is answered, dials
+// or joins a queue.
+
+// Create takes the creation of a channel in a context, at an extension. first means that no other
+// channel has caused it.
+func (g *Graph) Create(c *Channel, context, exten string, first bool) {
+	if !c.InCall() {
+		return
+	}
+	g.learn(c)
+	c.Context = strings.Clone(context)
+	if !c.Caller {
+		c.exten = Address(exten)
+	}
+	switch {
+	case c.IsWire() && c.Phase == PhaseCalling:
+		c.Call.Called = cmp.Or(c.Call.Called, c.exten)
+	case c.Phase == PhaseCalling || c.Phase == PhaseUp && first:
+		g.originates(c, exten)
+	}
+}
+
+// EnterPhase takes the change to the phase with which a channel was just seen. See create for first.
+func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
+	if !c.InCall() {
+		return
+	}
+	switch c.Phase {
+	case PhaseCalling:
+		g.originates(c, exten)
+	case PhaseRinging:
+		c.ringing = true
+		g.update(c.Call, c.Device, c.Call.delivered())
+	case PhaseUp:
+		if first && !c.IsWire() {
+			g.originates(c, exten)
+		}
+		g.maybeAnsweredByDialplan(c, exten)
+	}
+}
+
+// originates makes a channel its call's caller, unless it was dialled or already has a role.
+func (g *Graph) originates(c *Channel, exten string) {
+	if c.IsWire() && c.Phase == PhaseUp && !c.Answered && c.Dialler != nil { // Dial has sent it on into the dialplan
+		g.answers(c)
+	}
+	if c.IsWire() || c.Dialled && !c.idle || c.ringing || c.Talks() {
+		return
+	}
+	c.Caller, c.idle, c.exten = true, false, cmp.Or(c.exten, Address(exten))
+	g.refresh(c.Call, detail{})
+}
+
+// EarlyMedia reports a dialled channel as alerting. Many carriers send 183 and no 180, and the channel's
+// phase does not change.
+func (g *Graph) EarlyMedia(c *Channel) {
+	if c.InCall() && !c.IsWire() && !c.ringing {
+		c.ringing = true
+		w := c.Call.delivered()
+		w.cause = cmp.Or(w.cause, "networkSignal")
+		g.update(c.Call, c.Device, w)
+	}
+}
+
+// delivered is what is said of a call that begins to ring somewhere.
+func (c *Call) delivered() detail {
+	for _, x := range c.Channels {
+		if x.Queue != "" {
+			return detail{cause: "distributed", last: x.Queue}
+		}
+		if x.recalled && !x.Answered && !x.Abandoned {
+			return detail{cause: "recall"}
+		}
+	}
+	return detail{}
+}
+
+// RequestedFor notes that a client has requested a channel's call to a destination. Nothing else shows
+// the destination before the call is on its way.
+func (g *Graph) RequestedFor(c *Channel, destination string) {
+	c.Call.Called, c.Call.requested = strings.Clone(destination), true
+}
+
+// Pair joins the two halves of a local pair.
+func (g *Graph) Pair(one, two *Channel) {
+	if one != nil && two != nil {
+		one.Pair, two.Pair = two, one
+		g.join(one, two)
+	}
+}
+
+// reached sets the called party of a call that has none yet: the extension that the caller is at,
+// else the device that it reaches. The first leg of an Originate goes to the caller itself.
+func (c *Call) reached(exten, device string) {
+	if !IsNumber(exten) {
+		exten = device
+	}
+	if c.Called == "" && (!c.clicked || c.Caller() != nil) {
+		c.Called = Address(exten)
+	}
+}
+
+// Originate takes a dial by the PBX itself: of the party for which it makes a call, or a recall. line is
+// the number that the dialled phone shows.
+func (g *Graph) Originate(to *Channel, line string) {
+	if !to.InCall() {
+		return
+	}
+	if to.Dialled = true; g.recall(to, line) {
+		return
+	}
+	if !to.Call.requested && to.Call.Caller() == nil {
+		to.Call.Called = "" // a local channel's extension is the caller's own number
+	}
+	to.Call.clicked = true
+	g.refresh(to.Call, detail{})
+}
+
+// BeginDial takes a dial by a channel that is at an extension.
+func (g *Graph) BeginDial(from, to *Channel, exten string) {
+	if !to.InCall() {
+		return
+	}
+	to.Dialled = true
+	if from.Call == nil { // it was transferred away, and yet it goes on
+		g.enter(from, g.newCall(from.ID))
+	}
+	g.originates(from, exten)
+	if g.leavesOthers(from) {
+		g.depart(from, g.newCall(to.ID))
+	}
+	from.Call.reached(exten, to.Device)
+	g.leaveRoutePoint(from, partyOr(to.Device))
+	g.leaveDialplan(from, partyOr(to.Device))
+	g.forgetFailed(from.Call, detail{cause: "callForwardBusy", to: partyOr(to.Device)})
+	to.Dialler, from.Call.ending = from, false
+	g.join(from, to)
+	g.refresh(from.Call, from.Call.delivered())
+}
+
+// DialResult is the end of a dial. The zero value is a cancelled one.
+type DialResult struct {
+	Answered    bool
+	Unconfirmed bool   // the party that has answered may still have to accept the call
+	Forward     string // the number to which the phone has sent the call
+	TimedOut    bool
+	Failure     string // the ECMA-269 cause with which the party cannot be reached
+}
+
+// EndDial takes the end of a dial. from is nil for a dial by the PBX itself.
+func (g *Graph) EndDial(from, to *Channel, r DialResult) {
+	if !to.InCall() {
+		return
+	}
+	to.Abandoned = !r.Answered
+	switch {
+	case r.Answered:
+		if from.InCall() {
+			if to.Call != from.Call { // a pickup without an event of its own: to was never dialled
+				g.leaveDialplan(to, nil)
+				to.Dialler = from
+			}
+			from.taken = true
+			g.join(to, from)
+			if from.Queue == "" && r.Unconfirmed && !g.AsReleased() {
+				return // only the bridge counts
+			}
+		}
+		g.answers(to)
+	case r.Forward != "" && !to.IsWire() && from != nil:
+		w := detail{cause: "callForwardImmediate", to: party(strings.Clone(r.Forward))}
+		if to.Call.Part(to.Device) == nil { // it never rang
+			g.report(to.Call, fsmpb.EventType_DIVERTED, to.Device, w)
+		}
+		g.drop(to, w)
+	case r.TimedOut && g.timedOut(from, to):
+		g.drop(to, detail{cause: "callNotAnswered", to: partyOr("")})
+	case r.Failure != "" && !to.IsWire():
+		to.failed = r.Failure
+		g.update(to.Call, to.Device, detail{cause: to.failed})
+	}
+}
+
+// timedOut reports whether a caller's own Dial has given up on a ringing phone. That must not wait for
+// the phone's Hangup, which races with the dialplan's next step and would make it look like a cancel.
+func (g *Graph) timedOut(from, to *Channel) bool {
+	if g.AsReleased() || from == nil || from.Call != to.Call || from.IsWire() || to.IsWire() {
+		return false
+	}
+	return from.Caller && !from.Hanging && from.Queue == "" && to.ringing && len(to.Call.Talking("")) == 1
+}
+
+// answers is for who was called and took the call.
+func (g *Graph) answers(c *Channel) {
+	if !c.IsWire() && c.Dialled && c.awaits == nil && !g.AsReleased() {
+		c.awaits = c.screener()
+	}
+	if c.awaits != nil {
+		return
+	}
+	if c.Call.clicked && c.Call.alone(c) && !c.IsWire() {
+		c.Caller = true // its call goes out from here
+		c.Call.Calling = c.Device
+	}
+	c.Answered, c.ringing, c.idle = true, false, false
+	g.confirm(c)
+	for _, x := range c.Call.Channels {
+		if x.Device == c.Device && !c.IsWire() && !x.Talks() && x.Dialler == c.Dialler {
+			x.released = true // the DN's other endpoints stop ringing, however late their Hangup comes
+		}
+	}
+	g.update(c.Call, c.Device, detail{})
+	if !c.IsWire() {
+		g.forgetFailed(c.Call, detail{cause: "busy"}) // who rang with it
+	}
+}
+
+// drop takes a channel out of its call though it lives on for a moment.
+func (g *Graph) drop(c *Channel, w detail) {
+	from := c.Call
+	g.enter(c, nil)
+	g.update(from, c.Device, w)
+}
+
+// forgetFailed ends the parts of those who couldn't be reached, as the call goes on to somebody
+// else.
+func (g *Graph) forgetFailed(c *Call, w detail) {
+	for _, x := range slices.Clone(c.Parts) {
+		if x.kept && x.State == fsmpb.ConnectionState_FAIL {
+			x.kept = false
+			g.update(c, x.Device, w)
+		}
+	}
+}
+
+// Source returns the channel whose Dial or Queue makes c ring, through any local pairs.
+func (c *Channel) Source() *Channel {
+	x := c.Dialler
+	for range c.Call.Members() { // bounds the walk
+		if x == nil || x.Queue != "" && !x.IsWire() || x.Pair == nil || x.Pair.Dialler == nil || x.Pair.Answered {
+			break
+		}
+		x = x.Pair.Dialler
+	}
+	return x
+}

@@ -1,0 +1,89 @@
+package callgraph
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Voicemail, menus and empty conference rooms answer a call without a second channel. The application is
+// reported as a connected party until the caller moves on or hangs up.
+
+// dialplanDevice stands for an application that has no number of its own, such as a phone's mailbox.
+const dialplanDevice = "dialplan"
+
+// maybeAnsweredByDialplan handles a channel that went Up. Pickups and queues answer first, too,
+// so the application counts only if the caller is still alone after meetingWait.
+func (g *Graph) maybeAnsweredByDialplan(c *Channel, exten string) {
+	if !g.inDialplan(c) && !g.leftToDialplan(c) {
+		return
+	}
+	device := Address(exten)
+	switch dn := g.DN(device); {
+	case dn != "" && (g.Kind(dn) == fsmpb.DeviceKind_ACD || g.Kind(dn) == fsmpb.DeviceKind_ROUTE_POINT), g.queues[device], g.parkedAt(device):
+		return // the queue or the parked party follows
+	case !IsNumber(device) || g.DialStrings[g.Endpoint(g.Resolve(device))] != "" || dn != "" && g.Kind(dn) == fsmpb.DeviceKind_STATION:
+		device = dialplanDevice
+	case dn != "":
+		device = dn
+	}
+	g.later(meetingWait, timer{kind: answerTimer, subject: c.ID, device: device})
+}
+
+func (g *Graph) answeredByDialplan(c *Channel, device string) {
+	if g.leftToDialplan(c) || g.inDialplan(c) && device == dialplanDevice {
+		g.Voicemail(c)
+	}
+	if g.inDialplan(c) {
+		c.App = device
+		c.Call.reached(device, "")
+		g.update(c.Call, device, detail{})
+		g.forgetFailed(c.Call, detail{cause: "busy"})
+	}
+}
+
+// inDialplan reports whether a channel runs the dialplan for a monitored caller who has reached no
+// other party.
+func (g *Graph) inDialplan(c *Channel) bool {
+	return g.aloneInDialplan(c) && g.Wanted(c.Call.Talking("")[0])
+}
+
+// leftToDialplan reports whether a channel runs the dialplan for any caller after a party was tried in vain.
+func (g *Graph) leftToDialplan(c *Channel) bool {
+	return !g.AsReleased() && g.aloneInDialplan(c) && (len(c.Call.left) > 0 || len(c.Call.Parts) > 1)
+}
+
+// Voicemail reports that a mailbox or an announcement has answered. CSTA clients get no event.
+func (g *Graph) Voicemail(c *Channel) {
+	if via := g.via(c.Call, c.Device); via != "" && !g.AsReleased() {
+		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
+			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}, Voicemail: true,
+		}}})
+	}
+}
+
+func (g *Graph) aloneInDialplan(c *Channel) bool {
+	if c.Call == nil || c.Dialled && !c.Caller || c.App != "" || !g.IsAlone(c) || c.Hanging || c.Call.parked != "" {
+		return false
+	}
+	return len(c.Call.Talking("")) == 1 && !slices.ContainsFunc(c.Call.Channels, func(x *Channel) bool {
+		return x.Queue != "" || x.Dialled && !x.IsWire() && !x.Talks() && !x.Hanging && x.Phase != PhaseRinging || x.ringing && !x.IsWire()
+	})
+}
+
+// leaveDialplan ends the connection of the application that answered a channel. The call is diverted
+// if it goes on to another party.
+func (g *Graph) leaveDialplan(c *Channel, to *fsmpb.Party) {
+	app := c.App
+	c.App = ""
+	g.update(c.Call, app, detail{to: to})
+}
+
+func (g *Graph) parkedAt(space string) bool {
+	for _, c := range g.Calls {
+		if c.parked == space && space != "" {
+			return true
+		}
+	}
+	return false
+}

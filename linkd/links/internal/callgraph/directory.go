@@ -1,0 +1,86 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// A PBX names endpoints, queues and queue members; clients name DNs. The graph stores and reports DNs
+// only, so a DN with several endpoints has one connection in a call and one agent state.
+
+// Directory is the configuration that names are resolved against.
+type Directory struct {
+	Dialect Dialect
+
+	Wanted  func(device string) bool // the device is monitored
+	DN      func(name string) string // the DN with this number or alias; empty: none
+	Aliases func(dn string) []string
+	Kind    func(dn string) fsmpb.DeviceKind
+	Context string // the dialplan context of the PBX's own phones
+
+	Variables []string                             // that are attached data
+	AgentIDs  bool                                 // members' names are agent IDs
+	Released  func() bool                          // the cluster is below level 12; nil: it is not
+	Routes    func() bool                          // the cluster takes route requests
+	Keep      func(secret []byte) *fsmpb.SecretRef // stores collected digits outside the Raft log; nil: they are dropped
+}
+
+// Dialect is how a kind of PBX names its channels.
+type Dialect struct {
+	// Parse explains a channel's name. A checkpoint keeps only the name.
+	Parse func(name string) NameParts
+	// Compare orders channel IDs, the oldest first if they show that.
+	Compare func(a, b string) int
+	// Predates reports whether two IDs prove that a is the older one.
+	Predates func(a, b string) bool
+	// Namespace is the XML namespace of the private data with a caller's name.
+	Namespace string
+}
+
+// NameParts are the parts of a channel's name.
+type NameParts struct {
+	Endpoint   string // the phone or trunk; empty for the PBX's internal channels
+	DialString string // calls the endpoint
+	Suffix     string // distinguishes the channel from the endpoint's others
+	SecondHalf bool   // of a local pair: it runs the dialplan
+	Helper     bool   // such as a room's announcer, which may be in lists without events or the other way round
+}
+
+// NewDirectory returns the directory of a switch's state.
+func NewDirectory(state driver.State, of Dialect) Directory {
+	d := Directory{Dialect: of, Wanted: state.Wanted, Aliases: state.Aliases, Kind: state.Kind}
+	d.Routes = func() bool { return driver.Routes(state) }
+	if notebook, ok := state.(driver.Notebook); ok {
+		d.Released = func() bool { return !notebook.KeepsNotes() }
+	}
+	if names, ok := state.(driver.Directory); ok {
+		d.DN = names.DN
+		return d
+	}
+	d.DN = func(name string) string {
+		if state.Wanted(name) {
+			return name
+		}
+		return ""
+	}
+	return d
+}
+
+// AsReleased reports whether nodes of an earlier release may stand by. They must derive the same calls
+// from the same events, so rooms, recalls, screening and tenants are interpreted as they do it.
+func (d Directory) AsReleased() bool { return d.Released != nil && d.Released() }
+
+// Resolve returns the DN for a name, or the name itself if it is not a DN or an alias.
+func (d Directory) Resolve(name string) string { return cmp.Or(d.DN(name), name) }
+
+// Names returns a DN followed by its aliases.
+func (d Directory) Names(dn string) []string { return append([]string{dn}, d.Aliases(dn)...) }
+
+// sortedByAge sorts channels, the oldest first.
+func (d Directory) sortedByAge(list []*Channel) []*Channel {
+	slices.SortFunc(list, func(a, b *Channel) int { return d.Dialect.Compare(a.ID, b.ID) })
+	return list
+}

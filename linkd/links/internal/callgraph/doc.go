@@ -1,0 +1,22 @@
+// Package callgraph derives calls from the channels of a softswitch that reports its whole PBX.
+//
+// A call is a graph: channels that dials, bridges, rooms and local pairs join. A driver translates each
+// event into the operations of a [Graph], inside [Graph.Apply], and receives the facts through Graph.Emit.
+// The graph is a function of the events alone, their time included, so every node derives the same facts.
+//
+//	Channels    See, Create, EnterPhase, Pair, Hold, RequestHangup, EndDialplan, Hangup
+//	Dials       BeginDial, Originate, EarlyMedia, EndDial
+//	Bridges     EnterBridge, LeaveBridge, MergeInto
+//	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
+//	Queues      JoinQueue, LeaveQueue, PutMember, RemoveMember, ConnectAgent, CompleteAgent
+//	Dialplan    SetData, Voicemail, RouteStep, Collect, Record, Listen
+//	Phones      SetEndpoint
+//
+// A connection starts from the PBX's lists ([Listing]). They hold less than the events did, so the active
+// link replicates its graph ([Writer]), and a later connection continues from there ([Restore]).
+//
+// A driver reads the exported fields to translate requests. It sets only a channel's Withheld and
+// Restricted, and a tap's Client and Mode, which the graph cannot derive.
+//
+// The package knows no wire protocol, sends no command, and reads no clock.
+package callgraph

@@ -1,0 +1,176 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Call clearing. Each channel's thread sends its own Hangup, so their order does not show which party
+// hung up. The order of the hangup requests does, and connections are cleared in that order.
+
+// failures are the causes (Q.850) with which the call of a caller ends whom nobody was called
+// for, and what they are in ECMA-269.
+var failures = map[int]string{
+	1: "destNotObtainable", 3: "destNotObtainable", 17: "busy", 20: "destOutOfOrder", 27: "destOutOfOrder", 28: "destNotObtainable",
+	34: "networkCongestion", 38: "networkOutOfOrder", 42: "networkCongestion",
+}
+
+// RequestHangup takes a channel's request to hang up with a Q.850 cause. up means that it was answered.
+func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
+	if c == nil {
+		return
+	}
+	g.noteHangupRequest(c)
+	cause, called := failures[q850], g.Resolve(c.exten)
+	foreign := c.ofOtherTenant() && !g.AsReleased()
+	if c.Call == nil || !c.Caller || foreign || cause == "" || called == "" || len(c.Call.Parts) > 1 || up {
+		return
+	}
+	if c.Call.Part(called) == nil {
+		x := &Part{Device: called, State: fsmpb.ConnectionState_FAIL, kept: true}
+		c.Call.Parts = append(c.Call.Parts, x)
+		g.report(c.Call, fsmpb.EventType_FAILED, called, detail{cause: cause})
+	}
+}
+
+// EndDialplan takes the end of a channel's dialplan, which follows whichever party hung up. A channel
+// that a command has hung up makes no request, and is recognised by having left its bridge first.
+func (g *Graph) EndDialplan(c *Channel) {
+	switch {
+	case c == nil:
+	case !c.leftFirst || c.Call == nil || c.Call.ending:
+		c.Hanging = true
+	default:
+		g.noteHangupRequest(c)
+	}
+}
+
+// noteHangupRequest gives a channel its place among those of its call that asked to hang up.
+func (g *Graph) noteHangupRequest(c *Channel) {
+	if c.Hanging = true; c.request == 0 {
+		last := 0
+		for _, x := range c.Call.Members() {
+			last = max(last, x.request)
+		}
+		c.request = last + 1
+	}
+	if c.Call != nil && c.Talks() && !c.Listens {
+		c.Call.ending = true
+	}
+}
+
+// releaseBefore clears the parties of c's call that asked to hang up before c did.
+func (g *Graph) releaseBefore(c *Channel) {
+	var first []*Channel
+	for _, x := range c.Call.Members() {
+		if x != c && x.Talks() && x.request != 0 && (c.request == 0 || x.request < c.request) {
+			first = append(first, x)
+		}
+	}
+	slices.SortFunc(first, func(a, b *Channel) int { return cmp.Compare(a.request, b.request) })
+	for _, x := range first {
+		g.release(x)
+	}
+}
+
+// release clears the connection of a channel ahead of its Hangup.
+func (g *Graph) release(c *Channel) {
+	c.released = true
+	g.update(c.Call, c.Device, detail{})
+}
+
+// clearings are ECMA-269's words for the causes (Q.850) of a channel's end.
+var clearings = map[int]string{17: "busy", 18: "callNotAnswered", 19: "callNotAnswered", answeredElsewhere: "callPickup"}
+
+// answeredElsewhere is the cause for phones that rang with others, of which one was answered.
+const answeredElsewhere = 26
+
+// overFor is how long events may come that name a channel after its end.
+const overFor = 10 * time.Second
+
+// Hangup takes the end of a channel, with its Q.850 cause.
+func (g *Graph) Hangup(c *Channel, q850 int) {
+	if c == nil {
+		return
+	}
+	g.endRecording(c)
+	delete(g.Channels, c.ID)
+	delete(g.Taps, c.ID)
+	g.later(overFor, timer{kind: overTimer, subject: c.ID})
+	g.removeFromBridge(c)
+	g.agentLeaves(c)
+	if o := g.HeldCall(c); o != nil { // which waits in vain
+		o.Part(c.Device).kept = false
+		g.update(o, c.Device, detail{})
+	}
+	of := c.Call
+	if of == nil {
+		return
+	}
+	if !c.IsWire() || c.App != "" {
+		g.releaseBefore(c)
+	}
+	if c.request == 0 { // the application hung up
+		g.leaveDialplan(c, nil)
+	}
+	w := detail{cause: clearings[q850], to: g.goesTo(c)}
+	switch {
+	case q850 == answeredElsewhere: // which may be told before the answer
+		w.to = nil
+	case w.to != nil && w.cause == "":
+		w.cause = "redirected"
+	}
+	if x := of.Part(c.Device); c.failed != "" && x != nil && of.Caller() != nil && len(of.Talking(c.Device)) < 2 {
+		x.kept = true // until its caller has heard it
+	}
+	g.leaveCall(c, w)
+}
+
+// leaveCall takes a channel out of its call, with the queue or application that it is in.
+func (g *Graph) leaveCall(c *Channel, w detail) {
+	of, queue, app := c.Call, c.Queue, c.App
+	c.Queue, c.App, c.Visit = "", "", nil
+	if len(of.Channels) == 1 && c.failed == "" && cmp.Or(queue, app) != "" { // the call ends with its last channel
+		c.released = true
+		g.update(of, c.Device, w)
+	}
+	g.enter(c, nil)
+	g.update(of, c.Device, w)
+	g.update(of, queue, detail{})
+	g.update(of, app, detail{})
+}
+
+// goesTo says where a call goes on without somebody who was called; nil if it ends for them.
+func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
+	if c.Call.parked != "" {
+		return party(c.Call.parked)
+	}
+	if c.Caller || c.Hanging || c.Answered && c.Call.ending {
+		return nil
+	}
+	others := c.Call.Talking(c.Device)
+	for _, x := range c.Call.Channels {
+		switch {
+		case x == c || x.IsWire() || x.Hanging || x.Device == c.Device:
+		case x.Queue != "":
+			return party(x.Queue)
+		case x.Caller && len(others) == 1, x.Answered && len(others) == 1:
+			return partyOr("") // it is alone, and lives on
+		}
+	}
+	return nil
+}
+
+// agentWaits handles a phone that stays off hook between calls. While it waits in the
+// agents' holding bridge it is in no call.
+func (g *Graph) agentWaits(c *Channel) {
+	if c.Call != nil {
+		g.releaseBefore(c)
+		g.leaveCall(c, detail{})
+	}
+	g.agentLeaves(c)
+	c.Caller, c.Answered, c.Held, c.released, c.exten = false, false, false, false, ""
+}

@@ -1,0 +1,127 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// join makes one call of those of two channels that belong together.
+func (g *Graph) join(c, with *Channel) {
+	from, into := c.Call, with.Call
+	switch {
+	case from == into || from == nil || into == nil:
+	case len(into.Parts) == 0:
+		g.absorb(from, into)
+	case len(from.Parts) == 0:
+		g.absorb(into, from)
+	case c.IsWire():
+		g.absorb(into, from)
+	case len(into.Talking(c.Device)) > 1 && len(from.Parts) == 1:
+		g.confer(into, from, cmp.Or(g.watched(into, c.Device), into.Talking(c.Device)[0]))
+	default: // c comes alone; whoever was with it says so for themselves
+		if c.Room && len(from.Parts) == 1 && !g.AsReleased() {
+			into.inherit(from)
+		}
+		g.move(c, into, "")
+	}
+}
+
+// move takes a channel from its call into another one.
+func (g *Graph) move(c *Channel, into *Call, cause string) {
+	g.take(c, into, cause)
+	if c.collides(into) {
+		c.Device = c.distinct()
+	}
+	c.Caller, c.Answered = false, true
+	g.update(into, c.Device, detail{cause: cause})
+}
+
+// take puts a channel into another call, and tells that it left the one that it was in.
+func (g *Graph) take(c *Channel, into *Call, cause string) {
+	g.leaveDialplan(c, nil)
+	from := c.Call
+	g.enter(c, into)
+	g.update(from, c.Device, detail{cause: cause})
+}
+
+// depart gives a channel a call of its own that goes on without those who were in it. If it holds
+// them, it is in both, as a phone with two calls is.
+func (g *Graph) depart(c *Channel, to *Call) {
+	from := c.Call
+	if x := from.Part(c.Device); x != nil && c.Held {
+		x.kept, c.Consulting, c.Held, c.Swapped = true, true, false, false
+	}
+	c.Caller, c.exten = true, ""
+	g.take(c, to, "")
+}
+
+// HeldCall is the call that a channel holds while it is in another one; nil: there is none.
+func (g *Graph) HeldCall(c *Channel) *Call {
+	if c.Consulting {
+		for _, o := range g.Calls {
+			if x := o.Part(c.Device); o != c.Call && x != nil && x.kept && x.State == fsmpb.ConnectionState_HOLD {
+				return o
+			}
+		}
+	}
+	return nil
+}
+
+// comeBack takes a held call back. The other call ends for the channel, unless it holds that one now.
+func (g *Graph) comeBack(c *Channel, first *Call) {
+	first.Part(c.Device).kept, c.Consulting = false, false
+	if x := c.Call.Part(c.Device); x != nil && c.Held {
+		x.kept, c.Consulting, c.Held = true, true, false
+	}
+	c.Swapped, c.resuming = c.Consulting && !c.Swapped, true
+	g.take(c, first, "")
+	g.update(first, c.Device, detail{})
+}
+
+// PickUp moves a channel into the call that rings at another.
+func (g *Graph) PickUp(c, ringing *Channel) { g.takeOver(c, ringing, "callPickup") }
+
+// Unpark moves a channel into the call of a parked one.
+func (g *Graph) Unpark(c, parked *Channel) { g.takeOver(c, parked, "unpark") }
+
+func (g *Graph) takeOver(c, of *Channel, cause string) {
+	if !c.InCall() || !of.InCall() || c.Call == of.Call {
+		return
+	}
+	g.take(c, of.Call, cause)
+	c.Caller, c.Answered, c.Dialler = false, false, of.Dialler
+}
+
+// Park notes the space in which a channel waits to be retrieved.
+func (g *Graph) Park(c *Channel, space string) {
+	if c.InCall() {
+		c.Call.parked = strings.Clone(space)
+	}
+}
+
+// Consulters returns the consulting channels that talk in a call or hold it.
+func (g *Graph) Consulters(c *Call) (list []*Channel) {
+	if c == nil {
+		return nil
+	}
+	held := slices.ContainsFunc(c.Parts, func(x *Part) bool { return x.kept && x.State == fsmpb.ConnectionState_HOLD })
+	candidates := c.Channels
+	if held {
+		candidates = nil
+		for _, x := range g.Channels {
+			candidates = append(candidates, x)
+		}
+	}
+	for _, x := range candidates {
+		if other := g.HeldCall(x); other != nil && (other == c || x.Call == c) {
+			list = append(list, x)
+		}
+	}
+	return g.sortedByAge(list)
+}
+
+// ConsultsIn reports whether a call is a consulting channel's second one.
+func (c *Channel) ConsultsIn(of *Call) bool { return (c.Call == of) != c.Swapped }

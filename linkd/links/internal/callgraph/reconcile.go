@@ -1,0 +1,140 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// The PBX's lists hold less than its events did: no dial strings of finished dials, no early media,
+// no transfer under way. A resync therefore replaces only the calls that the lists contradict. Where
+// a call has no valid checkpoint, it takes what the lists lack from the state's calls.
+
+// AgreesWith reports whether the graph that was drawn from lists, o, confirms g. A loaded PBX sends
+// Hangup well after the channel has left its lists, so a channel that is ending may be absent once.
+func (g *Graph) AgreesWith(o *Graph) bool {
+	for id, c := range g.Channels {
+		switch d := o.Channels[id]; {
+		case g.mayBeUnlisted(c):
+		case d == nil && !c.overdue && (c.Hanging || c.Abandoned || c.Call == nil || c.Call.ending):
+			c.overdue = true
+		case d == nil || !c.confirmedBy(d):
+			return false
+		}
+	}
+	for id, d := range o.Channels {
+		if !d.parsed.Helper && g.Channels[id] == nil {
+			return false
+		}
+	}
+	return true
+}
+
+// confirmedBy accepts a connection state that the lists derive differently from the same raw state.
+func (c *Channel) confirmedBy(d *Channel) bool {
+	return c.Bridge == d.Bridge && c.Queue == d.Queue && (c.shown() == d.shown() || c.Phase == d.Phase && (c.Held == d.Held || c.Consulting || c.resuming))
+}
+
+// mayBeUnlisted also covers a transferer that may be recalled: it has left the lists, and its Hangup
+// comes only when the transfer is settled.
+func (g *Graph) mayBeUnlisted(c *Channel) bool {
+	return c.parsed.Helper || g.Calls[c.recalls] != nil
+}
+
+// shown is state, also of a channel that has left its call.
+func (c *Channel) shown() fsmpb.ConnectionState {
+	if c.Call == nil {
+		return fsmpb.ConnectionState_NULL
+	}
+	return c.state()
+}
+
+// HoldsAs has those hold who do so in the state, if neither the lists nor an event since have said it.
+func (g *Graph) HoldsAs(known Known) {
+	for _, c := range g.Channels {
+		if !c.unsure || c.Call == nil || c.Consulting {
+			continue
+		}
+		for _, part := range known(c.Device) {
+			if part.Holds && slices.Contains(part.Tracking, c.Call.Name) {
+				c.Held = true // nobody is told what the state has
+				g.update(c.Call, c.Device, detail{})
+			}
+		}
+	}
+}
+
+// KeepHolds has those hold who do so in an earlier graph: the lists don't know it of who is in a room, or
+// alone.
+func (g *Graph) KeepHolds(old *Graph) {
+	for id, c := range g.Channels {
+		if o := old.Channels[id]; o != nil && c.Call != nil && !c.Consulting {
+			c.Held, c.unsure = c.Held || o.Held, c.unsure && o.unsure
+			g.update(c.Call, c.Device, detail{})
+		}
+	}
+}
+
+// Adopt completes the calls that came from lists with the parties that the state has for them. It
+// produces no facts, because the state has these parties already.
+func (g *Graph) Adopt(known Known) {
+	for _, c := range g.Calls {
+		if !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.Listed }) {
+			continue
+		}
+		if part := c.partIn(known, func(*Channel) []string { return []string{c.Name} }); part != nil {
+			g.Silently(func() { g.adoptParties(c, part.Parties) })
+			c.Calling, c.Called = cmp.Or(c.Calling, part.Calling), cmp.Or(c.Called, part.Called)
+		}
+	}
+}
+
+func (g *Graph) adoptParties(c *Call, parties []driver.Party) {
+	stateOf := make(map[string]fsmpb.ConnectionState)
+	for _, x := range parties {
+		stateOf[x.Device] = x.State
+	}
+	var strays []*Channel // external parties under a number that the state does not have
+	for _, x := range c.Channels {
+		if !x.Listed || x.IsWire() || g.DN(x.Endpoint) != "" {
+			continue
+		}
+		if _, ok := stateOf[x.distinct()]; ok {
+			x.setDevice(x.distinct())
+		} else if _, ok := stateOf[x.Device]; !ok && (x.Talks() || x.ringing) {
+			strays = append(strays, x)
+		}
+	}
+	var missing []driver.Party // parties of the state without a channel
+	for _, x := range parties {
+		switch {
+		case c.Part(x.Device) != nil || c.Find(func(y *Channel) bool { return y.Device == x.Device }) != nil:
+		case x.State == fsmpb.ConnectionState_FAIL:
+			if !slices.Contains(c.left, x.Device) && len(c.Talking("")) == 1 {
+				c.Parts = append(c.Parts, &Part{Device: x.Device, State: x.State, kept: true})
+			}
+		case !slices.Contains(c.left, x.Device) && x.State != fsmpb.ConnectionState_QUEUED_STATE:
+			missing = append(missing, x)
+		}
+	}
+	switch {
+	case len(missing) != 1:
+	case len(strays) == 1 && g.DN(missing[0].Device) == "":
+		strays[0].setDevice(missing[0].Device)
+	case len(strays) == 0 && missing[0].State == fsmpb.ConnectionState_CONNECTED && g.DialStrings[g.Endpoint(missing[0].Device)] == "":
+		for _, x := range c.Channels {
+			if x.Listed && x.Phase == PhaseUp && x.runs && g.inDialplan(x) {
+				x.App = missing[0].Device
+				g.update(c, x.App, detail{})
+			}
+		}
+	}
+	for _, x := range c.Channels {
+		if x.Listed && x.Dialled && x.Phase != PhaseUp && stateOf[x.Device] == fsmpb.ConnectionState_ALERTING {
+			x.ringing = true // early media
+			g.update(c, x.Device, detail{})
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package callgraph
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// Snapshot is all that the graph has of a device.
+func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
+	g.claim(device)
+	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true}
+	for _, c := range g.Calls {
+		x := c.Part(device)
+		if x == nil {
+			continue
+		}
+		told := &fsmpb.SnapshotCall{
+			Call: c.Name, Linkage: c.Name, State: x.State, Detailed: true, Calling: partyOr(c.Calling), Called: partyOr(c.Called),
+			Withheld: g.withheldIn(c),
+		}
+		for _, y := range c.Parts {
+			told.Parties = append(told.Parties, &fsmpb.SnapshotParty{Device: y.Device, State: y.State, Connection: y.Device})
+		}
+		s.Calls = append(s.Calls, told)
+	}
+	slices.SortFunc(s.Calls, func(a, b *fsmpb.SnapshotCall) int { return strings.Compare(a.Call, b.Call) })
+	if a := g.Agents[device]; a != nil {
+		state, reason := a.State()
+		s.Agents = []*fsmpb.Agent{{AgentId: g.AgentID(device), State: state, LoggedOn: true, Reason: printable(reason)}}
+	}
+	return s
+}
+
+// OmitUnmonitored leaves the states of unmonitored parties open. No event has reported one that entered
+// its call before any monitored party did, such as a queue. Without a gap, the snapshot must not either.
+func (g *Graph) OmitUnmonitored(s *fsmpb.DeviceSnapshot) {
+	for _, c := range s.Calls {
+		if slices.ContainsFunc(g.Calls[c.Call].Members(), func(x *Channel) bool { return x.Listed }) {
+			continue // the lists have corrected it
+		}
+		for _, x := range c.Parties {
+			if x.Device != s.Device && !g.Wanted(x.Device) {
+				x.State = fsmpb.ConnectionState_STATE_UNKNOWN
+			}
+		}
+	}
+}

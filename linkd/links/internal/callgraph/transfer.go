@@ -1,0 +1,198 @@
+package callgraph
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// BlindTransfer takes a channel's transfer of its call to an extension.
+func (g *Graph) BlindTransfer(c *Channel, exten string) {
+	if !c.InCall() {
+		return
+	}
+	call, to := c.Call, strings.Clone(exten)
+	g.restate(call)
+	g.leave(call, c.Device)
+	g.report(call, fsmpb.EventType_TRANSFERRED, c.Device, detail{cause: "singleStepTransfer", more: func(e *fsmpb.CallEvent) {
+		e.Other, e.Connections = party(to), call.items(nil)
+	}})
+	call.Called = to
+}
+
+// Conference joins the two calls of a consulting party, which stays. one is its channel in the held call
+// and two that in the consultation. They may be the same.
+func (g *Graph) Conference(one, two *Channel) {
+	if first, second := g.endConsultation(one, two, true); first != nil {
+		g.confer(first, second, two.Device)
+	}
+}
+
+// AttendedTransfer is conference for a consulting party that leaves. If the consultation has only reached
+// an application, successor is the transferred channel that takes its place there.
+func (g *Graph) AttendedTransfer(one, two, successor *Channel) {
+	first, second := g.endConsultation(one, two, false)
+	if first == nil {
+		return
+	}
+	device := two.Device
+	if successor != nil {
+		g.succeed(successor, two)
+	}
+	if one == two && len(second.Talking(device)) == 0 {
+		one.recalls = first.Name
+	}
+	g.restate(first, second)
+	g.leave(first, device)
+	g.leave(second, device)
+	far := ""
+	if len(second.Parts) > 0 {
+		far = second.Parts[0].Device
+	}
+	old := &fsmpb.SwitchConn{Call: second.Name, Device: device}
+	items := g.merge(first, second)
+	g.report(first, fsmpb.EventType_TRANSFERRED, device, detail{cause: "transfer", more: func(e *fsmpb.CallEvent) {
+		e.Other, e.SecondaryOld, e.Connections = partyOr(far), old, items
+	}})
+}
+
+// endConsultation returns the call that survives a transfer or conference, and the other one; nil if
+// the channels are not in two calls.
+func (g *Graph) endConsultation(one, two *Channel, stays bool) (first, second *Call) {
+	if one == nil || two == nil {
+		return nil, nil
+	}
+	if first, second = one.Call, two.Call; one == two {
+		first = g.HeldCall(one)
+	}
+	if first == nil || second == nil || first == second {
+		return nil, nil
+	}
+	if x := first.Part(two.Device); x != nil && stays {
+		x.kept = false
+	}
+	if one == two {
+		if one.Swapped && !g.AsReleased() { // the original call keeps its ID and its data
+			first, second = second, first
+		}
+		one.Consulting, one.Swapped = false, false
+	}
+	return first, second
+}
+
+// succeed gives a transferee the place of the transferer's channel in its application.
+func (g *Graph) succeed(transferee, c *Channel) {
+	for _, x := range c.Call.Members() {
+		if x.Dialler == c {
+			x.Dialler = transferee
+		}
+	}
+	transferee.Queue, transferee.App, transferee.Visit, transferee.taken = c.Queue, c.App, c.Visit, false
+	c.Queue, c.App, c.Visit, c.successor = "", "", nil, transferee
+	if bridge := c.Bridge; bridge != "" { // the consultation was answered during the transfer
+		g.removeFromBridge(c)
+		g.addToBridge(transferee, bridge)
+	}
+}
+
+// confer makes one call of two, in which all go on.
+func (g *Graph) confer(first, second *Call, device string) {
+	g.restate(first, second)
+	joins := ""
+	for _, x := range second.Parts {
+		if x.Device != device {
+			joins = x.Device
+		}
+	}
+	old := &fsmpb.SwitchConn{Call: second.Name, Device: device}
+	items := g.merge(first, second)
+	g.report(first, fsmpb.EventType_CONFERENCED, device, detail{cause: "conference", more: func(e *fsmpb.CallEvent) {
+		e.Other, e.SecondaryOld, e.Connections = partyOr(joins), old, items
+	}})
+}
+
+// merge makes one call of two, and lists who is in it and where they were before. An event that
+// follows says so.
+func (g *Graph) merge(first, second *Call) []*fsmpb.ListItem {
+	was := make(map[string]*fsmpb.SwitchConn)
+	for _, x := range second.Parts {
+		was[x.Device] = &fsmpb.SwitchConn{Call: second.Name, Device: x.Device}
+	}
+	for _, x := range second.Channels {
+		if x.Talks() && x.collides(first) {
+			was[x.distinct()] = was[x.Device]
+			x.setDevice(x.distinct())
+		}
+	}
+	for _, x := range first.Parts {
+		delete(was, x.Device)
+	}
+	parts := second.Parts
+	g.absorb(first, second)
+	for _, x := range parts {
+		if first.Part(x.Device) == nil {
+			first.Parts = append(first.Parts, x)
+		}
+	}
+	for _, x := range first.Parts {
+		x.State = first.state(x.Device)
+	}
+	first.Parts = slices.DeleteFunc(first.Parts, func(x *Part) bool { return x.State == fsmpb.ConnectionState_NULL })
+	return first.items(was)
+}
+
+// items lists the parts of a call. was has the earlier connections of those that came from another call.
+func (c *Call) items(was map[string]*fsmpb.SwitchConn) (list []*fsmpb.ListItem) {
+	for _, x := range c.Parts {
+		list = append(list, &fsmpb.ListItem{
+			NewConnection: &fsmpb.SwitchConn{Call: c.Name, Device: x.Device}, OldConnection: cmp.Or(was[x.Device], &fsmpb.SwitchConn{Call: c.Name, Device: x.Device}),
+			Endpoint: party(x.Device), State: x.State, HasState: true,
+		})
+	}
+	return list
+}
+
+// leave takes all that a device has in a call out of it; an event that follows says so.
+func (g *Graph) leave(c *Call, device string) {
+	c.end(device)
+	if c.Calling == device && len(c.Parts) > 0 {
+		c.Calling = c.Parts[0].Device
+	}
+	for _, x := range slices.Clone(c.Channels) {
+		if x.Device == device {
+			c.Channels = slices.DeleteFunc(c.Channels, func(y *Channel) bool { return y == x })
+			g.changed.channel(x)
+			x.Call = nil
+		}
+	}
+}
+
+// A call that was drawn from the PBX's lists may have changed during a gap, which the state learns
+// only from the resync. A transfer or conference that comes first lists its parties' present states,
+// and would change them without their events. So snapshots of the old calls precede it.
+//
+// Other connections do not produce these snapshots, so they are not numbered as parts of the event.
+
+// restate produces snapshots of the stations in calls that are about to be transferred or conferenced,
+// if one of the calls came from lists.
+func (g *Graph) restate(calls ...*Call) {
+	var devices []string
+	listed := false
+	for _, c := range calls {
+		for _, x := range c.Channels {
+			listed = listed || x.Listed
+			if c.Part(x.Device) != nil && g.Wanted(x.Device) && !slices.Contains(devices, x.Device) {
+				devices = append(devices, x.Device)
+			}
+		}
+	}
+	if !listed {
+		return
+	}
+	for _, device := range devices {
+		g.Emit(driver.SnapshotFact(g.Snapshot(device)))
+	}
+}
