@@ -24,6 +24,7 @@ type Directory struct {
 	Variables []string                             // that are attached data
 	AgentIDs  bool                                 // members' names are agent IDs
 	Released  func() bool                          // the cluster is below level 12; nil: it is not
+	Level     func() uint32                        // the cluster's feature level; nil: 12 at most
 	Routes    func() bool                          // the cluster takes route requests
 	Keep      func(secret []byte) *fsmpb.SecretRef // stores collected digits outside the Raft log; nil: they are dropped
 }
@@ -52,6 +53,7 @@ type NameParts struct {
 // NewDirectory returns the directory of a switch's state.
 func NewDirectory(state driver.State, of Dialect) Directory {
 	d := Directory{Dialect: of, Wanted: state.Wanted, Aliases: state.Aliases, Kind: state.Kind}
+	d.Level = func() uint32 { return driver.Level(state) }
 	d.Routes = func() bool { return driver.Routes(state) }
 	if notebook, ok := state.(driver.Notebook); ok {
 		d.Released = func() bool { return !notebook.KeepsNotes() }
@@ -72,6 +74,9 @@ func NewDirectory(state driver.State, of Dialect) Directory {
 // AsReleased reports whether nodes of an earlier release may stand by. They must derive the same calls
 // from the same events, so rooms, recalls, screening and tenants are interpreted as they do it.
 func (d Directory) AsReleased() bool { return d.Released != nil && d.Released() }
+
+// at reports whether the cluster has reached a feature level above 12.
+func (d Directory) at(level uint32) bool { return d.Level != nil && d.Level() >= level }
 
 // Resolve returns the DN for a name, or the name itself if it is not a DN or an alias.
 func (d Directory) Resolve(name string) string { return cmp.Or(d.DN(name), name) }
