@@ -249,6 +249,7 @@ const (
 	DeadlineKind_JOURNAL_SWEEP      DeadlineKind = 41
 	DeadlineKind_SUSPENDED_RECORD   DeadlineKind = 42
 	DeadlineKind_FAILOVER           DeadlineKind = 33
+	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 )
 
 // Enum value maps for DeadlineKind.
@@ -274,6 +275,7 @@ var (
 		41: "JOURNAL_SWEEP",
 		42: "SUSPENDED_RECORD",
 		33: "FAILOVER",
+		50: "WAITING_FACTS",
 	}
 	DeadlineKind_value = map[string]int32{
 		"DEADLINE_NONE":      0,
@@ -296,6 +298,7 @@ var (
 		"JOURNAL_SWEEP":      41,
 		"SUSPENDED_RECORD":   42,
 		"FAILOVER":           33,
+		"WAITING_FACTS":      50,
 	}
 )
 
@@ -559,7 +562,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62, 0}
+	return file_state_proto_rawDescGZIP(), []int{63, 0}
 }
 
 // Position is a place in the feed.
@@ -1207,6 +1210,7 @@ type Switch struct {
 	NameEpoch        uint64 `protobuf:"varint,23,opt,name=name_epoch,json=nameEpoch,proto3" json:"name_epoch,omitempty"`                     // level 11: the same for the switch's call IDs
 	Interrupted      bool   `protobuf:"varint,24,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                  // level 12: this epoch followed an outage, or the switch has restarted in it
 	KeptIds          uint32 `protobuf:"varint,25,opt,name=kept_ids,json=keptIds,proto3" json:"kept_ids,omitempty"`                           // level 12: calls that have kept the switch's ID across a gap of this epoch, up to a few
+	RanksCalls       bool   `protobuf:"varint,26,opt,name=ranks_calls,json=ranksCalls,proto3" json:"ranks_calls,omitempty"`                  // level 13: package identity decides its calls, because the earlier rules hold no more events
 	IslandNumber     uint64 `protobuf:"varint,30,opt,name=island_number,json=islandNumber,proto3" json:"island_number,omitempty"`            // level 7: tells the IDs of its islands from those of others
 	ForgottenClients []byte `protobuf:"bytes,45,opt,name=forgotten_clients,json=forgottenClients,proto3" json:"forgotten_clients,omitempty"` // level 12: a bit for each hash of an identity whose ExpiredMonitor was evicted
 	unknownFields    protoimpl.UnknownFields
@@ -1388,6 +1392,13 @@ func (x *Switch) GetKeptIds() uint32 {
 		return x.KeptIds
 	}
 	return 0
+}
+
+func (x *Switch) GetRanksCalls() bool {
+	if x != nil {
+		return x.RanksCalls
+	}
+	return false
 }
 
 func (x *Switch) GetIslandNumber() uint64 {
@@ -3248,6 +3259,92 @@ func (x *RelayedPart) GetStale() bool {
 	return false
 }
 
+// WaitingFact is a committed fact that is not applied yet: one of its call IDs is undecided, or it
+// follows such a fact of its device or of one of its call IDs. Level 13.
+type WaitingFact struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Fact          *Fact                  `protobuf:"bytes,2,opt,name=fact,proto3" json:"fact,omitempty"`
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`             // whose monitor or snapshot it is from
+	Calls         []string               `protobuf:"bytes,4,rep,name=calls,proto3" json:"calls,omitempty"`               // the switch's call IDs in it
+	DueMs         int64                  `protobuf:"varint,5,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"` // it is applied or dropped then
+	Awaited       []string               `protobuf:"bytes,6,rep,name=awaited,proto3" json:"awaited,omitempty"`           // the devices whose snapshots the decision needs
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitingFact) Reset() {
+	*x = WaitingFact{}
+	mi := &file_state_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingFact) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingFact) ProtoMessage() {}
+
+func (x *WaitingFact) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
+func (*WaitingFact) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *WaitingFact) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *WaitingFact) GetFact() *Fact {
+	if x != nil {
+		return x.Fact
+	}
+	return nil
+}
+
+func (x *WaitingFact) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *WaitingFact) GetCalls() []string {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *WaitingFact) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *WaitingFact) GetAwaited() []string {
+	if x != nil {
+		return x.Awaited
+	}
+	return nil
+}
+
 // ClientCallID is the call ID that CSTA clients have for a call, in place of its number. Level 12.
 type ClientCallID struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3263,7 +3360,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +3372,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +3385,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3345,7 +3442,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3454,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3467,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CallName) GetLink() string {
@@ -3423,7 +3520,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3435,7 +3532,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3448,7 +3545,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3557,7 +3654,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3666,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3679,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3649,7 +3746,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +3758,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +3771,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -3808,7 +3905,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +3917,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +3930,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4069,7 +4166,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4081,7 +4178,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4094,7 +4191,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4217,7 +4314,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4229,7 +4326,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4242,7 +4339,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4298,7 +4395,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4310,7 +4407,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4323,7 +4420,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4368,7 +4465,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4477,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4490,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Request) GetService() Service {
@@ -4540,7 +4637,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4649,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4662,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Relay) GetName() string {
@@ -4654,7 +4751,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4763,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4776,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4852,7 +4949,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +4961,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +4974,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -4968,7 +5065,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4980,7 +5077,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4993,7 +5090,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5165,7 +5262,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5177,7 +5274,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5190,7 +5287,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5239,7 +5336,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5251,7 +5348,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5264,7 +5361,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5308,7 +5405,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5320,7 +5417,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5333,7 +5430,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5459,7 +5556,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5471,7 +5568,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5484,7 +5581,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5775,7 +5872,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5787,7 +5884,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5800,7 +5897,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -5954,7 +6051,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6063,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6076,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6009,7 +6106,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6118,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6131,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6070,7 +6167,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6082,7 +6179,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6095,7 +6192,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6144,6 +6241,7 @@ type Item struct {
 	//	*Item_ExpiredMonitor
 	//	*Item_Note
 	//	*Item_ClientCallId
+	//	*Item_WaitingFact
 	//	*Item_Subscriptions
 	//	*Item_Journal
 	//	*Item_JournalEntry
@@ -6158,7 +6256,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6170,7 +6268,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6183,7 +6281,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -6436,6 +6534,15 @@ func (x *Item) GetClientCallId() *ClientCallID {
 	return nil
 }
 
+func (x *Item) GetWaitingFact() *WaitingFact {
+	if x != nil {
+		if x, ok := x.Kind.(*Item_WaitingFact); ok {
+			return x.WaitingFact
+		}
+	}
+	return nil
+}
+
 func (x *Item) GetSubscriptions() *Subscriptions {
 	if x != nil {
 		if x, ok := x.Kind.(*Item_Subscriptions); ok {
@@ -6611,6 +6718,10 @@ type Item_ClientCallId struct {
 	ClientCallId *ClientCallID `protobuf:"bytes,80,opt,name=client_call_id,json=clientCallId,proto3,oneof"`
 }
 
+type Item_WaitingFact struct {
+	WaitingFact *WaitingFact `protobuf:"bytes,90,opt,name=waiting_fact,json=waitingFact,proto3,oneof"`
+}
+
 type Item_Subscriptions struct {
 	Subscriptions *Subscriptions `protobuf:"bytes,60,opt,name=subscriptions,proto3,oneof"`
 }
@@ -6693,6 +6804,8 @@ func (*Item_Note) isItem_Kind() {}
 
 func (*Item_ClientCallId) isItem_Kind() {}
 
+func (*Item_WaitingFact) isItem_Kind() {}
+
 func (*Item_Subscriptions) isItem_Kind() {}
 
 func (*Item_Journal) isItem_Kind() {}
@@ -6718,7 +6831,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6730,7 +6843,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6743,7 +6856,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6788,6 +6901,7 @@ type Record struct {
 	//	*Record_Relayed
 	//	*Record_FromSwitch
 	//	*Record_Voicemail
+	//	*Record_UnseenMerger
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6795,7 +6909,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6807,7 +6921,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6820,7 +6934,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7023,6 +7137,15 @@ func (x *Record) GetVoicemail() *Voicemail {
 	return nil
 }
 
+func (x *Record) GetUnseenMerger() *UnseenMerger {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_UnseenMerger); ok {
+			return x.UnseenMerger
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -7091,6 +7214,10 @@ type Record_Voicemail struct {
 	Voicemail *Voicemail `protobuf:"bytes,30,opt,name=voicemail,proto3,oneof"` // level 12
 }
 
+type Record_UnseenMerger struct {
+	UnseenMerger *UnseenMerger `protobuf:"bytes,50,opt,name=unseen_merger,json=unseenMerger,proto3,oneof"` // level 13
+}
+
 func (*Record_Call) isRecord_Kind() {}
 
 func (*Record_Agent) isRecord_Kind() {}
@@ -7123,6 +7250,8 @@ func (*Record_FromSwitch) isRecord_Kind() {}
 
 func (*Record_Voicemail) isRecord_Kind() {}
 
+func (*Record_UnseenMerger) isRecord_Kind() {}
+
 // RelayedEvent is one event of one device's stream. Level 11.
 type RelayedEvent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7139,7 +7268,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7151,7 +7280,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7164,7 +7293,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7228,7 +7357,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7240,7 +7369,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7253,7 +7382,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7325,7 +7454,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7337,7 +7466,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7350,7 +7479,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7632,7 +7761,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7644,7 +7773,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7657,7 +7786,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -7698,7 +7827,7 @@ type Hearer struct {
 
 func (x *Hearer) Reset() {
 	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7710,7 +7839,7 @@ func (x *Hearer) String() string {
 func (*Hearer) ProtoMessage() {}
 
 func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7723,7 +7852,7 @@ func (x *Hearer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
 func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Hearer) GetDevice() string {
@@ -7754,7 +7883,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7766,7 +7895,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7779,7 +7908,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7842,7 +7971,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7854,7 +7983,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7867,7 +7996,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -7956,7 +8085,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7968,7 +8097,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7981,7 +8110,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8054,7 +8183,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8066,7 +8195,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8079,7 +8208,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8132,7 +8261,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8144,7 +8273,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8157,7 +8286,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8224,7 +8353,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8236,7 +8365,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8249,7 +8378,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8383,7 +8512,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8395,7 +8524,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8408,7 +8537,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8492,7 +8621,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8504,7 +8633,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8517,7 +8646,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8557,7 +8686,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8569,7 +8698,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8582,7 +8711,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8650,7 +8779,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8662,7 +8791,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8675,7 +8804,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8697,7 +8826,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8709,7 +8838,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8722,7 +8851,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8767,7 +8896,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8779,7 +8908,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8792,7 +8921,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8847,7 +8976,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8859,7 +8988,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8872,7 +9001,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -8906,7 +9035,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8918,7 +9047,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8931,7 +9060,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9013,7 +9142,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9025,7 +9154,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9038,7 +9167,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9090,6 +9219,75 @@ func (x *Unsynced) GetAudit() bool {
 	return false
 }
 
+// UnseenMerger reports that a device transferred or conferenced a call into another during a gap. Level 13.
+type UnseenMerger struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
+	Into          uint64                 `protobuf:"varint,2,opt,name=into,proto3" json:"into,omitempty"`
+	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
+	Conference    bool                   `protobuf:"varint,4,opt,name=conference,proto3" json:"conference,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnseenMerger) Reset() {
+	*x = UnseenMerger{}
+	mi := &file_state_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnseenMerger) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnseenMerger) ProtoMessage() {}
+
+func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
+func (*UnseenMerger) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *UnseenMerger) GetCall() uint64 {
+	if x != nil {
+		return x.Call
+	}
+	return 0
+}
+
+func (x *UnseenMerger) GetInto() uint64 {
+	if x != nil {
+		return x.Into
+	}
+	return 0
+}
+
+func (x *UnseenMerger) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *UnseenMerger) GetConference() bool {
+	if x != nil {
+		return x.Conference
+	}
+	return false
+}
+
 type CallsRenamed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
@@ -9102,7 +9300,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9114,7 +9312,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9127,7 +9325,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9220,7 +9418,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06action\x18\x04 \x01(\x04R\x06action\"0\n" +
 	"\x04Step\x12\f\n" +
 	"\x01n\x18\x01 \x01(\rR\x01n\x12\x1a\n" +
-	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xaf\x05\n" +
+	"\bcommands\x18\x02 \x03(\fR\bcommands\"\xd0\x05\n" +
 	"\x06Switch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bprotocol\x18\x02 \x01(\tR\bprotocol\x123\n" +
@@ -9246,7 +9444,9 @@ const file_state_proto_rawDesc = "" +
 	"\n" +
 	"name_epoch\x18\x17 \x01(\x04R\tnameEpoch\x12 \n" +
 	"\vinterrupted\x18\x18 \x01(\bR\vinterrupted\x12\x19\n" +
-	"\bkept_ids\x18\x19 \x01(\rR\akeptIds\x12#\n" +
+	"\bkept_ids\x18\x19 \x01(\rR\akeptIds\x12\x1f\n" +
+	"\vranks_calls\x18\x1a \x01(\bR\n" +
+	"ranksCalls\x12#\n" +
 	"\risland_number\x18\x1e \x01(\x04R\fislandNumber\x12+\n" +
 	"\x11forgotten_clients\x18- \x01(\fR\x10forgottenClients\"2\n" +
 	"\x06Option\x12\x12\n" +
@@ -9456,7 +9656,14 @@ const file_state_proto_rawDesc = "" +
 	"\tafter_gap\x18\n" +
 	" \x01(\bR\bafterGap\x12$\n" +
 	"\rreconstructed\x18\v \x01(\bR\rreconstructed\x12\x14\n" +
-	"\x05stale\x18\f \x01(\bR\x05stale\"\x94\x01\n" +
+	"\x05stale\x18\f \x01(\bR\x05stale\"\xaf\x01\n" +
+	"\vWaitingFact\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12)\n" +
+	"\x04fact\x18\x02 \x01(\v2\x15.holdline.fsm.v1.FactR\x04fact\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x14\n" +
+	"\x05calls\x18\x04 \x03(\tR\x05calls\x12\x15\n" +
+	"\x06due_ms\x18\x05 \x01(\x03R\x05dueMs\x12\x18\n" +
+	"\aawaited\x18\x06 \x03(\tR\aawaited\"\x94\x01\n" +
 	"\fClientCallID\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x0e\n" +
@@ -9770,7 +9977,7 @@ const file_state_proto_rawDesc = "" +
 	"stepped_ms\x18\x03 \x01(\x12R\tsteppedMs\"7\n" +
 	"\vCallIDRange\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x12\n" +
-	"\x04base\x18\x02 \x01(\x04R\x04base\"\xf6\x0e\n" +
+	"\x04base\x18\x02 \x01(\x04R\x04base\"\xb9\x0f\n" +
 	"\x04Item\x121\n" +
 	"\x06switch\x18\x01 \x01(\v2\x17.holdline.fsm.v1.SwitchH\x00R\x06switch\x12+\n" +
 	"\x04link\x18\x02 \x01(\v2\x15.holdline.fsm.v1.LinkH\x00R\x04link\x12+\n" +
@@ -9800,7 +10007,8 @@ const file_state_proto_rawDesc = "" +
 	"\frelayed_call\x18) \x01(\v2\x1c.holdline.fsm.v1.RelayedCallH\x00R\vrelayedCall\x12J\n" +
 	"\x0fexpired_monitor\x18- \x01(\v2\x1f.holdline.fsm.v1.ExpiredMonitorH\x00R\x0eexpiredMonitor\x12+\n" +
 	"\x04note\x182 \x01(\v2\x15.holdline.fsm.v1.NoteH\x00R\x04note\x12E\n" +
-	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallId\x12F\n" +
+	"\x0eclient_call_id\x18P \x01(\v2\x1d.holdline.fsm.v1.ClientCallIDH\x00R\fclientCallId\x12A\n" +
+	"\fwaiting_fact\x18Z \x01(\v2\x1c.holdline.fsm.v1.WaitingFactH\x00R\vwaitingFact\x12F\n" +
 	"\rsubscriptions\x18< \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\rsubscriptions\x124\n" +
 	"\ajournal\x18= \x01(\v2\x18.holdline.fsm.v1.JournalH\x00R\ajournal\x12D\n" +
 	"\rjournal_entry\x18> \x01(\v2\x1d.holdline.fsm.v1.JournalEntryH\x00R\fjournalEntry\x12>\n" +
@@ -9813,7 +10021,8 @@ const file_state_proto_rawDesc = "" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xbf\t\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\x85\n" +
+	"\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
@@ -9842,7 +10051,8 @@ const file_state_proto_rawDesc = "" +
 	"\arelayed\x18\x17 \x01(\v2\x1d.holdline.fsm.v1.RelayedEventH\x00R\arelayed\x12B\n" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1f.holdline.fsm.v1.RelayedMessageH\x00R\n" +
 	"fromSwitch\x12:\n" +
-	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemailB\x06\n" +
+	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemail\x12D\n" +
+	"\runseen_merger\x182 \x01(\v2\x1d.holdline.fsm.v1.UnseenMergerH\x00R\funseenMergerB\x06\n" +
 	"\x04kind\"\xa2\x02\n" +
 	"\fRelayedEvent\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
@@ -10037,7 +10247,14 @@ const file_state_proto_rawDesc = "" +
 	"\x06switch\x18\x04 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x06switch\x12\x16\n" +
 	"\x06absent\x18\x05 \x01(\bR\x06absent\x12\x14\n" +
 	"\x05names\x18\x06 \x01(\tR\x05names\x12\x14\n" +
-	"\x05audit\x18\a \x01(\bR\x05audit\"Z\n" +
+	"\x05audit\x18\a \x01(\bR\x05audit\"n\n" +
+	"\fUnseenMerger\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
+	"\x04into\x18\x02 \x01(\x04R\x04into\x12\x16\n" +
+	"\x06device\x18\x03 \x01(\tR\x06device\x12\x1e\n" +
+	"\n" +
+	"conference\x18\x04 \x01(\bR\n" +
+	"conference\"Z\n" +
 	"\fCallsRenamed\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
@@ -10064,7 +10281,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xc8\x02\n" +
+	"EVERYTHING\x10\x02*\xdb\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -10091,7 +10308,8 @@ const file_state_proto_rawDesc = "" +
 	"\vJOURNAL_GAP\x10(\x12\x11\n" +
 	"\rJOURNAL_SWEEP\x10)\x12\x14\n" +
 	"\x10SUSPENDED_RECORD\x10*\x12\f\n" +
-	"\bFAILOVER\x10!*7\n" +
+	"\bFAILOVER\x10!\x12\x11\n" +
+	"\rWAITING_FACTS\x102*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
 	"\x06NOBODY\x10\x00\x12\n" +
@@ -10148,7 +10366,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10179,77 +10397,79 @@ var file_state_proto_goTypes = []any{
 	(*Call)(nil),              // 26: holdline.fsm.v1.Call
 	(*RelayedCall)(nil),       // 27: holdline.fsm.v1.RelayedCall
 	(*RelayedPart)(nil),       // 28: holdline.fsm.v1.RelayedPart
-	(*ClientCallID)(nil),      // 29: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 30: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 31: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 32: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 33: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 34: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 35: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 36: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 37: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 38: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 39: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 40: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 41: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 42: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 43: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 44: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 45: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 46: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 47: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 48: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 49: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 50: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 51: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 52: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 53: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 54: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 55: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 56: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 57: holdline.fsm.v1.CallContext
-	(*Hearer)(nil),            // 58: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 59: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 60: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 61: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 62: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 63: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 64: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 65: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 66: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 67: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 68: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 69: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 70: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 71: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 72: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 73: holdline.fsm.v1.Unsynced
-	(*CallsRenamed)(nil),      // 74: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 75: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 76: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 77: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 78: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 79: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 80: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 81: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 82: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 83: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 84: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 85: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 86: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 87: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 88: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 89: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 90: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 91: holdline.fsm.v1.Webhook
-	(*DeviceAgents)(nil),      // 92: holdline.fsm.v1.DeviceAgents
-	(*PrivateEvent)(nil),      // 93: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 94: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 95: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 96: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 97: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 98: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 99: holdline.fsm.v1.OutcomeResult
+	(*WaitingFact)(nil),       // 29: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 30: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 31: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 32: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 33: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 34: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 35: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 36: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 37: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 38: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 39: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 40: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 41: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 42: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 43: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 44: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 45: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 46: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 47: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 48: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 49: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 50: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 51: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 52: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 53: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 54: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 55: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 56: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 57: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 58: holdline.fsm.v1.CallContext
+	(*Hearer)(nil),            // 59: holdline.fsm.v1.Hearer
+	(*NewConnection)(nil),     // 60: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 61: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 62: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 63: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 64: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 65: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 66: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 67: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 68: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 69: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 70: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 71: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 72: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 73: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 74: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 75: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 76: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 77: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 78: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 79: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 80: holdline.fsm.v1.Fact
+	(*Party)(nil),             // 81: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 82: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 83: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 84: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 85: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 86: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 87: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 88: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 89: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 90: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 91: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 92: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 93: holdline.fsm.v1.Webhook
+	(*DeviceAgents)(nil),      // 94: holdline.fsm.v1.DeviceAgents
+	(*PrivateEvent)(nil),      // 95: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 96: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 97: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 98: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 99: holdline.fsm.v1.SecretRef
+	(AgentState)(0),           // 100: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 101: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -10259,176 +10479,179 @@ var file_state_proto_depIdxs = []int32{
 	26,  // 4: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
 	24,  // 5: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
 	24,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	36,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	37,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	22,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	75,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	29,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	77,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	30,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
 	0,   // 11: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 12: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 13: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	76,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	77,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	78,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	79,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	25,  // 16: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	25,  // 17: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	25,  // 18: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	25,  // 19: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	78,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	60,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	80,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	61,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	23,  // 22: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	30,  // 23: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	31,  // 24: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	79,  // 25: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	79,  // 26: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	79,  // 27: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	80,  // 28: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	32,  // 29: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	31,  // 30: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	56,  // 31: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	81,  // 32: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	30,  // 33: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	31,  // 23: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	32,  // 24: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	81,  // 25: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 26: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	81,  // 27: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	82,  // 28: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	33,  // 29: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	32,  // 30: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	57,  // 31: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	83,  // 32: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	31,  // 33: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	28,  // 34: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	56,  // 35: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	82,  // 36: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	58,  // 37: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	83,  // 38: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 39: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	83,  // 40: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	30,  // 41: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	31,  // 42: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	80,  // 43: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 44: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 45: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 46: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 47: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 48: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 49: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 50: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 51: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	37,  // 52: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	37,  // 53: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	80,  // 54: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	39,  // 55: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	38,  // 56: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	79,  // 57: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	79,  // 58: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	80,  // 59: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	84,  // 60: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	38,  // 61: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 62: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 63: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	46,  // 64: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 65: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	48,  // 66: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 67: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	50,  // 68: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	49,  // 69: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 70: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 71: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 72: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	22,  // 73: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	26,  // 74: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	33,  // 75: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	34,  // 76: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	35,  // 77: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	40,  // 78: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	41,  // 79: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	42,  // 80: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	44,  // 81: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	53,  // 82: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	52,  // 83: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	43,  // 84: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 85: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 86: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 87: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 88: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	21,  // 89: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	45,  // 90: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	24,  // 91: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 92: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	27,  // 93: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	36,  // 94: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	85,  // 95: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	29,  // 96: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	86,  // 97: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	87,  // 98: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	88,  // 99: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	89,  // 100: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	90,  // 101: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	91,  // 102: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	75,  // 103: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 104: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	92,  // 105: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
-	56,  // 106: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	60,  // 107: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	61,  // 108: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	93,  // 109: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	62,  // 110: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	64,  // 111: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	69,  // 112: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	70,  // 113: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	71,  // 114: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	72,  // 115: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	73,  // 116: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	74,  // 117: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	63,  // 118: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	54,  // 119: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	55,  // 120: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	94,  // 121: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	83,  // 122: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 123: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	56,  // 124: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	60,  // 125: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	95,  // 126: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	84,  // 127: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	83,  // 128: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	82,  // 129: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	58,  // 130: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	79,  // 131: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	79,  // 132: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	79,  // 133: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	79,  // 134: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	79,  // 135: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	79,  // 136: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	59,  // 137: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	80,  // 138: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	79,  // 139: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	79,  // 140: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	79,  // 141: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	96,  // 142: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	30,  // 143: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	97,  // 144: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	57,  // 145: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	79,  // 146: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	79,  // 147: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	82,  // 148: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	79,  // 149: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	82,  // 150: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	83,  // 151: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	98,  // 152: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	83,  // 153: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	77,  // 154: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	65,  // 155: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	67,  // 156: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	68,  // 157: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	66,  // 158: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 159: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	35,  // 160: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	38,  // 161: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	99,  // 162: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	37,  // 163: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	59,  // 164: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	84,  // 165: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 166: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	42,  // 167: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	79,  // 168: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	84,  // 169: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	82,  // 170: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	82,  // 171: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	172, // [172:172] is the sub-list for method output_type
-	172, // [172:172] is the sub-list for method input_type
-	172, // [172:172] is the sub-list for extension type_name
-	172, // [172:172] is the sub-list for extension extendee
-	0,   // [0:172] is the sub-list for field type_name
+	57,  // 35: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	84,  // 36: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	59,  // 37: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	85,  // 38: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 39: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	84,  // 40: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	85,  // 41: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	31,  // 42: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	32,  // 43: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	82,  // 44: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 45: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 46: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 47: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 48: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 49: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 50: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 51: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 52: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	38,  // 53: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	38,  // 54: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	82,  // 55: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	40,  // 56: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	39,  // 57: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	81,  // 58: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 59: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	82,  // 60: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	86,  // 61: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	39,  // 62: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 63: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 64: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	47,  // 65: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 66: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	49,  // 67: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 68: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	51,  // 69: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	50,  // 70: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 71: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 72: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 73: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	22,  // 74: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	26,  // 75: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	34,  // 76: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	35,  // 77: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	36,  // 78: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	41,  // 79: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	42,  // 80: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	43,  // 81: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	45,  // 82: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	54,  // 83: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	53,  // 84: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	44,  // 85: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 86: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 87: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 88: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 89: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	21,  // 90: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	46,  // 91: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	24,  // 92: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 93: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	27,  // 94: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	37,  // 95: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	87,  // 96: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	30,  // 97: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	29,  // 98: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	88,  // 99: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	89,  // 100: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	90,  // 101: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	91,  // 102: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	92,  // 103: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	93,  // 104: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	77,  // 105: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 106: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	94,  // 107: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
+	57,  // 108: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 109: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 110: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	95,  // 111: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 112: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 113: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 114: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 115: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 116: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 117: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 118: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 119: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 120: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	55,  // 121: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	56,  // 122: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	96,  // 123: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	75,  // 124: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	85,  // 125: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	86,  // 126: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	57,  // 127: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 128: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	97,  // 129: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	86,  // 130: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	85,  // 131: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 132: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	59,  // 133: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	81,  // 134: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	81,  // 135: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 136: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	81,  // 137: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	81,  // 138: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	81,  // 139: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 140: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	82,  // 141: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	81,  // 142: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	81,  // 143: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	81,  // 144: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	98,  // 145: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	31,  // 146: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	99,  // 147: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	58,  // 148: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	81,  // 149: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 150: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	84,  // 151: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	81,  // 152: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	84,  // 153: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	85,  // 154: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	100, // 155: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	85,  // 156: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 157: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 158: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 159: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 160: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 161: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 162: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	36,  // 163: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 164: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	101, // 165: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	38,  // 166: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 167: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	86,  // 168: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 169: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	43,  // 170: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	81,  // 171: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	86,  // 172: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	84,  // 173: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	84,  // 174: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	175, // [175:175] is the sub-list for method output_type
+	175, // [175:175] is the sub-list for method input_type
+	175, // [175:175] is the sub-list for extension type_name
+	175, // [175:175] is the sub-list for extension extendee
+	0,   // [0:175] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10438,7 +10661,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[43].OneofWrappers = []any{
+	file_state_proto_msgTypes[44].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -10466,6 +10689,7 @@ func file_state_proto_init() {
 		(*Item_ExpiredMonitor)(nil),
 		(*Item_Note)(nil),
 		(*Item_ClientCallId)(nil),
+		(*Item_WaitingFact)(nil),
 		(*Item_Subscriptions)(nil),
 		(*Item_Journal)(nil),
 		(*Item_JournalEntry)(nil),
@@ -10474,7 +10698,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[45].OneofWrappers = []any{
+	file_state_proto_msgTypes[46].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -10491,9 +10715,10 @@ func file_state_proto_init() {
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
 		(*Record_Voicemail)(nil),
+		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[48].OneofWrappers = []any{}
-	file_state_proto_msgTypes[56].OneofWrappers = []any{
+	file_state_proto_msgTypes[49].OneofWrappers = []any{}
+	file_state_proto_msgTypes[57].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10505,7 +10730,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   67,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

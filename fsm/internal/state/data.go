@@ -57,6 +57,7 @@ type Data struct {
 	ExpiredMonitors Table[string, *fsmpb.ExpiredMonitor] // by ExpiredKey
 	Notes           Table[string, *fsmpb.Note]           // by NoteKey
 	ClientCallIDs   Table[uint64, *fsmpb.ClientCallID]   // by call
+	WaitingFacts    Table[string, *fsmpb.WaitingFact]    // by WaitingKey
 
 	Subscriptions  Table[string, *fsmpb.Subscriptions] // by node
 	Journals       Table[string, *fsmpb.Journal]
@@ -89,6 +90,7 @@ type Data struct {
 	secondBindings  Tree[string, uint64]   // the same, for those with CallName.Second
 	callIDChanges   uint64                 // counts changes of callIDs and bindings on this node: see lookup
 	streams         Tree[string, uint64]   // DeviceKey and relayed call → relayed call, while the device has a connection
+	waitingOn       Tree[string, struct{}] // switch, a device or call ID of a waiting fact, and its WaitingKey
 	endedByID       Tree[uint64, uint64]   // call ID → EndedCall.Number
 	suspended       Tree[string, uint64]   // DeviceKey of a party, and call ID → call ID of a suspended record
 	queues          Tree[string, string]   // DeviceKey of an ACD device → the same
@@ -135,6 +137,7 @@ func (s *Data) init() {
 		RelayedCalls:  newTable((*fsmpb.RelayedCall).GetId, s.relayedChanged),
 
 		ClientCallIDs:   newTable((*fsmpb.ClientCallID).GetCall, s.clientCallIDChanged),
+		WaitingFacts:    newTable(WaitingKey, s.waitingChanged),
 		ExpiredMonitors: newTable(ExpiredKey, s.expiredChanged),
 		Notes:           newTable(func(n *fsmpb.Note) string { return NoteKey(n.Switch, n.Key) }, nil),
 
@@ -171,7 +174,7 @@ func (s *Data) tables() [tableCount]stored {
 		storedOf(&s.Clients), storedOf(&s.Plans), storedOf(&s.Steps), storedOf(&s.Alarms), storedOf(&s.SignOns),
 		storedOf(&s.IslandParts), storedOf(&s.RelayedCalls), storedOf(&s.ExpiredMonitors), storedOf(&s.Notes), storedOf(&s.ClientCallIDs),
 		storedOf(&s.Subscriptions), storedOf(&s.Journals), storedOf(&s.JournalEntries), storedOf(&s.CallRecords), storedOf(&s.EndedCalls),
-		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes),
+		storedOf(&s.Webhooks), storedOf(&s.KeyedOutcomes), storedOf(&s.WaitingFacts),
 	}
 }
 
@@ -184,9 +187,9 @@ type index interface {
 }
 
 // indexes lists the indexes that views share.
-func (s *Data) indexes() [27]index {
+func (s *Data) indexes() [28]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
-		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.expiredOrder,
+		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.waitingOn, &s.expiredOrder,
 		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
 }
 

@@ -73,7 +73,8 @@ func (s *Data) workOf(d *fsmpb.Deadline) int {
 	case fsmpb.DeadlineKind_SESSION, fsmpb.DeadlineKind_UNCLAIMED_MONITORS:
 		id, _ := strconv.ParseUint(d.Key, 10, 64)
 		return 1 + int(s.MonitorCounts.At(id))
-	case fsmpb.DeadlineKind_LINGER, fsmpb.DeadlineKind_CLIENT_GONE, fsmpb.DeadlineKind_SITE, fsmpb.DeadlineKind_ISLAND, fsmpb.DeadlineKind_JOURNAL_SWEEP:
+	case fsmpb.DeadlineKind_LINGER, fsmpb.DeadlineKind_CLIENT_GONE, fsmpb.DeadlineKind_SITE, fsmpb.DeadlineKind_ISLAND, fsmpb.DeadlineKind_JOURNAL_SWEEP,
+		fsmpb.DeadlineKind_WAITING_FACTS:
 		return BatchLimit
 	case fsmpb.DeadlineKind_JOURNAL_GAP:
 		for range s.SuspendedAt(d.Key, "") {

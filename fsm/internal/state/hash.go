@@ -45,6 +45,7 @@ const (
 	tableEndedCall
 	tableWebhook
 	tableKeyedOutcome
+	tableWaitingFact
 	tableCount
 
 	// The kinds that are hashed besides the tables.

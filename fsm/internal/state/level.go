@@ -212,6 +212,9 @@ const (
 	// LevelCallContext: a record in which a device joins a call has the call's calling and called parties.
 	LevelCallContext = 13
 
+	// LevelCallIdentity: package identity decides which call a switch's ID means after a gap.
+	LevelCallIdentity = 13
+
 	// LevelPassedOnCalls: on every switch, a resync keeps a call that went on to an unmonitored device.
 	LevelPassedOnCalls = 13
 )

@@ -139,6 +139,7 @@ type Writers struct {
 	ClientCallIDs   Writer[uint64, *fsmpb.ClientCallID]
 	ExpiredMonitors Writer[string, *fsmpb.ExpiredMonitor]
 	Notes           Writer[string, *fsmpb.Note]
+	WaitingFacts    Writer[string, *fsmpb.WaitingFact]
 
 	Subscriptions  Writer[string, *fsmpb.Subscriptions]
 	Journals       Writer[string, *fsmpb.Journal]
@@ -178,6 +179,7 @@ func (st *Store) Writers() Writers {
 		ClientCallIDs:   writerOf(&s.ClientCallIDs),
 		ExpiredMonitors: writerOf(&s.ExpiredMonitors),
 		Notes:           writerOf(&s.Notes),
+		WaitingFacts:    writerOf(&s.WaitingFacts),
 
 		Subscriptions:  writerOf(&s.Subscriptions),
 		Journals:       writerOf(&s.Journals),
