@@ -16,6 +16,9 @@ const (
 	MaxHeldLanes     = journal.MaxHeldLanes
 )
 
+// MaxErased bounds each list of an Erase command.
+const MaxErased = journal.MaxErased
+
 // Subscriptions returns what a node has subscribed to, or nil.
 func (s *State) Subscriptions(node string) *fsmpb.Subscriptions {
 	return dataOf(s).Subscriptions.At(node)
@@ -62,6 +65,14 @@ func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
 		return nil, false
 	}
 	return journal.RecordOf(c), true
+}
+
+// JournalAgents returns the agents at a device, which may be nil, as applications see them.
+func (s *State) JournalAgents(d *Device) []*fsmpb.Agent {
+	if s.Level() < LevelJournalAgents {
+		return d.GetAgents()
+	}
+	return d.GetJournalAgents()
 }
 
 // Webhook finds a webhook's queue.

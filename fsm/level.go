@@ -42,6 +42,9 @@ const (
 	LevelEdges             = state.LevelEdges             // a node can be an edge
 	LevelSizedLimits       = state.LevelSizedLimits       // the feed and monitor limits grow with the provisioned DNs
 	LevelWallTime          = state.LevelWallTime          // entries carry wall time, and facts their time of receipt
+	LevelVisits            = state.LevelVisits            // call records list their visits to queues
+	LevelJournalAgents     = state.LevelJournalAgents     // applications' agents have queues and a time
+	LevelRetention         = state.LevelRetention         // call records can be deleted by age, and erased
 )
 
 // Needs is the feature level that a node must support to understand a command.
@@ -72,6 +75,12 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelJournal
 	case *fsmpb.Command_KeyedRequest:
 		return state.LevelKeyedRequests
+	case *fsmpb.Command_Erase:
+		return state.LevelRetention
+	case *fsmpb.Command_PutSettings:
+		if k.PutSettings.GetSettings().GetCallRetentionMs() != 0 {
+			return state.LevelRetention
+		}
 	case *fsmpb.Command_AdvanceClock:
 		return state.LevelClock
 	case *fsmpb.Command_Bootstrap:
@@ -84,6 +93,10 @@ func Needs(c *fsmpb.Command) uint32 {
 	switch {
 	case f.GetReceivedMs() != 0:
 		return state.LevelWallTime
+	case f.GetCall().GetQueueExit() != 0:
+		return state.LevelVisits
+	case f.GetAgent().GetQueues() != nil, f.GetDeviceSnapshot().GetQueues() != nil:
+		return state.LevelJournalAgents
 	case len(f.GetNotes()) > 0:
 		return state.LevelNotes
 	case f.GetCall().GetVoicemail():
@@ -111,4 +124,22 @@ func Needs(c *fsmpb.Command) uint32 {
 		}
 	}
 	return state.BaseLevel
+}
+
+// OmitUnsupported removes from a fact what drivers report at every feature level, and a level lacks.
+func OmitUnsupported(f *fsmpb.Fact, level uint32) {
+	if e := f.GetCall(); e != nil && level < state.LevelVisits {
+		e.QueueExit = fsmpb.QueueExit_EXIT_UNSPECIFIED
+	}
+	if level >= state.LevelJournalAgents {
+		return
+	}
+	if s := f.GetDeviceSnapshot(); s != nil {
+		s.Queues = nil
+	}
+	if e := f.GetAgent(); e.GetQueues() != nil {
+		if e.Queues = nil; e.Type == fsmpb.EventType_EVENT_UNKNOWN {
+			f.Body = nil
+		}
+	}
 }

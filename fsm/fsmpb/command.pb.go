@@ -67,7 +67,7 @@ func (x RouteAnswer_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RouteAnswer_Kind.Descriptor instead.
 func (RouteAnswer_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{10, 0}
+	return file_command_proto_rawDescGZIP(), []int{11, 0}
 }
 
 // Entry is the data of one Raft log entry: all that waited at the proposer at
@@ -193,6 +193,7 @@ type Command struct {
 	//	*Command_Subscribe
 	//	*Command_WebhookProgress
 	//	*Command_KeyedRequest
+	//	*Command_Erase
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -658,6 +659,15 @@ func (x *Command) GetKeyedRequest() *KeyedRequest {
 	return nil
 }
 
+func (x *Command) GetErase() *Erase {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_Erase); ok {
+			return x.Erase
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -860,6 +870,10 @@ type Command_KeyedRequest struct {
 	KeyedRequest *KeyedRequest `protobuf:"bytes,102,opt,name=keyed_request,json=keyedRequest,proto3,oneof"`
 }
 
+type Command_Erase struct {
+	Erase *Erase `protobuf:"bytes,103,opt,name=erase,proto3,oneof"` // since feature level 13
+}
+
 func (*Command_Fact) isCommand_Kind() {}
 
 func (*Command_Client) isCommand_Kind() {}
@@ -954,6 +968,78 @@ func (*Command_WebhookProgress) isCommand_Kind() {}
 
 func (*Command_KeyedRequest) isCommand_Kind() {}
 
+func (*Command_Erase) isCommand_Kind() {}
+
+// Erase removes a batch of a switch's traces of ended calls. The proposer has found them, so the
+// command does not contain the number that an operator wants erased. It skips what is already gone.
+type Erase struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Calls         []uint64               `protobuf:"varint,2,rep,packed,name=calls,proto3" json:"calls,omitempty"`     // whose records are deleted
+	Entries       []uint64               `protobuf:"varint,3,rep,packed,name=entries,proto3" json:"entries,omitempty"` // numbers of the journal entries that become ERASED
+	Records       []*Record              `protobuf:"bytes,4,rep,name=records,proto3" json:"records,omitempty"`         // replace the feed's records at their positions
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Erase) Reset() {
+	*x = Erase{}
+	mi := &file_command_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Erase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Erase) ProtoMessage() {}
+
+func (x *Erase) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Erase.ProtoReflect.Descriptor instead.
+func (*Erase) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Erase) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *Erase) GetCalls() []uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *Erase) GetEntries() []uint64 {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *Erase) GetRecords() []*Record {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
 // KeyedRequest is the request of a client without a session. It runs once per client and key, unless
 // an earlier attempt certainly did nothing for lack of a link or of time.
 type KeyedRequest struct {
@@ -974,7 +1060,7 @@ type KeyedRequest struct {
 
 func (x *KeyedRequest) Reset() {
 	*x = KeyedRequest{}
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1072,7 @@ func (x *KeyedRequest) String() string {
 func (*KeyedRequest) ProtoMessage() {}
 
 func (x *KeyedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[2]
+	mi := &file_command_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1085,7 @@ func (x *KeyedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedRequest.ProtoReflect.Descriptor instead.
 func (*KeyedRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{2}
+	return file_command_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *KeyedRequest) GetSwitch() string {
@@ -1105,7 +1191,7 @@ type ClientCommand struct {
 
 func (x *ClientCommand) Reset() {
 	*x = ClientCommand{}
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1117,7 +1203,7 @@ func (x *ClientCommand) String() string {
 func (*ClientCommand) ProtoMessage() {}
 
 func (x *ClientCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[3]
+	mi := &file_command_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1130,7 +1216,7 @@ func (x *ClientCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCommand.ProtoReflect.Descriptor instead.
 func (*ClientCommand) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{3}
+	return file_command_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ClientCommand) GetSession() uint64 {
@@ -1314,7 +1400,7 @@ type StartMonitor struct {
 
 func (x *StartMonitor) Reset() {
 	*x = StartMonitor{}
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1412,7 @@ func (x *StartMonitor) String() string {
 func (*StartMonitor) ProtoMessage() {}
 
 func (x *StartMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[4]
+	mi := &file_command_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1425,7 @@ func (x *StartMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMonitor.ProtoReflect.Descriptor instead.
 func (*StartMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{4}
+	return file_command_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StartMonitor) GetDevice() string {
@@ -1400,7 +1486,7 @@ type StopMonitor struct {
 
 func (x *StopMonitor) Reset() {
 	*x = StopMonitor{}
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1498,7 @@ func (x *StopMonitor) String() string {
 func (*StopMonitor) ProtoMessage() {}
 
 func (x *StopMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[5]
+	mi := &file_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1511,7 @@ func (x *StopMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMonitor.ProtoReflect.Descriptor instead.
 func (*StopMonitor) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{5}
+	return file_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StopMonitor) GetXref() uint64 {
@@ -1446,7 +1532,7 @@ type ChangeFilter struct {
 
 func (x *ChangeFilter) Reset() {
 	*x = ChangeFilter{}
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1544,7 @@ func (x *ChangeFilter) String() string {
 func (*ChangeFilter) ProtoMessage() {}
 
 func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[6]
+	mi := &file_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1557,7 @@ func (x *ChangeFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeFilter.ProtoReflect.Descriptor instead.
 func (*ChangeFilter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{6}
+	return file_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ChangeFilter) GetXref() uint64 {
@@ -1508,7 +1594,7 @@ type SetCallData struct {
 
 func (x *SetCallData) Reset() {
 	*x = SetCallData{}
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1606,7 @@ func (x *SetCallData) String() string {
 func (*SetCallData) ProtoMessage() {}
 
 func (x *SetCallData) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1619,7 @@ func (x *SetCallData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCallData.ProtoReflect.Descriptor instead.
 func (*SetCallData) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{7}
+	return file_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetCallData) GetConnection() *Conn {
@@ -1559,7 +1645,7 @@ type RegisterRouter struct {
 
 func (x *RegisterRouter) Reset() {
 	*x = RegisterRouter{}
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1657,7 @@ func (x *RegisterRouter) String() string {
 func (*RegisterRouter) ProtoMessage() {}
 
 func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1670,7 @@ func (x *RegisterRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterRouter.ProtoReflect.Descriptor instead.
 func (*RegisterRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{8}
+	return file_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RegisterRouter) GetDevice() string {
@@ -1603,7 +1689,7 @@ type CancelRouter struct {
 
 func (x *CancelRouter) Reset() {
 	*x = CancelRouter{}
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1701,7 @@ func (x *CancelRouter) String() string {
 func (*CancelRouter) ProtoMessage() {}
 
 func (x *CancelRouter) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1714,7 @@ func (x *CancelRouter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRouter.ProtoReflect.Descriptor instead.
 func (*CancelRouter) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{9}
+	return file_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CancelRouter) GetRegistration() uint64 {
@@ -1655,7 +1741,7 @@ type RouteAnswer struct {
 
 func (x *RouteAnswer) Reset() {
 	*x = RouteAnswer{}
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +1753,7 @@ func (x *RouteAnswer) String() string {
 func (*RouteAnswer) ProtoMessage() {}
 
 func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1766,7 @@ func (x *RouteAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAnswer.ProtoReflect.Descriptor instead.
 func (*RouteAnswer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{10}
+	return file_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RouteAnswer) GetKind() RouteAnswer_Kind {
@@ -1754,7 +1840,7 @@ type ClaimLink struct {
 
 func (x *ClaimLink) Reset() {
 	*x = ClaimLink{}
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1852,7 @@ func (x *ClaimLink) String() string {
 func (*ClaimLink) ProtoMessage() {}
 
 func (x *ClaimLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1865,7 @@ func (x *ClaimLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimLink.ProtoReflect.Descriptor instead.
 func (*ClaimLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{11}
+	return file_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ClaimLink) GetSwitch() string {
@@ -1826,7 +1912,7 @@ type LinkReport struct {
 
 func (x *LinkReport) Reset() {
 	*x = LinkReport{}
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1924,7 @@ func (x *LinkReport) String() string {
 func (*LinkReport) ProtoMessage() {}
 
 func (x *LinkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1937,7 @@ func (x *LinkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkReport.ProtoReflect.Descriptor instead.
 func (*LinkReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{12}
+	return file_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LinkReport) GetLink() string {
@@ -1914,7 +2000,7 @@ type SwitchReady struct {
 
 func (x *SwitchReady) Reset() {
 	*x = SwitchReady{}
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1926,7 +2012,7 @@ func (x *SwitchReady) String() string {
 func (*SwitchReady) ProtoMessage() {}
 
 func (x *SwitchReady) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1939,7 +2025,7 @@ func (x *SwitchReady) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SwitchReady.ProtoReflect.Descriptor instead.
 func (*SwitchReady) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{13}
+	return file_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SwitchReady) GetSwitch() string {
@@ -1967,7 +2053,7 @@ type IntentSent struct {
 
 func (x *IntentSent) Reset() {
 	*x = IntentSent{}
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2065,7 @@ func (x *IntentSent) String() string {
 func (*IntentSent) ProtoMessage() {}
 
 func (x *IntentSent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2078,7 @@ func (x *IntentSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentSent.ProtoReflect.Descriptor instead.
 func (*IntentSent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{14}
+	return file_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *IntentSent) GetIntent() uint64 {
@@ -2024,7 +2110,7 @@ type IntentResolved struct {
 
 func (x *IntentResolved) Reset() {
 	*x = IntentResolved{}
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2122,7 @@ func (x *IntentResolved) String() string {
 func (*IntentResolved) ProtoMessage() {}
 
 func (x *IntentResolved) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2135,7 @@ func (x *IntentResolved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentResolved.ProtoReflect.Descriptor instead.
 func (*IntentResolved) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{15}
+	return file_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *IntentResolved) GetIntent() uint64 {
@@ -2101,7 +2187,7 @@ type RequestResync struct {
 
 func (x *RequestResync) Reset() {
 	*x = RequestResync{}
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2199,7 @@ func (x *RequestResync) String() string {
 func (*RequestResync) ProtoMessage() {}
 
 func (x *RequestResync) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2212,7 @@ func (x *RequestResync) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestResync.ProtoReflect.Descriptor instead.
 func (*RequestResync) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{16}
+	return file_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RequestResync) GetSwitch() string {
@@ -2189,7 +2275,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2287,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2300,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{17}
+	return file_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenSession) GetSwitch() string {
@@ -2329,7 +2415,7 @@ type AttachSession struct {
 
 func (x *AttachSession) Reset() {
 	*x = AttachSession{}
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2427,7 @@ func (x *AttachSession) String() string {
 func (*AttachSession) ProtoMessage() {}
 
 func (x *AttachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2440,7 @@ func (x *AttachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachSession.ProtoReflect.Descriptor instead.
 func (*AttachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{18}
+	return file_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AttachSession) GetSession() uint64 {
@@ -2404,7 +2490,7 @@ type DetachSession struct {
 
 func (x *DetachSession) Reset() {
 	*x = DetachSession{}
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2502,7 @@ func (x *DetachSession) String() string {
 func (*DetachSession) ProtoMessage() {}
 
 func (x *DetachSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2515,7 @@ func (x *DetachSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachSession.ProtoReflect.Descriptor instead.
 func (*DetachSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{19}
+	return file_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DetachSession) GetSession() uint64 {
@@ -2464,7 +2550,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2476,7 +2562,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2575,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20}
+	return file_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EndSession) GetSession() uint64 {
@@ -2523,7 +2609,7 @@ type SessionProgress struct {
 
 func (x *SessionProgress) Reset() {
 	*x = SessionProgress{}
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2535,7 +2621,7 @@ func (x *SessionProgress) String() string {
 func (*SessionProgress) ProtoMessage() {}
 
 func (x *SessionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2548,7 +2634,7 @@ func (x *SessionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress.ProtoReflect.Descriptor instead.
 func (*SessionProgress) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21}
+	return file_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SessionProgress) GetItems() []*SessionProgress_Item {
@@ -2570,7 +2656,7 @@ type Expire struct {
 
 func (x *Expire) Reset() {
 	*x = Expire{}
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2668,7 @@ func (x *Expire) String() string {
 func (*Expire) ProtoMessage() {}
 
 func (x *Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2681,7 @@ func (x *Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expire.ProtoReflect.Descriptor instead.
 func (*Expire) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22}
+	return file_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Expire) GetKind() DeadlineKind {
@@ -2631,7 +2717,7 @@ type HashCheck struct {
 
 func (x *HashCheck) Reset() {
 	*x = HashCheck{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2729,7 @@ func (x *HashCheck) String() string {
 func (*HashCheck) ProtoMessage() {}
 
 func (x *HashCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2742,7 @@ func (x *HashCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashCheck.ProtoReflect.Descriptor instead.
 func (*HashCheck) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HashCheck) GetIndex() uint64 {
@@ -2682,7 +2768,7 @@ type RaiseLevel struct {
 
 func (x *RaiseLevel) Reset() {
 	*x = RaiseLevel{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2694,7 +2780,7 @@ func (x *RaiseLevel) String() string {
 func (*RaiseLevel) ProtoMessage() {}
 
 func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2707,7 +2793,7 @@ func (x *RaiseLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevel.ProtoReflect.Descriptor instead.
 func (*RaiseLevel) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RaiseLevel) GetLevel() uint32 {
@@ -2727,7 +2813,7 @@ type AdvanceClock struct {
 
 func (x *AdvanceClock) Reset() {
 	*x = AdvanceClock{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2825,7 @@ func (x *AdvanceClock) String() string {
 func (*AdvanceClock) ProtoMessage() {}
 
 func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2838,7 @@ func (x *AdvanceClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceClock.ProtoReflect.Descriptor instead.
 func (*AdvanceClock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AdvanceClock) GetToMs() int64 {
@@ -2777,7 +2863,7 @@ type Bootstrap struct {
 
 func (x *Bootstrap) Reset() {
 	*x = Bootstrap{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2875,7 @@ func (x *Bootstrap) String() string {
 func (*Bootstrap) ProtoMessage() {}
 
 func (x *Bootstrap) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +2888,7 @@ func (x *Bootstrap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bootstrap.ProtoReflect.Descriptor instead.
 func (*Bootstrap) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Bootstrap) GetClusterId() string {
@@ -2850,7 +2936,7 @@ type PutSwitch struct {
 
 func (x *PutSwitch) Reset() {
 	*x = PutSwitch{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +2948,7 @@ func (x *PutSwitch) String() string {
 func (*PutSwitch) ProtoMessage() {}
 
 func (x *PutSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +2961,7 @@ func (x *PutSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSwitch.ProtoReflect.Descriptor instead.
 func (*PutSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PutSwitch) GetSwitch() *Switch {
@@ -2901,7 +2987,7 @@ type DeleteSwitch struct {
 
 func (x *DeleteSwitch) Reset() {
 	*x = DeleteSwitch{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +2999,7 @@ func (x *DeleteSwitch) String() string {
 func (*DeleteSwitch) ProtoMessage() {}
 
 func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3012,7 @@ func (x *DeleteSwitch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSwitch.ProtoReflect.Descriptor instead.
 func (*DeleteSwitch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeleteSwitch) GetName() string {
@@ -2946,7 +3032,7 @@ type PutLink struct {
 
 func (x *PutLink) Reset() {
 	*x = PutLink{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3044,7 @@ func (x *PutLink) String() string {
 func (*PutLink) ProtoMessage() {}
 
 func (x *PutLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3057,7 @@ func (x *PutLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutLink.ProtoReflect.Descriptor instead.
 func (*PutLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PutLink) GetLink() *Link {
@@ -2997,7 +3083,7 @@ type DeleteLink struct {
 
 func (x *DeleteLink) Reset() {
 	*x = DeleteLink{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3095,7 @@ func (x *DeleteLink) String() string {
 func (*DeleteLink) ProtoMessage() {}
 
 func (x *DeleteLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3108,7 @@ func (x *DeleteLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteLink.ProtoReflect.Descriptor instead.
 func (*DeleteLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteLink) GetName() string {
@@ -3043,7 +3129,7 @@ type PutDevices struct {
 
 func (x *PutDevices) Reset() {
 	*x = PutDevices{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3055,7 +3141,7 @@ func (x *PutDevices) String() string {
 func (*PutDevices) ProtoMessage() {}
 
 func (x *PutDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3154,7 @@ func (x *PutDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDevices.ProtoReflect.Descriptor instead.
 func (*PutDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PutDevices) GetSwitch() string {
@@ -3102,7 +3188,7 @@ type DeleteDevices struct {
 
 func (x *DeleteDevices) Reset() {
 	*x = DeleteDevices{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3114,7 +3200,7 @@ func (x *DeleteDevices) String() string {
 func (*DeleteDevices) ProtoMessage() {}
 
 func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3127,7 +3213,7 @@ func (x *DeleteDevices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteDevices.ProtoReflect.Descriptor instead.
 func (*DeleteDevices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DeleteDevices) GetSwitch() string {
@@ -3153,7 +3239,7 @@ type PutNode struct {
 
 func (x *PutNode) Reset() {
 	*x = PutNode{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3251,7 @@ func (x *PutNode) String() string {
 func (*PutNode) ProtoMessage() {}
 
 func (x *PutNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3264,7 @@ func (x *PutNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutNode.ProtoReflect.Descriptor instead.
 func (*PutNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PutNode) GetNode() *Node {
@@ -3197,7 +3283,7 @@ type DeleteNode struct {
 
 func (x *DeleteNode) Reset() {
 	*x = DeleteNode{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3295,7 @@ func (x *DeleteNode) String() string {
 func (*DeleteNode) ProtoMessage() {}
 
 func (x *DeleteNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3308,7 @@ func (x *DeleteNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNode.ProtoReflect.Descriptor instead.
 func (*DeleteNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteNode) GetId() string {
@@ -3241,7 +3327,7 @@ type PutSettings struct {
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3339,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3352,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -3286,7 +3372,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3384,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3397,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DrainNode) GetId() string {
@@ -3340,7 +3426,7 @@ type PutClient struct {
 
 func (x *PutClient) Reset() {
 	*x = PutClient{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3352,7 +3438,7 @@ func (x *PutClient) String() string {
 func (*PutClient) ProtoMessage() {}
 
 func (x *PutClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3365,7 +3451,7 @@ func (x *PutClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutClient.ProtoReflect.Descriptor instead.
 func (*PutClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PutClient) GetClient() *Client {
@@ -3391,7 +3477,7 @@ type DeleteClient struct {
 
 func (x *DeleteClient) Reset() {
 	*x = DeleteClient{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3403,7 +3489,7 @@ func (x *DeleteClient) String() string {
 func (*DeleteClient) ProtoMessage() {}
 
 func (x *DeleteClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3416,7 +3502,7 @@ func (x *DeleteClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteClient.ProtoReflect.Descriptor instead.
 func (*DeleteClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeleteClient) GetName() string {
@@ -3436,7 +3522,7 @@ type Recover struct {
 
 func (x *Recover) Reset() {
 	*x = Recover{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3534,7 @@ func (x *Recover) String() string {
 func (*Recover) ProtoMessage() {}
 
 func (x *Recover) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3461,7 +3547,7 @@ func (x *Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recover.ProtoReflect.Descriptor instead.
 func (*Recover) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Recover) GetNode() string {
@@ -3487,7 +3573,7 @@ type PutToken struct {
 
 func (x *PutToken) Reset() {
 	*x = PutToken{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3585,7 @@ func (x *PutToken) String() string {
 func (*PutToken) ProtoMessage() {}
 
 func (x *PutToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3598,7 @@ func (x *PutToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutToken.ProtoReflect.Descriptor instead.
 func (*PutToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PutToken) GetToken() *Token {
@@ -3531,7 +3617,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3543,7 +3629,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3556,7 +3642,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RevokeToken) GetName() string {
@@ -3577,7 +3663,7 @@ type DraftPlan struct {
 
 func (x *DraftPlan) Reset() {
 	*x = DraftPlan{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3589,7 +3675,7 @@ func (x *DraftPlan) String() string {
 func (*DraftPlan) ProtoMessage() {}
 
 func (x *DraftPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3602,7 +3688,7 @@ func (x *DraftPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DraftPlan.ProtoReflect.Descriptor instead.
 func (*DraftPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DraftPlan) GetPlan() uint64 {
@@ -3631,7 +3717,7 @@ type AcceptPlan struct {
 
 func (x *AcceptPlan) Reset() {
 	*x = AcceptPlan{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +3729,7 @@ func (x *AcceptPlan) String() string {
 func (*AcceptPlan) ProtoMessage() {}
 
 func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +3742,7 @@ func (x *AcceptPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptPlan.ProtoReflect.Descriptor instead.
 func (*AcceptPlan) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AcceptPlan) GetPlan() uint64 {
@@ -3697,7 +3783,7 @@ type TakeStep struct {
 
 func (x *TakeStep) Reset() {
 	*x = TakeStep{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3795,7 @@ func (x *TakeStep) String() string {
 func (*TakeStep) ProtoMessage() {}
 
 func (x *TakeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3808,7 @@ func (x *TakeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeStep.ProtoReflect.Descriptor instead.
 func (*TakeStep) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TakeStep) GetPlan() uint64 {
@@ -3748,7 +3834,7 @@ type NoteAction struct {
 
 func (x *NoteAction) Reset() {
 	*x = NoteAction{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3846,7 @@ func (x *NoteAction) String() string {
 func (*NoteAction) ProtoMessage() {}
 
 func (x *NoteAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3859,7 @@ func (x *NoteAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAction.ProtoReflect.Descriptor instead.
 func (*NoteAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NoteAction) GetAction() *Action {
@@ -3796,7 +3882,7 @@ type ChangeAlarms struct {
 
 func (x *ChangeAlarms) Reset() {
 	*x = ChangeAlarms{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3808,7 +3894,7 @@ func (x *ChangeAlarms) String() string {
 func (*ChangeAlarms) ProtoMessage() {}
 
 func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3821,7 +3907,7 @@ func (x *ChangeAlarms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlarms.ProtoReflect.Descriptor instead.
 func (*ChangeAlarms) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ChangeAlarms) GetTerm() uint64 {
@@ -3862,7 +3948,7 @@ type SignOns struct {
 
 func (x *SignOns) Reset() {
 	*x = SignOns{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +3960,7 @@ func (x *SignOns) String() string {
 func (*SignOns) ProtoMessage() {}
 
 func (x *SignOns) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +3973,7 @@ func (x *SignOns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns.ProtoReflect.Descriptor instead.
 func (*SignOns) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SignOns) GetItems() []*SignOns_Item {
@@ -3909,7 +3995,7 @@ type NodesReached struct {
 
 func (x *NodesReached) Reset() {
 	*x = NodesReached{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +4007,7 @@ func (x *NodesReached) String() string {
 func (*NodesReached) ProtoMessage() {}
 
 func (x *NodesReached) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +4020,7 @@ func (x *NodesReached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodesReached.ProtoReflect.Descriptor instead.
 func (*NodesReached) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NodesReached) GetTerm() uint64 {
@@ -3971,7 +4057,7 @@ type AgentReport struct {
 
 func (x *AgentReport) Reset() {
 	*x = AgentReport{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3983,7 +4069,7 @@ func (x *AgentReport) String() string {
 func (*AgentReport) ProtoMessage() {}
 
 func (x *AgentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3996,7 +4082,7 @@ func (x *AgentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReport.ProtoReflect.Descriptor instead.
 func (*AgentReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AgentReport) GetSwitch() string {
@@ -4038,7 +4124,7 @@ type BeginIsland struct {
 
 func (x *BeginIsland) Reset() {
 	*x = BeginIsland{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4050,7 +4136,7 @@ func (x *BeginIsland) String() string {
 func (*BeginIsland) ProtoMessage() {}
 
 func (x *BeginIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4063,7 +4149,7 @@ func (x *BeginIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginIsland.ProtoReflect.Descriptor instead.
 func (*BeginIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BeginIsland) GetNode() string {
@@ -4092,7 +4178,7 @@ type EndIsland struct {
 
 func (x *EndIsland) Reset() {
 	*x = EndIsland{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4104,7 +4190,7 @@ func (x *EndIsland) String() string {
 func (*EndIsland) ProtoMessage() {}
 
 func (x *EndIsland) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4117,7 +4203,7 @@ func (x *EndIsland) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndIsland.ProtoReflect.Descriptor instead.
 func (*EndIsland) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EndIsland) GetNode() string {
@@ -4159,7 +4245,7 @@ type DeviceSetup struct {
 
 func (x *DeviceSetup) Reset() {
 	*x = DeviceSetup{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4257,7 @@ func (x *DeviceSetup) String() string {
 func (*DeviceSetup) ProtoMessage() {}
 
 func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4270,7 @@ func (x *DeviceSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSetup.ProtoReflect.Descriptor instead.
 func (*DeviceSetup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DeviceSetup) GetId() string {
@@ -4265,7 +4351,7 @@ type SessionProgress_Item struct {
 
 func (x *SessionProgress_Item) Reset() {
 	*x = SessionProgress_Item{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4277,7 +4363,7 @@ func (x *SessionProgress_Item) String() string {
 func (*SessionProgress_Item) ProtoMessage() {}
 
 func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4290,7 +4376,7 @@ func (x *SessionProgress_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionProgress_Item.ProtoReflect.Descriptor instead.
 func (*SessionProgress_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21, 0}
+	return file_command_proto_rawDescGZIP(), []int{22, 0}
 }
 
 func (x *SessionProgress_Item) GetSession() uint64 {
@@ -4356,7 +4442,7 @@ type SignOns_Item struct {
 
 func (x *SignOns_Item) Reset() {
 	*x = SignOns_Item{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4368,7 +4454,7 @@ func (x *SignOns_Item) String() string {
 func (*SignOns_Item) ProtoMessage() {}
 
 func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4381,7 +4467,7 @@ func (x *SignOns_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOns_Item.ProtoReflect.Descriptor instead.
 func (*SignOns_Item) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47, 0}
+	return file_command_proto_rawDescGZIP(), []int{48, 0}
 }
 
 func (x *SignOns_Item) GetSwitch() string {
@@ -4436,7 +4522,7 @@ const file_command_proto_rawDesc = "" +
 	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x124\n" +
 	"\bcommands\x18\x03 \x03(\v2\x18.holdline.fsm.v1.CommandR\bcommands\x12\x17\n" +
-	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\xdd\x17\n" +
+	"\awall_ms\x18\x04 \x01(\x03R\x06wallMs\"\x8d\x18\n" +
 	"\aCommand\x12+\n" +
 	"\x04fact\x18\x01 \x01(\v2\x15.holdline.fsm.v1.FactH\x00R\x04fact\x128\n" +
 	"\x06client\x18\x02 \x01(\v2\x1e.holdline.fsm.v1.ClientCommandH\x00R\x06client\x12;\n" +
@@ -4502,8 +4588,14 @@ const file_command_proto_rawDesc = "" +
 	"\rchange_alarms\x18Z \x01(\v2\x1d.holdline.fsm.v1.ChangeAlarmsH\x00R\fchangeAlarms\x12>\n" +
 	"\tsubscribe\x18d \x01(\v2\x1e.holdline.fsm.v1.SubscriptionsH\x00R\tsubscribe\x12E\n" +
 	"\x10webhook_progress\x18e \x01(\v2\x18.holdline.fsm.v1.WebhookH\x00R\x0fwebhookProgress\x12D\n" +
-	"\rkeyed_request\x18f \x01(\v2\x1d.holdline.fsm.v1.KeyedRequestH\x00R\fkeyedRequestB\x06\n" +
-	"\x04kind\"\x8f\x02\n" +
+	"\rkeyed_request\x18f \x01(\v2\x1d.holdline.fsm.v1.KeyedRequestH\x00R\fkeyedRequest\x12.\n" +
+	"\x05erase\x18g \x01(\v2\x16.holdline.fsm.v1.EraseH\x00R\x05eraseB\x06\n" +
+	"\x04kind\"\x82\x01\n" +
+	"\x05Erase\x12\x16\n" +
+	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
+	"\x05calls\x18\x02 \x03(\x04R\x05calls\x12\x18\n" +
+	"\aentries\x18\x03 \x03(\x04R\aentries\x121\n" +
+	"\arecords\x18\x04 \x03(\v2\x17.holdline.fsm.v1.RecordR\arecords\"\x8f\x02\n" +
 	"\fKeyedRequest\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x10\n" +
@@ -4783,183 +4875,187 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_command_proto_goTypes = []any{
 	(RouteAnswer_Kind)(0),        // 0: holdline.fsm.v1.RouteAnswer.Kind
 	(*Entry)(nil),                // 1: holdline.fsm.v1.Entry
 	(*Command)(nil),              // 2: holdline.fsm.v1.Command
-	(*KeyedRequest)(nil),         // 3: holdline.fsm.v1.KeyedRequest
-	(*ClientCommand)(nil),        // 4: holdline.fsm.v1.ClientCommand
-	(*StartMonitor)(nil),         // 5: holdline.fsm.v1.StartMonitor
-	(*StopMonitor)(nil),          // 6: holdline.fsm.v1.StopMonitor
-	(*ChangeFilter)(nil),         // 7: holdline.fsm.v1.ChangeFilter
-	(*SetCallData)(nil),          // 8: holdline.fsm.v1.SetCallData
-	(*RegisterRouter)(nil),       // 9: holdline.fsm.v1.RegisterRouter
-	(*CancelRouter)(nil),         // 10: holdline.fsm.v1.CancelRouter
-	(*RouteAnswer)(nil),          // 11: holdline.fsm.v1.RouteAnswer
-	(*ClaimLink)(nil),            // 12: holdline.fsm.v1.ClaimLink
-	(*LinkReport)(nil),           // 13: holdline.fsm.v1.LinkReport
-	(*SwitchReady)(nil),          // 14: holdline.fsm.v1.SwitchReady
-	(*IntentSent)(nil),           // 15: holdline.fsm.v1.IntentSent
-	(*IntentResolved)(nil),       // 16: holdline.fsm.v1.IntentResolved
-	(*RequestResync)(nil),        // 17: holdline.fsm.v1.RequestResync
-	(*OpenSession)(nil),          // 18: holdline.fsm.v1.OpenSession
-	(*AttachSession)(nil),        // 19: holdline.fsm.v1.AttachSession
-	(*DetachSession)(nil),        // 20: holdline.fsm.v1.DetachSession
-	(*EndSession)(nil),           // 21: holdline.fsm.v1.EndSession
-	(*SessionProgress)(nil),      // 22: holdline.fsm.v1.SessionProgress
-	(*Expire)(nil),               // 23: holdline.fsm.v1.Expire
-	(*HashCheck)(nil),            // 24: holdline.fsm.v1.HashCheck
-	(*RaiseLevel)(nil),           // 25: holdline.fsm.v1.RaiseLevel
-	(*AdvanceClock)(nil),         // 26: holdline.fsm.v1.AdvanceClock
-	(*Bootstrap)(nil),            // 27: holdline.fsm.v1.Bootstrap
-	(*PutSwitch)(nil),            // 28: holdline.fsm.v1.PutSwitch
-	(*DeleteSwitch)(nil),         // 29: holdline.fsm.v1.DeleteSwitch
-	(*PutLink)(nil),              // 30: holdline.fsm.v1.PutLink
-	(*DeleteLink)(nil),           // 31: holdline.fsm.v1.DeleteLink
-	(*PutDevices)(nil),           // 32: holdline.fsm.v1.PutDevices
-	(*DeleteDevices)(nil),        // 33: holdline.fsm.v1.DeleteDevices
-	(*PutNode)(nil),              // 34: holdline.fsm.v1.PutNode
-	(*DeleteNode)(nil),           // 35: holdline.fsm.v1.DeleteNode
-	(*PutSettings)(nil),          // 36: holdline.fsm.v1.PutSettings
-	(*DrainNode)(nil),            // 37: holdline.fsm.v1.DrainNode
-	(*PutClient)(nil),            // 38: holdline.fsm.v1.PutClient
-	(*DeleteClient)(nil),         // 39: holdline.fsm.v1.DeleteClient
-	(*Recover)(nil),              // 40: holdline.fsm.v1.Recover
-	(*PutToken)(nil),             // 41: holdline.fsm.v1.PutToken
-	(*RevokeToken)(nil),          // 42: holdline.fsm.v1.RevokeToken
-	(*DraftPlan)(nil),            // 43: holdline.fsm.v1.DraftPlan
-	(*AcceptPlan)(nil),           // 44: holdline.fsm.v1.AcceptPlan
-	(*TakeStep)(nil),             // 45: holdline.fsm.v1.TakeStep
-	(*NoteAction)(nil),           // 46: holdline.fsm.v1.NoteAction
-	(*ChangeAlarms)(nil),         // 47: holdline.fsm.v1.ChangeAlarms
-	(*SignOns)(nil),              // 48: holdline.fsm.v1.SignOns
-	(*NodesReached)(nil),         // 49: holdline.fsm.v1.NodesReached
-	(*AgentReport)(nil),          // 50: holdline.fsm.v1.AgentReport
-	(*BeginIsland)(nil),          // 51: holdline.fsm.v1.BeginIsland
-	(*EndIsland)(nil),            // 52: holdline.fsm.v1.EndIsland
-	(*DeviceSetup)(nil),          // 53: holdline.fsm.v1.DeviceSetup
-	(*SessionProgress_Item)(nil), // 54: holdline.fsm.v1.SessionProgress.Item
-	(*SignOns_Item)(nil),         // 55: holdline.fsm.v1.SignOns.Item
-	(*Fact)(nil),                 // 56: holdline.fsm.v1.Fact
-	(*IslandPart)(nil),           // 57: holdline.fsm.v1.IslandPart
-	(*Subscriptions)(nil),        // 58: holdline.fsm.v1.Subscriptions
-	(*Webhook)(nil),              // 59: holdline.fsm.v1.Webhook
-	(*Request)(nil),              // 60: holdline.fsm.v1.Request
-	(MonitorType)(0),             // 61: holdline.fsm.v1.MonitorType
-	(*Conn)(nil),                 // 62: holdline.fsm.v1.Conn
-	(*CallData)(nil),             // 63: holdline.fsm.v1.CallData
-	(*Relay)(nil),                // 64: holdline.fsm.v1.Relay
-	(*VariableSet)(nil),          // 65: holdline.fsm.v1.VariableSet
-	(OutcomeResult)(0),           // 66: holdline.fsm.v1.OutcomeResult
-	(DeadlineKind)(0),            // 67: holdline.fsm.v1.DeadlineKind
-	(*Settings)(nil),             // 68: holdline.fsm.v1.Settings
-	(*Switch)(nil),               // 69: holdline.fsm.v1.Switch
-	(*Link)(nil),                 // 70: holdline.fsm.v1.Link
-	(*Node)(nil),                 // 71: holdline.fsm.v1.Node
-	(*Client)(nil),               // 72: holdline.fsm.v1.Client
-	(*Token)(nil),                // 73: holdline.fsm.v1.Token
-	(*Step)(nil),                 // 74: holdline.fsm.v1.Step
-	(*Action)(nil),               // 75: holdline.fsm.v1.Action
-	(*Alarm)(nil),                // 76: holdline.fsm.v1.Alarm
-	(AgentState)(0),              // 77: holdline.fsm.v1.AgentState
-	(DeviceKind)(0),              // 78: holdline.fsm.v1.DeviceKind
-	(ServiceFrom)(0),             // 79: holdline.fsm.v1.ServiceFrom
-	(*Position)(nil),             // 80: holdline.fsm.v1.Position
+	(*Erase)(nil),                // 3: holdline.fsm.v1.Erase
+	(*KeyedRequest)(nil),         // 4: holdline.fsm.v1.KeyedRequest
+	(*ClientCommand)(nil),        // 5: holdline.fsm.v1.ClientCommand
+	(*StartMonitor)(nil),         // 6: holdline.fsm.v1.StartMonitor
+	(*StopMonitor)(nil),          // 7: holdline.fsm.v1.StopMonitor
+	(*ChangeFilter)(nil),         // 8: holdline.fsm.v1.ChangeFilter
+	(*SetCallData)(nil),          // 9: holdline.fsm.v1.SetCallData
+	(*RegisterRouter)(nil),       // 10: holdline.fsm.v1.RegisterRouter
+	(*CancelRouter)(nil),         // 11: holdline.fsm.v1.CancelRouter
+	(*RouteAnswer)(nil),          // 12: holdline.fsm.v1.RouteAnswer
+	(*ClaimLink)(nil),            // 13: holdline.fsm.v1.ClaimLink
+	(*LinkReport)(nil),           // 14: holdline.fsm.v1.LinkReport
+	(*SwitchReady)(nil),          // 15: holdline.fsm.v1.SwitchReady
+	(*IntentSent)(nil),           // 16: holdline.fsm.v1.IntentSent
+	(*IntentResolved)(nil),       // 17: holdline.fsm.v1.IntentResolved
+	(*RequestResync)(nil),        // 18: holdline.fsm.v1.RequestResync
+	(*OpenSession)(nil),          // 19: holdline.fsm.v1.OpenSession
+	(*AttachSession)(nil),        // 20: holdline.fsm.v1.AttachSession
+	(*DetachSession)(nil),        // 21: holdline.fsm.v1.DetachSession
+	(*EndSession)(nil),           // 22: holdline.fsm.v1.EndSession
+	(*SessionProgress)(nil),      // 23: holdline.fsm.v1.SessionProgress
+	(*Expire)(nil),               // 24: holdline.fsm.v1.Expire
+	(*HashCheck)(nil),            // 25: holdline.fsm.v1.HashCheck
+	(*RaiseLevel)(nil),           // 26: holdline.fsm.v1.RaiseLevel
+	(*AdvanceClock)(nil),         // 27: holdline.fsm.v1.AdvanceClock
+	(*Bootstrap)(nil),            // 28: holdline.fsm.v1.Bootstrap
+	(*PutSwitch)(nil),            // 29: holdline.fsm.v1.PutSwitch
+	(*DeleteSwitch)(nil),         // 30: holdline.fsm.v1.DeleteSwitch
+	(*PutLink)(nil),              // 31: holdline.fsm.v1.PutLink
+	(*DeleteLink)(nil),           // 32: holdline.fsm.v1.DeleteLink
+	(*PutDevices)(nil),           // 33: holdline.fsm.v1.PutDevices
+	(*DeleteDevices)(nil),        // 34: holdline.fsm.v1.DeleteDevices
+	(*PutNode)(nil),              // 35: holdline.fsm.v1.PutNode
+	(*DeleteNode)(nil),           // 36: holdline.fsm.v1.DeleteNode
+	(*PutSettings)(nil),          // 37: holdline.fsm.v1.PutSettings
+	(*DrainNode)(nil),            // 38: holdline.fsm.v1.DrainNode
+	(*PutClient)(nil),            // 39: holdline.fsm.v1.PutClient
+	(*DeleteClient)(nil),         // 40: holdline.fsm.v1.DeleteClient
+	(*Recover)(nil),              // 41: holdline.fsm.v1.Recover
+	(*PutToken)(nil),             // 42: holdline.fsm.v1.PutToken
+	(*RevokeToken)(nil),          // 43: holdline.fsm.v1.RevokeToken
+	(*DraftPlan)(nil),            // 44: holdline.fsm.v1.DraftPlan
+	(*AcceptPlan)(nil),           // 45: holdline.fsm.v1.AcceptPlan
+	(*TakeStep)(nil),             // 46: holdline.fsm.v1.TakeStep
+	(*NoteAction)(nil),           // 47: holdline.fsm.v1.NoteAction
+	(*ChangeAlarms)(nil),         // 48: holdline.fsm.v1.ChangeAlarms
+	(*SignOns)(nil),              // 49: holdline.fsm.v1.SignOns
+	(*NodesReached)(nil),         // 50: holdline.fsm.v1.NodesReached
+	(*AgentReport)(nil),          // 51: holdline.fsm.v1.AgentReport
+	(*BeginIsland)(nil),          // 52: holdline.fsm.v1.BeginIsland
+	(*EndIsland)(nil),            // 53: holdline.fsm.v1.EndIsland
+	(*DeviceSetup)(nil),          // 54: holdline.fsm.v1.DeviceSetup
+	(*SessionProgress_Item)(nil), // 55: holdline.fsm.v1.SessionProgress.Item
+	(*SignOns_Item)(nil),         // 56: holdline.fsm.v1.SignOns.Item
+	(*Fact)(nil),                 // 57: holdline.fsm.v1.Fact
+	(*IslandPart)(nil),           // 58: holdline.fsm.v1.IslandPart
+	(*Subscriptions)(nil),        // 59: holdline.fsm.v1.Subscriptions
+	(*Webhook)(nil),              // 60: holdline.fsm.v1.Webhook
+	(*Record)(nil),               // 61: holdline.fsm.v1.Record
+	(*Request)(nil),              // 62: holdline.fsm.v1.Request
+	(MonitorType)(0),             // 63: holdline.fsm.v1.MonitorType
+	(*Conn)(nil),                 // 64: holdline.fsm.v1.Conn
+	(*CallData)(nil),             // 65: holdline.fsm.v1.CallData
+	(*Relay)(nil),                // 66: holdline.fsm.v1.Relay
+	(*VariableSet)(nil),          // 67: holdline.fsm.v1.VariableSet
+	(OutcomeResult)(0),           // 68: holdline.fsm.v1.OutcomeResult
+	(DeadlineKind)(0),            // 69: holdline.fsm.v1.DeadlineKind
+	(*Settings)(nil),             // 70: holdline.fsm.v1.Settings
+	(*Switch)(nil),               // 71: holdline.fsm.v1.Switch
+	(*Link)(nil),                 // 72: holdline.fsm.v1.Link
+	(*Node)(nil),                 // 73: holdline.fsm.v1.Node
+	(*Client)(nil),               // 74: holdline.fsm.v1.Client
+	(*Token)(nil),                // 75: holdline.fsm.v1.Token
+	(*Step)(nil),                 // 76: holdline.fsm.v1.Step
+	(*Action)(nil),               // 77: holdline.fsm.v1.Action
+	(*Alarm)(nil),                // 78: holdline.fsm.v1.Alarm
+	(AgentState)(0),              // 79: holdline.fsm.v1.AgentState
+	(DeviceKind)(0),              // 80: holdline.fsm.v1.DeviceKind
+	(ServiceFrom)(0),             // 81: holdline.fsm.v1.ServiceFrom
+	(*Position)(nil),             // 82: holdline.fsm.v1.Position
 }
 var file_command_proto_depIdxs = []int32{
 	2,  // 0: holdline.fsm.v1.Entry.commands:type_name -> holdline.fsm.v1.Command
-	56, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
-	4,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
-	12, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
-	13, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
-	14, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
-	16, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
-	15, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
-	17, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
-	18, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
-	19, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
-	20, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
-	22, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
-	21, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
-	23, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
-	24, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
-	25, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
-	26, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
-	27, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
-	28, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
-	29, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
-	30, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
-	31, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
-	32, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
-	33, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
-	34, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
-	35, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
-	36, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
-	37, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
-	40, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
-	38, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
-	39, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
-	41, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
-	42, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
-	46, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
-	43, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
-	44, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
-	45, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
-	48, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
-	49, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
-	50, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
-	51, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
-	57, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
-	52, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
-	47, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
-	58, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
-	59, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
-	3,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
-	60, // 48: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
-	8,  // 49: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	5,  // 50: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
-	6,  // 51: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
-	7,  // 52: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
-	60, // 53: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
-	9,  // 54: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
-	10, // 55: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
-	11, // 56: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
-	8,  // 57: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
-	61, // 58: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
-	62, // 59: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
-	63, // 60: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
-	0,  // 61: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
-	64, // 62: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
-	65, // 63: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
-	66, // 64: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
-	19, // 65: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
-	54, // 66: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
-	67, // 67: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	68, // 68: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
-	69, // 69: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
-	70, // 70: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
-	53, // 71: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
-	71, // 72: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
-	68, // 73: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
-	72, // 74: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
-	73, // 75: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
-	74, // 76: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
-	75, // 77: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
-	76, // 78: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
-	76, // 79: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
-	55, // 80: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
-	77, // 81: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
-	78, // 82: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
-	79, // 83: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	80, // 84: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
-	80, // 85: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
-	79, // 86: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
-	87, // [87:87] is the sub-list for method output_type
-	87, // [87:87] is the sub-list for method input_type
-	87, // [87:87] is the sub-list for extension type_name
-	87, // [87:87] is the sub-list for extension extendee
-	0,  // [0:87] is the sub-list for field type_name
+	57, // 1: holdline.fsm.v1.Command.fact:type_name -> holdline.fsm.v1.Fact
+	5,  // 2: holdline.fsm.v1.Command.client:type_name -> holdline.fsm.v1.ClientCommand
+	13, // 3: holdline.fsm.v1.Command.claim_link:type_name -> holdline.fsm.v1.ClaimLink
+	14, // 4: holdline.fsm.v1.Command.link_report:type_name -> holdline.fsm.v1.LinkReport
+	15, // 5: holdline.fsm.v1.Command.switch_ready:type_name -> holdline.fsm.v1.SwitchReady
+	17, // 6: holdline.fsm.v1.Command.intent_resolved:type_name -> holdline.fsm.v1.IntentResolved
+	16, // 7: holdline.fsm.v1.Command.intent_sent:type_name -> holdline.fsm.v1.IntentSent
+	18, // 8: holdline.fsm.v1.Command.request_resync:type_name -> holdline.fsm.v1.RequestResync
+	19, // 9: holdline.fsm.v1.Command.open_session:type_name -> holdline.fsm.v1.OpenSession
+	20, // 10: holdline.fsm.v1.Command.attach_session:type_name -> holdline.fsm.v1.AttachSession
+	21, // 11: holdline.fsm.v1.Command.detach_session:type_name -> holdline.fsm.v1.DetachSession
+	23, // 12: holdline.fsm.v1.Command.session_progress:type_name -> holdline.fsm.v1.SessionProgress
+	22, // 13: holdline.fsm.v1.Command.end_session:type_name -> holdline.fsm.v1.EndSession
+	24, // 14: holdline.fsm.v1.Command.expire:type_name -> holdline.fsm.v1.Expire
+	25, // 15: holdline.fsm.v1.Command.hash_check:type_name -> holdline.fsm.v1.HashCheck
+	26, // 16: holdline.fsm.v1.Command.raise_level:type_name -> holdline.fsm.v1.RaiseLevel
+	27, // 17: holdline.fsm.v1.Command.advance_clock:type_name -> holdline.fsm.v1.AdvanceClock
+	28, // 18: holdline.fsm.v1.Command.bootstrap:type_name -> holdline.fsm.v1.Bootstrap
+	29, // 19: holdline.fsm.v1.Command.put_switch:type_name -> holdline.fsm.v1.PutSwitch
+	30, // 20: holdline.fsm.v1.Command.delete_switch:type_name -> holdline.fsm.v1.DeleteSwitch
+	31, // 21: holdline.fsm.v1.Command.put_link:type_name -> holdline.fsm.v1.PutLink
+	32, // 22: holdline.fsm.v1.Command.delete_link:type_name -> holdline.fsm.v1.DeleteLink
+	33, // 23: holdline.fsm.v1.Command.put_devices:type_name -> holdline.fsm.v1.PutDevices
+	34, // 24: holdline.fsm.v1.Command.delete_devices:type_name -> holdline.fsm.v1.DeleteDevices
+	35, // 25: holdline.fsm.v1.Command.put_node:type_name -> holdline.fsm.v1.PutNode
+	36, // 26: holdline.fsm.v1.Command.delete_node:type_name -> holdline.fsm.v1.DeleteNode
+	37, // 27: holdline.fsm.v1.Command.put_settings:type_name -> holdline.fsm.v1.PutSettings
+	38, // 28: holdline.fsm.v1.Command.drain_node:type_name -> holdline.fsm.v1.DrainNode
+	41, // 29: holdline.fsm.v1.Command.recover:type_name -> holdline.fsm.v1.Recover
+	39, // 30: holdline.fsm.v1.Command.put_client:type_name -> holdline.fsm.v1.PutClient
+	40, // 31: holdline.fsm.v1.Command.delete_client:type_name -> holdline.fsm.v1.DeleteClient
+	42, // 32: holdline.fsm.v1.Command.put_token:type_name -> holdline.fsm.v1.PutToken
+	43, // 33: holdline.fsm.v1.Command.revoke_token:type_name -> holdline.fsm.v1.RevokeToken
+	47, // 34: holdline.fsm.v1.Command.note_action:type_name -> holdline.fsm.v1.NoteAction
+	44, // 35: holdline.fsm.v1.Command.draft_plan:type_name -> holdline.fsm.v1.DraftPlan
+	45, // 36: holdline.fsm.v1.Command.accept_plan:type_name -> holdline.fsm.v1.AcceptPlan
+	46, // 37: holdline.fsm.v1.Command.take_step:type_name -> holdline.fsm.v1.TakeStep
+	49, // 38: holdline.fsm.v1.Command.sign_ons:type_name -> holdline.fsm.v1.SignOns
+	50, // 39: holdline.fsm.v1.Command.nodes_reached:type_name -> holdline.fsm.v1.NodesReached
+	51, // 40: holdline.fsm.v1.Command.agent_report:type_name -> holdline.fsm.v1.AgentReport
+	52, // 41: holdline.fsm.v1.Command.begin_island:type_name -> holdline.fsm.v1.BeginIsland
+	58, // 42: holdline.fsm.v1.Command.island_part:type_name -> holdline.fsm.v1.IslandPart
+	53, // 43: holdline.fsm.v1.Command.end_island:type_name -> holdline.fsm.v1.EndIsland
+	48, // 44: holdline.fsm.v1.Command.change_alarms:type_name -> holdline.fsm.v1.ChangeAlarms
+	59, // 45: holdline.fsm.v1.Command.subscribe:type_name -> holdline.fsm.v1.Subscriptions
+	60, // 46: holdline.fsm.v1.Command.webhook_progress:type_name -> holdline.fsm.v1.Webhook
+	4,  // 47: holdline.fsm.v1.Command.keyed_request:type_name -> holdline.fsm.v1.KeyedRequest
+	3,  // 48: holdline.fsm.v1.Command.erase:type_name -> holdline.fsm.v1.Erase
+	61, // 49: holdline.fsm.v1.Erase.records:type_name -> holdline.fsm.v1.Record
+	62, // 50: holdline.fsm.v1.KeyedRequest.request:type_name -> holdline.fsm.v1.Request
+	9,  // 51: holdline.fsm.v1.KeyedRequest.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	6,  // 52: holdline.fsm.v1.ClientCommand.start_monitor:type_name -> holdline.fsm.v1.StartMonitor
+	7,  // 53: holdline.fsm.v1.ClientCommand.stop_monitor:type_name -> holdline.fsm.v1.StopMonitor
+	8,  // 54: holdline.fsm.v1.ClientCommand.change_filter:type_name -> holdline.fsm.v1.ChangeFilter
+	62, // 55: holdline.fsm.v1.ClientCommand.request:type_name -> holdline.fsm.v1.Request
+	10, // 56: holdline.fsm.v1.ClientCommand.register_router:type_name -> holdline.fsm.v1.RegisterRouter
+	11, // 57: holdline.fsm.v1.ClientCommand.cancel_router:type_name -> holdline.fsm.v1.CancelRouter
+	12, // 58: holdline.fsm.v1.ClientCommand.route_answer:type_name -> holdline.fsm.v1.RouteAnswer
+	9,  // 59: holdline.fsm.v1.ClientCommand.set_call_data:type_name -> holdline.fsm.v1.SetCallData
+	63, // 60: holdline.fsm.v1.StartMonitor.type:type_name -> holdline.fsm.v1.MonitorType
+	64, // 61: holdline.fsm.v1.SetCallData.connection:type_name -> holdline.fsm.v1.Conn
+	65, // 62: holdline.fsm.v1.SetCallData.data:type_name -> holdline.fsm.v1.CallData
+	0,  // 63: holdline.fsm.v1.RouteAnswer.kind:type_name -> holdline.fsm.v1.RouteAnswer.Kind
+	66, // 64: holdline.fsm.v1.RouteAnswer.relay:type_name -> holdline.fsm.v1.Relay
+	67, // 65: holdline.fsm.v1.RouteAnswer.variables:type_name -> holdline.fsm.v1.VariableSet
+	68, // 66: holdline.fsm.v1.IntentResolved.result:type_name -> holdline.fsm.v1.OutcomeResult
+	20, // 67: holdline.fsm.v1.OpenSession.attach:type_name -> holdline.fsm.v1.AttachSession
+	55, // 68: holdline.fsm.v1.SessionProgress.items:type_name -> holdline.fsm.v1.SessionProgress.Item
+	69, // 69: holdline.fsm.v1.Expire.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	70, // 70: holdline.fsm.v1.Bootstrap.settings:type_name -> holdline.fsm.v1.Settings
+	71, // 71: holdline.fsm.v1.PutSwitch.switch:type_name -> holdline.fsm.v1.Switch
+	72, // 72: holdline.fsm.v1.PutLink.link:type_name -> holdline.fsm.v1.Link
+	54, // 73: holdline.fsm.v1.PutDevices.devices:type_name -> holdline.fsm.v1.DeviceSetup
+	73, // 74: holdline.fsm.v1.PutNode.node:type_name -> holdline.fsm.v1.Node
+	70, // 75: holdline.fsm.v1.PutSettings.settings:type_name -> holdline.fsm.v1.Settings
+	74, // 76: holdline.fsm.v1.PutClient.client:type_name -> holdline.fsm.v1.Client
+	75, // 77: holdline.fsm.v1.PutToken.token:type_name -> holdline.fsm.v1.Token
+	76, // 78: holdline.fsm.v1.DraftPlan.steps:type_name -> holdline.fsm.v1.Step
+	77, // 79: holdline.fsm.v1.NoteAction.action:type_name -> holdline.fsm.v1.Action
+	78, // 80: holdline.fsm.v1.ChangeAlarms.raise:type_name -> holdline.fsm.v1.Alarm
+	78, // 81: holdline.fsm.v1.ChangeAlarms.told:type_name -> holdline.fsm.v1.Alarm
+	56, // 82: holdline.fsm.v1.SignOns.items:type_name -> holdline.fsm.v1.SignOns.Item
+	79, // 83: holdline.fsm.v1.AgentReport.state:type_name -> holdline.fsm.v1.AgentState
+	80, // 84: holdline.fsm.v1.DeviceSetup.kind:type_name -> holdline.fsm.v1.DeviceKind
+	81, // 85: holdline.fsm.v1.DeviceSetup.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	82, // 86: holdline.fsm.v1.SessionProgress.Item.position:type_name -> holdline.fsm.v1.Position
+	82, // 87: holdline.fsm.v1.SessionProgress.Item.confirmed:type_name -> holdline.fsm.v1.Position
+	81, // 88: holdline.fsm.v1.SignOns.Item.from:type_name -> holdline.fsm.v1.ServiceFrom
+	89, // [89:89] is the sub-list for method output_type
+	89, // [89:89] is the sub-list for method input_type
+	89, // [89:89] is the sub-list for extension type_name
+	89, // [89:89] is the sub-list for extension extendee
+	0,  // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -5018,12 +5114,13 @@ func file_command_proto_init() {
 		(*Command_Subscribe)(nil),
 		(*Command_WebhookProgress)(nil),
 		(*Command_KeyedRequest)(nil),
+		(*Command_Erase)(nil),
 	}
-	file_command_proto_msgTypes[2].OneofWrappers = []any{
+	file_command_proto_msgTypes[3].OneofWrappers = []any{
 		(*KeyedRequest_Request)(nil),
 		(*KeyedRequest_SetCallData)(nil),
 	}
-	file_command_proto_msgTypes[3].OneofWrappers = []any{
+	file_command_proto_msgTypes[4].OneofWrappers = []any{
 		(*ClientCommand_StartMonitor)(nil),
 		(*ClientCommand_StopMonitor)(nil),
 		(*ClientCommand_ChangeFilter)(nil),
@@ -5039,7 +5136,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

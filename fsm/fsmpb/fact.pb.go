@@ -235,6 +235,65 @@ func (ConnectionState) EnumDescriptor() ([]byte, []int) {
 	return file_fact_proto_rawDescGZIP(), []int{1}
 }
 
+// QueueExit is why a call has left a queue, if the switch says more than the event's cause. Level 13.
+type QueueExit int32
+
+const (
+	QueueExit_EXIT_UNSPECIFIED QueueExit = 0
+	QueueExit_EXIT_ANSWERED    QueueExit = 1 // by new_destination
+	QueueExit_EXIT_ABANDONED   QueueExit = 2
+	QueueExit_EXIT_TIMEOUT     QueueExit = 3
+	QueueExit_EXIT_KEY         QueueExit = 4 // the caller pressed a key
+	QueueExit_EXIT_DIVERTED    QueueExit = 5 // any other reason
+)
+
+// Enum value maps for QueueExit.
+var (
+	QueueExit_name = map[int32]string{
+		0: "EXIT_UNSPECIFIED",
+		1: "EXIT_ANSWERED",
+		2: "EXIT_ABANDONED",
+		3: "EXIT_TIMEOUT",
+		4: "EXIT_KEY",
+		5: "EXIT_DIVERTED",
+	}
+	QueueExit_value = map[string]int32{
+		"EXIT_UNSPECIFIED": 0,
+		"EXIT_ANSWERED":    1,
+		"EXIT_ABANDONED":   2,
+		"EXIT_TIMEOUT":     3,
+		"EXIT_KEY":         4,
+		"EXIT_DIVERTED":    5,
+	}
+)
+
+func (x QueueExit) Enum() *QueueExit {
+	p := new(QueueExit)
+	*p = x
+	return p
+}
+
+func (x QueueExit) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (QueueExit) Descriptor() protoreflect.EnumDescriptor {
+	return file_fact_proto_enumTypes[2].Descriptor()
+}
+
+func (QueueExit) Type() protoreflect.EnumType {
+	return &file_fact_proto_enumTypes[2]
+}
+
+func (x QueueExit) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use QueueExit.Descriptor instead.
+func (QueueExit) EnumDescriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{2}
+}
+
 type AgentState int32
 
 const (
@@ -277,11 +336,11 @@ func (x AgentState) String() string {
 }
 
 func (AgentState) Descriptor() protoreflect.EnumDescriptor {
-	return file_fact_proto_enumTypes[2].Descriptor()
+	return file_fact_proto_enumTypes[3].Descriptor()
 }
 
 func (AgentState) Type() protoreflect.EnumType {
-	return &file_fact_proto_enumTypes[2]
+	return &file_fact_proto_enumTypes[3]
 }
 
 func (x AgentState) Number() protoreflect.EnumNumber {
@@ -290,7 +349,7 @@ func (x AgentState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AgentState.Descriptor instead.
 func (AgentState) EnumDescriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{2}
+	return file_fact_proto_rawDescGZIP(), []int{3}
 }
 
 type OutcomeResult int32
@@ -332,11 +391,11 @@ func (x OutcomeResult) String() string {
 }
 
 func (OutcomeResult) Descriptor() protoreflect.EnumDescriptor {
-	return file_fact_proto_enumTypes[3].Descriptor()
+	return file_fact_proto_enumTypes[4].Descriptor()
 }
 
 func (OutcomeResult) Type() protoreflect.EnumType {
-	return &file_fact_proto_enumTypes[3]
+	return &file_fact_proto_enumTypes[4]
 }
 
 func (x OutcomeResult) Number() protoreflect.EnumNumber {
@@ -345,7 +404,7 @@ func (x OutcomeResult) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OutcomeResult.Descriptor instead.
 func (OutcomeResult) EnumDescriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{3}
+	return file_fact_proto_rawDescGZIP(), []int{4}
 }
 
 type Party_Kind int32
@@ -390,11 +449,11 @@ func (x Party_Kind) String() string {
 }
 
 func (Party_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_fact_proto_enumTypes[4].Descriptor()
+	return file_fact_proto_enumTypes[5].Descriptor()
 }
 
 func (Party_Kind) Type() protoreflect.EnumType {
-	return &file_fact_proto_enumTypes[4]
+	return &file_fact_proto_enumTypes[5]
 }
 
 func (x Party_Kind) Number() protoreflect.EnumNumber {
@@ -1481,11 +1540,12 @@ type CallEvent struct {
 	Message         string           `protobuf:"bytes,25,opt,name=message,proto3" json:"message,omitempty"`   // Record, Stop, SuspendRecord: what is recorded or was played
 	Services        string           `protobuf:"bytes,26,opt,name=services,proto3" json:"services,omitempty"` // servicesPermitted, raw: what the monitored device may do with its connection
 	Characteristics *Characteristics `protobuf:"bytes,27,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
-	RenamedFrom     string           `protobuf:"bytes,30,opt,name=renamed_from,json=renamedFrom,proto3" json:"renamed_from,omitempty"` // level 2: the name that the switch gave the call until this event
-	Attach          *CallData        `protobuf:"bytes,31,opt,name=attach,proto3" json:"attach,omitempty"`                              // level 11: named variables that the switch changed; an empty value removes one
-	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                        // level 11, Stop: the digits that the caller entered
-	Withheld        []string         `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                          // level 12: parties that the switch identifies although they withhold their numbers
-	Voicemail       bool             `protobuf:"varint,45,opt,name=voicemail,proto3" json:"voicemail,omitempty"`                       // level 12, CallInformation: a mailbox or an announcement has answered the call
+	RenamedFrom     string           `protobuf:"bytes,30,opt,name=renamed_from,json=renamedFrom,proto3" json:"renamed_from,omitempty"`                           // level 2: the name that the switch gave the call until this event
+	Attach          *CallData        `protobuf:"bytes,31,opt,name=attach,proto3" json:"attach,omitempty"`                                                        // level 11: named variables that the switch changed; an empty value removes one
+	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
+	Withheld        []string         `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: parties that the switch identifies although they withhold their numbers
+	Voicemail       bool             `protobuf:"varint,45,opt,name=voicemail,proto3" json:"voicemail,omitempty"`                                                 // level 12, CallInformation: a mailbox or an announcement has answered the call
+	QueueExit       QueueExit        `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13, Diverted and ConnectionCleared of a queue
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1744,6 +1804,13 @@ func (x *CallEvent) GetVoicemail() bool {
 	return false
 }
 
+func (x *CallEvent) GetQueueExit() QueueExit {
+	if x != nil {
+		return x.QueueExit
+	}
+	return QueueExit_EXIT_UNSPECIFIED
+}
+
 // Characteristics of a call: bits in the order of ECMA-323's CallCharacteristics.
 type Characteristics struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1884,7 +1951,8 @@ type AgentEvent struct {
 	Cause         string                 `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	Pending       AgentState             `protobuf:"varint,7,opt,name=pending,proto3,enum=holdline.fsm.v1.AgentState" json:"pending,omitempty"`
 	Private       []byte                 `protobuf:"bytes,8,opt,name=private,proto3" json:"private,omitempty"`
-	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"` // level 11: reason code of the state
+	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`  // level 11: reason code of the state
+	Queues        *Memberships           `protobuf:"bytes,10,opt,name=queues,proto3" json:"queues,omitempty"` // level 13: absent if unchanged. With EVENT_UNKNOWN, only they have changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1982,6 +2050,119 @@ func (x *AgentEvent) GetReason() string {
 	return ""
 }
 
+func (x *AgentEvent) GetQueues() *Memberships {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+// Memberships are all queues of the agent at a device, on a switch whose agents have one state for
+// all of them. Level 13.
+type Memberships struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*Membership          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Memberships) Reset() {
+	*x = Memberships{}
+	mi := &file_fact_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Memberships) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Memberships) ProtoMessage() {}
+
+func (x *Memberships) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Memberships.ProtoReflect.Descriptor instead.
+func (*Memberships) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Memberships) GetItems() []*Membership {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+type Membership struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Paused        bool                   `protobuf:"varint,2,opt,name=paused,proto3" json:"paused,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Membership) Reset() {
+	*x = Membership{}
+	mi := &file_fact_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Membership) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Membership) ProtoMessage() {}
+
+func (x *Membership) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Membership.ProtoReflect.Descriptor instead.
+func (*Membership) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Membership) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *Membership) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *Membership) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // FeatureEvent: do not disturb, forwarding and service state.
 type FeatureEvent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1997,7 +2178,7 @@ type FeatureEvent struct {
 
 func (x *FeatureEvent) Reset() {
 	*x = FeatureEvent{}
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2190,7 @@ func (x *FeatureEvent) String() string {
 func (*FeatureEvent) ProtoMessage() {}
 
 func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2203,7 @@ func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureEvent.ProtoReflect.Descriptor instead.
 func (*FeatureEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{15}
+	return file_fact_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FeatureEvent) GetType() EventType {
@@ -2078,7 +2259,7 @@ type Forward struct {
 
 func (x *Forward) Reset() {
 	*x = Forward{}
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2271,7 @@ func (x *Forward) String() string {
 func (*Forward) ProtoMessage() {}
 
 func (x *Forward) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2284,7 @@ func (x *Forward) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forward.ProtoReflect.Descriptor instead.
 func (*Forward) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{16}
+	return file_fact_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Forward) GetType() string {
@@ -2138,7 +2319,7 @@ type PrivateEvent struct {
 
 func (x *PrivateEvent) Reset() {
 	*x = PrivateEvent{}
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2150,7 +2331,7 @@ func (x *PrivateEvent) String() string {
 func (*PrivateEvent) ProtoMessage() {}
 
 func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2163,7 +2344,7 @@ func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivateEvent.ProtoReflect.Descriptor instead.
 func (*PrivateEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{17}
+	return file_fact_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PrivateEvent) GetVia() string {
@@ -2203,13 +2384,14 @@ type DeviceSnapshot struct {
 	Forwarding      []*Forward             `protobuf:"bytes,10,rep,name=forwarding,proto3" json:"forwarding,omitempty"`
 	Error           string                 `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"` // category/value of the refusal; the device stays unverified unless it is unknown to the switch
 	UnknownDevice   bool                   `protobuf:"varint,12,opt,name=unknown_device,json=unknownDevice,proto3" json:"unknown_device,omitempty"`
+	Queues          *Memberships           `protobuf:"bytes,60,opt,name=queues,proto3" json:"queues,omitempty"` // level 13: absent if not known
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeviceSnapshot) Reset() {
 	*x = DeviceSnapshot{}
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2221,7 +2403,7 @@ func (x *DeviceSnapshot) String() string {
 func (*DeviceSnapshot) ProtoMessage() {}
 
 func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2234,7 +2416,7 @@ func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSnapshot.ProtoReflect.Descriptor instead.
 func (*DeviceSnapshot) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{18}
+	return file_fact_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeviceSnapshot) GetDevice() string {
@@ -2321,6 +2503,13 @@ func (x *DeviceSnapshot) GetUnknownDevice() bool {
 	return false
 }
 
+func (x *DeviceSnapshot) GetQueues() *Memberships {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
 type SnapshotCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Call            string                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`                                         // the switch's call ID
@@ -2344,7 +2533,7 @@ type SnapshotCall struct {
 
 func (x *SnapshotCall) Reset() {
 	*x = SnapshotCall{}
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2545,7 @@ func (x *SnapshotCall) String() string {
 func (*SnapshotCall) ProtoMessage() {}
 
 func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2558,7 @@ func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotCall.ProtoReflect.Descriptor instead.
 func (*SnapshotCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{19}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SnapshotCall) GetCall() string {
@@ -2489,7 +2678,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2690,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2703,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Recording) GetDevice() string {
@@ -2549,7 +2738,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2561,7 +2750,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2763,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -2620,7 +2809,7 @@ type UpstreamMonitor struct {
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2632,7 +2821,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2645,7 +2834,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -2742,7 +2931,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2943,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2956,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -2800,7 +2989,7 @@ type Inheritance struct {
 
 func (x *Inheritance) Reset() {
 	*x = Inheritance{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +3001,7 @@ func (x *Inheritance) String() string {
 func (*Inheritance) ProtoMessage() {}
 
 func (x *Inheritance) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +3014,7 @@ func (x *Inheritance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
 func (*Inheritance) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Inheritance) GetMonitorEpoch() uint64 {
@@ -2872,7 +3061,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +3073,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3086,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -2920,7 +3109,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3121,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3134,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -2987,7 +3176,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3188,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3201,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Probe) GetRound() uint64 {
@@ -3041,7 +3230,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3242,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3255,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -3156,7 +3345,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3357,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3370,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -3257,7 +3446,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3458,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3471,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{30}
+	return file_fact_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3347,7 +3536,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3548,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3561,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{31}
+	return file_fact_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3412,22 +3601,26 @@ func (x *RouterUp) GetValue() string {
 
 // Agent is one agent's state at one device for one group.
 type Agent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AgentId       string                 `protobuf:"bytes,1,opt,name=agent_id,json=agentId,proto3" json:"agent_id,omitempty"`
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	State         AgentState             `protobuf:"varint,3,opt,name=state,proto3,enum=holdline.fsm.v1.AgentState" json:"state,omitempty"`
-	Pending       AgentState             `protobuf:"varint,4,opt,name=pending,proto3,enum=holdline.fsm.v1.AgentState" json:"pending,omitempty"`
-	LoggedOn      bool                   `protobuf:"varint,5,opt,name=logged_on,json=loggedOn,proto3" json:"logged_on,omitempty"`
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
-	Cause         string                 `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
-	Reported      bool                   `protobuf:"varint,8,opt,name=reported,proto3" json:"reported,omitempty"` // level 7: by itself; what the switch says of agents doesn't concern it
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	AgentId  string                 `protobuf:"bytes,1,opt,name=agent_id,json=agentId,proto3" json:"agent_id,omitempty"`
+	Group    string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	State    AgentState             `protobuf:"varint,3,opt,name=state,proto3,enum=holdline.fsm.v1.AgentState" json:"state,omitempty"`
+	Pending  AgentState             `protobuf:"varint,4,opt,name=pending,proto3,enum=holdline.fsm.v1.AgentState" json:"pending,omitempty"`
+	LoggedOn bool                   `protobuf:"varint,5,opt,name=logged_on,json=loggedOn,proto3" json:"logged_on,omitempty"`
+	Reason   string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	Cause    string                 `protobuf:"bytes,7,opt,name=cause,proto3" json:"cause,omitempty"`
+	Reported bool                   `protobuf:"varint,8,opt,name=reported,proto3" json:"reported,omitempty"` // level 7: by itself; what the switch says of agents doesn't concern it
+	// Level 13, only in the journal's agents.
+	SinceMs       int64         `protobuf:"varint,20,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"` // wall time of the last change of state, reason or unavailable
+	Unavailable   bool          `protobuf:"varint,21,opt,name=unavailable,proto3" json:"unavailable,omitempty"`        // the device is out of service
+	Queues        []*Membership `protobuf:"bytes,22,rep,name=queues,proto3" json:"queues,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3439,7 +3632,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3452,7 +3645,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{32}
+	return file_fact_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3509,6 +3702,27 @@ func (x *Agent) GetReported() bool {
 		return x.Reported
 	}
 	return false
+}
+
+func (x *Agent) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *Agent) GetUnavailable() bool {
+	if x != nil {
+		return x.Unavailable
+	}
+	return false
+}
+
+func (x *Agent) GetQueues() []*Membership {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
 }
 
 var File_fact_proto protoreflect.FileDescriptor
@@ -3608,7 +3822,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
 	"\aelement\x18\x03 \x01(\rR\aelement\"F\n" +
 	"\vVariableSet\x127\n" +
-	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xd0\v\n" +
+	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\x8b\f\n" +
 	"\tCallEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x125\n" +
@@ -3642,7 +3856,9 @@ const file_fact_proto_rawDesc = "" +
 	"\x06attach\x18\x1f \x01(\v2\x19.holdline.fsm.v1.CallDataR\x06attach\x128\n" +
 	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x12\x1c\n" +
-	"\tvoicemail\x18- \x01(\bR\tvoicemailB\x10\n" +
+	"\tvoicemail\x18- \x01(\bR\tvoicemail\x129\n" +
+	"\n" +
+	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +
@@ -3653,7 +3869,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x0eold_connection\x18\x02 \x01(\v2\x1b.holdline.fsm.v1.SwitchConnR\roldConnection\x122\n" +
 	"\bendpoint\x18\x03 \x01(\v2\x16.holdline.fsm.v1.PartyR\bendpoint\x126\n" +
 	"\x05state\x18\x04 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x1b\n" +
-	"\thas_state\x18\x05 \x01(\bR\bhasState\"\x96\x02\n" +
+	"\thas_state\x18\x05 \x01(\bR\bhasState\"\xcc\x02\n" +
 	"\n" +
 	"AgentEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
@@ -3664,7 +3880,16 @@ const file_fact_proto_rawDesc = "" +
 	"\x05cause\x18\x06 \x01(\tR\x05cause\x125\n" +
 	"\apending\x18\a \x01(\x0e2\x1b.holdline.fsm.v1.AgentStateR\apending\x12\x18\n" +
 	"\aprivate\x18\b \x01(\fR\aprivate\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\"\xc2\x01\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\x124\n" +
+	"\x06queues\x18\n" +
+	" \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\"@\n" +
+	"\vMemberships\x121\n" +
+	"\x05items\x18\x01 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x05items\"R\n" +
+	"\n" +
+	"Membership\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x16\n" +
+	"\x06paused\x18\x02 \x01(\bR\x06paused\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xc2\x01\n" +
 	"\fFeatureEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x12\x16\n" +
@@ -3679,7 +3904,7 @@ const file_fact_proto_rawDesc = "" +
 	"\fPrivateEvent\x12\x10\n" +
 	"\x03via\x18\x01 \x01(\tR\x03via\x12\x18\n" +
 	"\aprivate\x18\x02 \x01(\fR\aprivate\x12\x12\n" +
-	"\x04site\x18\x03 \x01(\tR\x04site\"\xb8\x03\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\"\xee\x03\n" +
 	"\x0eDeviceSnapshot\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x14\n" +
 	"\x05began\x18\x02 \x01(\x04R\x05began\x123\n" +
@@ -3696,7 +3921,8 @@ const file_fact_proto_rawDesc = "" +
 	" \x03(\v2\x18.holdline.fsm.v1.ForwardR\n" +
 	"forwarding\x12\x14\n" +
 	"\x05error\x18\v \x01(\tR\x05error\x12%\n" +
-	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\"\xdf\x04\n" +
+	"\x0eunknown_device\x18\f \x01(\bR\runknownDevice\x124\n" +
+	"\x06queues\x18< \x01(\v2\x1c.holdline.fsm.v1.MembershipsR\x06queues\"\xdf\x04\n" +
 	"\fSnapshotCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\tR\x04call\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12(\n" +
@@ -3806,7 +4032,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x02up\x18\x02 \x01(\bR\x02up\x12/\n" +
 	"\x13switch_registration\x18\x03 \x01(\tR\x12switchRegistration\x12\x1a\n" +
 	"\bcategory\x18\x04 \x01(\tR\bcategory\x12\x14\n" +
-	"\x05value\x18\x05 \x01(\tR\x05value\"\x89\x02\n" +
+	"\x05value\x18\x05 \x01(\tR\x05value\"\xfb\x02\n" +
 	"\x05Agent\x12\x19\n" +
 	"\bagent_id\x18\x01 \x01(\tR\aagentId\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x121\n" +
@@ -3815,7 +4041,10 @@ const file_fact_proto_rawDesc = "" +
 	"\tlogged_on\x18\x05 \x01(\bR\bloggedOn\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05cause\x18\a \x01(\tR\x05cause\x12\x1a\n" +
-	"\breported\x18\b \x01(\bR\breported*\xa3\x05\n" +
+	"\breported\x18\b \x01(\bR\breported\x12\x19\n" +
+	"\bsince_ms\x18\x14 \x01(\x03R\asinceMs\x12 \n" +
+	"\vunavailable\x18\x15 \x01(\bR\vunavailable\x123\n" +
+	"\x06queues\x18\x16 \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues*\xa3\x05\n" +
 	"\tEventType\x12\x11\n" +
 	"\rEVENT_UNKNOWN\x10\x00\x12\v\n" +
 	"\aBRIDGED\x10\x01\x12\x10\n" +
@@ -3867,7 +4096,14 @@ const file_fact_proto_rawDesc = "" +
 	"\x04HOLD\x10\x04\x12\x10\n" +
 	"\fQUEUED_STATE\x10\x05\x12\b\n" +
 	"\x04FAIL\x10\x06\x12\x11\n" +
-	"\rSTATE_UNKNOWN\x10\a*\x89\x01\n" +
+	"\rSTATE_UNKNOWN\x10\a*{\n" +
+	"\tQueueExit\x12\x14\n" +
+	"\x10EXIT_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rEXIT_ANSWERED\x10\x01\x12\x12\n" +
+	"\x0eEXIT_ABANDONED\x10\x02\x12\x10\n" +
+	"\fEXIT_TIMEOUT\x10\x03\x12\f\n" +
+	"\bEXIT_KEY\x10\x04\x12\x11\n" +
+	"\rEXIT_DIVERTED\x10\x05*\x89\x01\n" +
 	"\n" +
 	"AgentState\x12\x17\n" +
 	"\x13AGENT_STATE_UNKNOWN\x10\x00\x12\x0e\n" +
@@ -3897,129 +4133,137 @@ func file_fact_proto_rawDescGZIP() []byte {
 	return file_fact_proto_rawDescData
 }
 
-var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
-	(AgentState)(0),         // 2: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),      // 3: holdline.fsm.v1.OutcomeResult
-	(Party_Kind)(0),         // 4: holdline.fsm.v1.Party.Kind
-	(*Fact)(nil),            // 5: holdline.fsm.v1.Fact
-	(*Note)(nil),            // 6: holdline.fsm.v1.Note
-	(*Verbatim)(nil),        // 7: holdline.fsm.v1.Verbatim
-	(*SecretRef)(nil),       // 8: holdline.fsm.v1.SecretRef
-	(*OtherEvent)(nil),      // 9: holdline.fsm.v1.OtherEvent
-	(*SwitchMessage)(nil),   // 10: holdline.fsm.v1.SwitchMessage
-	(*Party)(nil),           // 11: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 12: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 13: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 14: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 15: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 16: holdline.fsm.v1.CallEvent
-	(*Characteristics)(nil), // 17: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 18: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 19: holdline.fsm.v1.AgentEvent
-	(*FeatureEvent)(nil),    // 20: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 21: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 22: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 23: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 24: holdline.fsm.v1.SnapshotCall
-	(*Recording)(nil),       // 25: holdline.fsm.v1.Recording
-	(*SnapshotParty)(nil),   // 26: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 27: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 28: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 29: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 30: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 31: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 32: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 33: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 34: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 35: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 36: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 37: holdline.fsm.v1.Agent
+	(QueueExit)(0),          // 2: holdline.fsm.v1.QueueExit
+	(AgentState)(0),         // 3: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),      // 4: holdline.fsm.v1.OutcomeResult
+	(Party_Kind)(0),         // 5: holdline.fsm.v1.Party.Kind
+	(*Fact)(nil),            // 6: holdline.fsm.v1.Fact
+	(*Note)(nil),            // 7: holdline.fsm.v1.Note
+	(*Verbatim)(nil),        // 8: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 9: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 10: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 11: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 12: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 13: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 14: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 15: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 16: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 17: holdline.fsm.v1.CallEvent
+	(*Characteristics)(nil), // 18: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 19: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 20: holdline.fsm.v1.AgentEvent
+	(*Memberships)(nil),     // 21: holdline.fsm.v1.Memberships
+	(*Membership)(nil),      // 22: holdline.fsm.v1.Membership
+	(*FeatureEvent)(nil),    // 23: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 24: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 25: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 26: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 27: holdline.fsm.v1.SnapshotCall
+	(*Recording)(nil),       // 28: holdline.fsm.v1.Recording
+	(*SnapshotParty)(nil),   // 29: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 30: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 31: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 32: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 33: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 34: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 35: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 36: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 37: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 38: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 39: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 40: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
-	16, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	19, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	20, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	22, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	23, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	27, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	30, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	33, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	34, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	35, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	36, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	31, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	9,  // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
-	10, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	29, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	32, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
-	7,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	6,  // 17: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
-	8,  // 18: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	4,  // 19: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	14, // 20: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	11, // 21: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	15, // 22: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	14, // 23: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	17, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	20, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	23, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	25, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	26, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	30, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	33, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	36, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	37, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	38, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	39, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	34, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	10, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	11, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	32, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	35, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	8,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,  // 17: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
+	9,  // 18: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	5,  // 19: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	15, // 20: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	12, // 21: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	16, // 22: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	15, // 23: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
 	0,  // 24: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	12, // 25: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 26: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	13, // 25: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	12, // 26: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
 	1,  // 27: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	11, // 28: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	11, // 29: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	11, // 30: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	11, // 31: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	12, // 32: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 33: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	18, // 34: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	13, // 35: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	11, // 36: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	11, // 37: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	11, // 38: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	17, // 39: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	13, // 40: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	8,  // 41: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	12, // 42: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	12, // 43: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 44: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 45: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 46: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	2,  // 47: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	0,  // 48: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	21, // 49: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	24, // 50: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	37, // 51: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	21, // 52: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	1,  // 53: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	11, // 54: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	26, // 55: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	11, // 56: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	11, // 57: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	13, // 58: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	25, // 59: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 60: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	28, // 61: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	28, // 62: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	28, // 63: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	3,  // 64: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	12, // 65: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	18, // 66: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	23, // 67: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	12, // 68: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	11, // 69: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	11, // 70: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	13, // 71: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	11, // 72: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	2,  // 73: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	2,  // 74: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	75, // [75:75] is the sub-list for method output_type
-	75, // [75:75] is the sub-list for method input_type
-	75, // [75:75] is the sub-list for extension type_name
-	75, // [75:75] is the sub-list for extension extendee
-	0,  // [0:75] is the sub-list for field type_name
+	12, // 28: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	12, // 29: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	12, // 30: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	12, // 31: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	13, // 32: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	12, // 33: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	19, // 34: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	14, // 35: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	12, // 36: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	12, // 37: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	12, // 38: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	18, // 39: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	14, // 40: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	9,  // 41: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	2,  // 42: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	13, // 43: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 44: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	12, // 45: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 46: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 47: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 48: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	21, // 49: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	22, // 50: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	0,  // 51: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	24, // 52: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	27, // 53: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	40, // 54: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	24, // 55: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	21, // 56: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	1,  // 57: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	12, // 58: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	29, // 59: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	12, // 60: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	12, // 61: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	14, // 62: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	28, // 63: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 64: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	31, // 65: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	31, // 66: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	31, // 67: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 68: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	13, // 69: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	19, // 70: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	26, // 71: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	13, // 72: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	12, // 73: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	12, // 74: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	14, // 75: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	12, // 76: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 77: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 78: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	22, // 79: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -4051,8 +4295,8 @@ func file_fact_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
-			NumEnums:      5,
-			NumMessages:   33,
+			NumEnums:      6,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -134,6 +134,68 @@ func (CallRecord_Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_journal_proto_rawDescGZIP(), []int{0, 1}
 }
 
+// A result other than WAITING is final.
+type Visit_Result int32
+
+const (
+	Visit_WAITING   Visit_Result = 0
+	Visit_ANSWERED  Visit_Result = 1
+	Visit_ABANDONED Visit_Result = 2
+	Visit_TIMED_OUT Visit_Result = 3
+	Visit_EXITED    Visit_Result = 4
+	Visit_DIVERTED  Visit_Result = 5
+	Visit_UNKNOWN   Visit_Result = 6
+)
+
+// Enum value maps for Visit_Result.
+var (
+	Visit_Result_name = map[int32]string{
+		0: "WAITING",
+		1: "ANSWERED",
+		2: "ABANDONED",
+		3: "TIMED_OUT",
+		4: "EXITED",
+		5: "DIVERTED",
+		6: "UNKNOWN",
+	}
+	Visit_Result_value = map[string]int32{
+		"WAITING":   0,
+		"ANSWERED":  1,
+		"ABANDONED": 2,
+		"TIMED_OUT": 3,
+		"EXITED":    4,
+		"DIVERTED":  5,
+		"UNKNOWN":   6,
+	}
+)
+
+func (x Visit_Result) Enum() *Visit_Result {
+	p := new(Visit_Result)
+	*p = x
+	return p
+}
+
+func (x Visit_Result) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Visit_Result) Descriptor() protoreflect.EnumDescriptor {
+	return file_journal_proto_enumTypes[2].Descriptor()
+}
+
+func (Visit_Result) Type() protoreflect.EnumType {
+	return &file_journal_proto_enumTypes[2]
+}
+
+func (x Visit_Result) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Visit_Result.Descriptor instead.
+func (Visit_Result) EnumDescriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{1, 0}
+}
+
 type JournalEvent_Type int32
 
 const (
@@ -154,6 +216,7 @@ const (
 	JournalEvent_AGENT       JournalEvent_Type = 20
 	JournalEvent_SWITCH_DOWN JournalEvent_Type = 21
 	JournalEvent_SWITCH_UP   JournalEvent_Type = 22
+	JournalEvent_ERASED      JournalEvent_Type = 30 // level 13: it keeps the place of an event that Erase has removed
 )
 
 // Enum value maps for JournalEvent_Type.
@@ -176,6 +239,7 @@ var (
 		20: "AGENT",
 		21: "SWITCH_DOWN",
 		22: "SWITCH_UP",
+		30: "ERASED",
 	}
 	JournalEvent_Type_value = map[string]int32{
 		"GAP":         0,
@@ -195,6 +259,7 @@ var (
 		"AGENT":       20,
 		"SWITCH_DOWN": 21,
 		"SWITCH_UP":   22,
+		"ERASED":      30,
 	}
 )
 
@@ -209,11 +274,11 @@ func (x JournalEvent_Type) String() string {
 }
 
 func (JournalEvent_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_journal_proto_enumTypes[2].Descriptor()
+	return file_journal_proto_enumTypes[3].Descriptor()
 }
 
 func (JournalEvent_Type) Type() protoreflect.EnumType {
-	return &file_journal_proto_enumTypes[2]
+	return &file_journal_proto_enumTypes[3]
 }
 
 func (x JournalEvent_Type) Number() protoreflect.EnumNumber {
@@ -222,7 +287,7 @@ func (x JournalEvent_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JournalEvent_Type.Descriptor instead.
 func (JournalEvent_Type) EnumDescriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{2, 0}
+	return file_journal_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // CallRecord summarises the feed's records of one call. Its times, like a JournalEvent's, are wall
@@ -261,12 +326,18 @@ type CallRecord struct {
 	DataSequence uint32    `protobuf:"varint,28,opt,name=data_sequence,json=dataSequence,proto3" json:"data_sequence,omitempty"` // of the event that last changed it
 	FirstEvent   uint64    `protobuf:"varint,29,opt,name=first_event,json=firstEvent,proto3" json:"first_event,omitempty"`       // JournalEntry.number of its start
 	// Level 13, only while it is live.
-	Suspended     bool        `protobuf:"varint,30,opt,name=suspended,proto3" json:"suspended,omitempty"`            // its call was cleared while the switch had no link, and may still exist
-	Found         bool        `protobuf:"varint,31,opt,name=found,proto3" json:"found,omitempty"`                    // its call was found in progress, and may continue a suspended one
-	SeenGap       uint64      `protobuf:"varint,32,opt,name=seen_gap,json=seenGap,proto3" json:"seen_gap,omitempty"` // Journal.last_gap at its last change
-	AtGap         *CallRecord `protobuf:"bytes,33,opt,name=at_gap,json=atGap,proto3" json:"at_gap,omitempty"`        // the record at that gap, until its next event takes it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Suspended bool        `protobuf:"varint,30,opt,name=suspended,proto3" json:"suspended,omitempty"`            // its call was cleared while the switch had no link, and may still exist
+	Found     bool        `protobuf:"varint,31,opt,name=found,proto3" json:"found,omitempty"`                    // its call was found in progress, and may continue a suspended one
+	SeenGap   uint64      `protobuf:"varint,32,opt,name=seen_gap,json=seenGap,proto3" json:"seen_gap,omitempty"` // Journal.last_gap at its last change
+	AtGap     *CallRecord `protobuf:"bytes,33,opt,name=at_gap,json=atGap,proto3" json:"at_gap,omitempty"`        // the record at that gap, until its next event takes it
+	// Level 13.
+	Visits         []*Visit `protobuf:"bytes,40,rep,name=visits,proto3" json:"visits,omitempty"`                                        // oldest first. They move to the call in into
+	SwitchCallIds  []string `protobuf:"bytes,41,rep,name=switch_call_ids,json=switchCallIds,proto3" json:"switch_call_ids,omitempty"`   // the first of this call and of each that merged into it
+	LinkageIds     []string `protobuf:"bytes,42,rep,name=linkage_ids,json=linkageIds,proto3" json:"linkage_ids,omitempty"`              // the text of CSTA's global call linkage IDs
+	ConsultedFrom  uint64   `protobuf:"varint,43,opt,name=consulted_from,json=consultedFrom,proto3" json:"consulted_from,omitempty"`    // the call that its caller held when it began
+	DirectionFinal bool     `protobuf:"varint,44,opt,name=direction_final,json=directionFinal,proto3" json:"direction_final,omitempty"` // a merger has given it the direction of the customer's call
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CallRecord) Reset() {
@@ -537,6 +608,150 @@ func (x *CallRecord) GetAtGap() *CallRecord {
 	return nil
 }
 
+func (x *CallRecord) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
+func (x *CallRecord) GetSwitchCallIds() []string {
+	if x != nil {
+		return x.SwitchCallIds
+	}
+	return nil
+}
+
+func (x *CallRecord) GetLinkageIds() []string {
+	if x != nil {
+		return x.LinkageIds
+	}
+	return nil
+}
+
+func (x *CallRecord) GetConsultedFrom() uint64 {
+	if x != nil {
+		return x.ConsultedFrom
+	}
+	return 0
+}
+
+func (x *CallRecord) GetDirectionFinal() bool {
+	if x != nil {
+		return x.DirectionFinal
+	}
+	return false
+}
+
+// Visit is one stay of a call in a queue. It includes the ringing at agents. Level 13.
+type Visit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	EnteredMs     int64                  `protobuf:"varint,2,opt,name=entered_ms,json=enteredMs,proto3" json:"entered_ms,omitempty"`
+	Result        Visit_Result           `protobuf:"varint,3,opt,name=result,proto3,enum=holdline.fsm.v1.Visit_Result" json:"result,omitempty"`
+	WaitMs        int64                  `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // like talk_ms, up to CallRecord.changed_ms
+	TalkMs        int64                  `protobuf:"varint,5,opt,name=talk_ms,json=talkMs,proto3" json:"talk_ms,omitempty"`
+	AnsweredBy    string                 `protobuf:"bytes,6,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
+	Agent         string                 `protobuf:"bytes,7,opt,name=agent,proto3" json:"agent,omitempty"`
+	Talking       bool                   `protobuf:"varint,8,opt,name=talking,proto3" json:"talking,omitempty"` // answered_by is still in the conversation
+	Joined        uint32                 `protobuf:"varint,9,opt,name=joined,proto3" json:"joined,omitempty"`   // CallRecord.sequence of the first event that has it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Visit) Reset() {
+	*x = Visit{}
+	mi := &file_journal_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Visit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Visit) ProtoMessage() {}
+
+func (x *Visit) ProtoReflect() protoreflect.Message {
+	mi := &file_journal_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Visit.ProtoReflect.Descriptor instead.
+func (*Visit) Descriptor() ([]byte, []int) {
+	return file_journal_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Visit) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *Visit) GetEnteredMs() int64 {
+	if x != nil {
+		return x.EnteredMs
+	}
+	return 0
+}
+
+func (x *Visit) GetResult() Visit_Result {
+	if x != nil {
+		return x.Result
+	}
+	return Visit_WAITING
+}
+
+func (x *Visit) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *Visit) GetTalkMs() int64 {
+	if x != nil {
+		return x.TalkMs
+	}
+	return 0
+}
+
+func (x *Visit) GetAnsweredBy() string {
+	if x != nil {
+		return x.AnsweredBy
+	}
+	return ""
+}
+
+func (x *Visit) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *Visit) GetTalking() bool {
+	if x != nil {
+		return x.Talking
+	}
+	return false
+}
+
+func (x *Visit) GetJoined() uint32 {
+	if x != nil {
+		return x.Joined
+	}
+	return 0
+}
+
 // CallParty is a device that is or was in a call.
 type CallParty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -553,7 +768,7 @@ type CallParty struct {
 
 func (x *CallParty) Reset() {
 	*x = CallParty{}
-	mi := &file_journal_proto_msgTypes[1]
+	mi := &file_journal_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +780,7 @@ func (x *CallParty) String() string {
 func (*CallParty) ProtoMessage() {}
 
 func (x *CallParty) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[1]
+	mi := &file_journal_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +793,7 @@ func (x *CallParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallParty.ProtoReflect.Descriptor instead.
 func (*CallParty) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{1}
+	return file_journal_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CallParty) GetDevice() string {
@@ -644,7 +859,7 @@ type JournalEvent struct {
 
 func (x *JournalEvent) Reset() {
 	*x = JournalEvent{}
-	mi := &file_journal_proto_msgTypes[2]
+	mi := &file_journal_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -656,7 +871,7 @@ func (x *JournalEvent) String() string {
 func (*JournalEvent) ProtoMessage() {}
 
 func (x *JournalEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[2]
+	mi := &file_journal_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -669,7 +884,7 @@ func (x *JournalEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEvent.ProtoReflect.Descriptor instead.
 func (*JournalEvent) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{2}
+	return file_journal_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *JournalEvent) GetType() JournalEvent_Type {
@@ -714,16 +929,18 @@ type Journal struct {
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now
 	Events        *Span                  `protobuf:"bytes,3,opt,name=events,proto3" json:"events,omitempty"`
 	Ended         *Span                  `protobuf:"bytes,4,opt,name=ended,proto3" json:"ended,omitempty"`
-	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                      // the last event about the link was SWITCH_DOWN
-	LastGap       uint64                 `protobuf:"varint,6,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"` // level 13: the number of the last GAP event
-	Awaited       uint32                 `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`                // level 13: the resync's remaining steps when the wait for it was last extended
+	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                            // the last event about the link was SWITCH_DOWN
+	LastGap       uint64                 `protobuf:"varint,6,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`       // level 13: the number of the last GAP event
+	Awaited       uint32                 `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`                      // level 13: the resync's remaining steps when the wait for it was last extended
+	CoveredMs     int64                  `protobuf:"varint,8,opt,name=covered_ms,json=coveredMs,proto3" json:"covered_ms,omitempty"` // level 13: every visit that began at this wall time or later is in a record, unless erased
+	Erased        uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                        // level 13: the number of ended calls that Erase has removed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_journal_proto_msgTypes[3]
+	mi := &file_journal_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +952,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[3]
+	mi := &file_journal_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +965,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{3}
+	return file_journal_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Journal) GetSwitch() string {
@@ -800,6 +1017,20 @@ func (x *Journal) GetAwaited() uint32 {
 	return 0
 }
 
+func (x *Journal) GetCoveredMs() int64 {
+	if x != nil {
+		return x.CoveredMs
+	}
+	return 0
+}
+
+func (x *Journal) GetErased() uint64 {
+	if x != nil {
+		return x.Erased
+	}
+	return 0
+}
+
 // Span is the part of a numbered list that is kept: the items above floor, up to last.
 type Span struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -812,7 +1043,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_journal_proto_msgTypes[4]
+	mi := &file_journal_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +1055,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[4]
+	mi := &file_journal_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +1068,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{4}
+	return file_journal_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Span) GetFloor() uint64 {
@@ -862,6 +1093,7 @@ func (x *Span) GetBytes() uint64 {
 }
 
 // JournalEntry keeps an event encoded, which takes a fifth of the memory.
+// uncounted, level 13: its bytes that Span.bytes leaves out.
 type JournalEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
@@ -869,13 +1101,14 @@ type JournalEntry struct {
 	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Event         []byte                 `protobuf:"bytes,4,opt,name=event,proto3" json:"event,omitempty"`
 	Before        []byte                 `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
+	Uncounted     uint32                 `protobuf:"varint,6,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -887,7 +1120,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[5]
+	mi := &file_journal_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,7 +1133,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{5}
+	return file_journal_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JournalEntry) GetSwitch() string {
@@ -938,6 +1171,13 @@ func (x *JournalEntry) GetBefore() []byte {
 	return nil
 }
 
+func (x *JournalEntry) GetUncounted() uint32 {
+	if x != nil {
+		return x.Uncounted
+	}
+	return 0
+}
+
 // Before is the state that a journal entry has replaced, from which a reader derives the state at an
 // earlier gap. Of a call, only the first entry after a gap has it. Level 13.
 type Before struct {
@@ -954,7 +1194,7 @@ type Before struct {
 
 func (x *Before) Reset() {
 	*x = Before{}
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1206,7 @@ func (x *Before) String() string {
 func (*Before) ProtoMessage() {}
 
 func (x *Before) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[6]
+	mi := &file_journal_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1219,7 @@ func (x *Before) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Before.ProtoReflect.Descriptor instead.
 func (*Before) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{6}
+	return file_journal_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Before) GetKind() isBefore_Kind {
@@ -1049,7 +1289,7 @@ type DeviceAgents struct {
 
 func (x *DeviceAgents) Reset() {
 	*x = DeviceAgents{}
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1301,7 @@ func (x *DeviceAgents) String() string {
 func (*DeviceAgents) ProtoMessage() {}
 
 func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[7]
+	mi := &file_journal_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1314,7 @@ func (x *DeviceAgents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceAgents.ProtoReflect.Descriptor instead.
 func (*DeviceAgents) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{7}
+	return file_journal_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DeviceAgents) GetDevice() string {
@@ -1098,13 +1338,14 @@ type EndedCall struct {
 	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	Call          uint64                 `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`
 	Record        []byte                 `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
+	Uncounted     uint32                 `protobuf:"varint,5,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndedCall) Reset() {
 	*x = EndedCall{}
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1357,7 @@ func (x *EndedCall) String() string {
 func (*EndedCall) ProtoMessage() {}
 
 func (x *EndedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[8]
+	mi := &file_journal_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1370,7 @@ func (x *EndedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedCall.ProtoReflect.Descriptor instead.
 func (*EndedCall) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{8}
+	return file_journal_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EndedCall) GetSwitch() string {
@@ -1160,6 +1401,13 @@ func (x *EndedCall) GetRecord() []byte {
 	return nil
 }
 
+func (x *EndedCall) GetUncounted() uint32 {
+	if x != nil {
+		return x.Uncounted
+	}
+	return 0
+}
+
 // Subscriptions are all that one node needs for its applications. As a command they replace the node's.
 type Subscriptions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1171,7 +1419,7 @@ type Subscriptions struct {
 
 func (x *Subscriptions) Reset() {
 	*x = Subscriptions{}
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1431,7 @@ func (x *Subscriptions) String() string {
 func (*Subscriptions) ProtoMessage() {}
 
 func (x *Subscriptions) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[9]
+	mi := &file_journal_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1444,7 @@ func (x *Subscriptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscriptions.ProtoReflect.Descriptor instead.
 func (*Subscriptions) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{9}
+	return file_journal_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Subscriptions) GetNode() string {
@@ -1227,7 +1475,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1487,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[10]
+	mi := &file_journal_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1500,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{10}
+	return file_journal_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Subscription) GetSwitch() string {
@@ -1310,7 +1558,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1570,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[11]
+	mi := &file_journal_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1583,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{11}
+	return file_journal_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Webhook) GetName() string {
@@ -1413,7 +1661,7 @@ type HeldLane struct {
 
 func (x *HeldLane) Reset() {
 	*x = HeldLane{}
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1673,7 @@ func (x *HeldLane) String() string {
 func (*HeldLane) ProtoMessage() {}
 
 func (x *HeldLane) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[12]
+	mi := &file_journal_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1686,7 @@ func (x *HeldLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldLane.ProtoReflect.Descriptor instead.
 func (*HeldLane) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{12}
+	return file_journal_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *HeldLane) GetLane() uint64 {
@@ -1465,7 +1713,7 @@ type Voicemail struct {
 
 func (x *Voicemail) Reset() {
 	*x = Voicemail{}
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1725,7 @@ func (x *Voicemail) String() string {
 func (*Voicemail) ProtoMessage() {}
 
 func (x *Voicemail) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[13]
+	mi := &file_journal_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1738,7 @@ func (x *Voicemail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Voicemail.ProtoReflect.Descriptor instead.
 func (*Voicemail) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{13}
+	return file_journal_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Voicemail) GetCall() uint64 {
@@ -1519,7 +1767,7 @@ type KeyedOutcome struct {
 
 func (x *KeyedOutcome) Reset() {
 	*x = KeyedOutcome{}
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1779,7 @@ func (x *KeyedOutcome) String() string {
 func (*KeyedOutcome) ProtoMessage() {}
 
 func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_journal_proto_msgTypes[14]
+	mi := &file_journal_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1792,7 @@ func (x *KeyedOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyedOutcome.ProtoReflect.Descriptor instead.
 func (*KeyedOutcome) Descriptor() ([]byte, []int) {
-	return file_journal_proto_rawDescGZIP(), []int{14}
+	return file_journal_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *KeyedOutcome) GetNumber() uint64 {
@@ -1622,7 +1870,7 @@ var File_journal_proto protoreflect.FileDescriptor
 const file_journal_proto_rawDesc = "" +
 	"\n" +
 	"\rjournal.proto\x12\x0fholdline.fsm.v1\x1a\n" +
-	"fact.proto\"\xea\t\n" +
+	"fact.proto\"\xb3\v\n" +
 	"\n" +
 	"CallRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -1665,7 +1913,13 @@ const file_journal_proto_rawDesc = "" +
 	"\tsuspended\x18\x1e \x01(\bR\tsuspended\x12\x14\n" +
 	"\x05found\x18\x1f \x01(\bR\x05found\x12\x19\n" +
 	"\bseen_gap\x18  \x01(\x04R\aseenGap\x122\n" +
-	"\x06at_gap\x18! \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x05atGap\"4\n" +
+	"\x06at_gap\x18! \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x05atGap\x12.\n" +
+	"\x06visits\x18( \x03(\v2\x16.holdline.fsm.v1.VisitR\x06visits\x12&\n" +
+	"\x0fswitch_call_ids\x18) \x03(\tR\rswitchCallIds\x12\x1f\n" +
+	"\vlinkage_ids\x18* \x03(\tR\n" +
+	"linkageIds\x12%\n" +
+	"\x0econsulted_from\x18+ \x01(\x04R\rconsultedFrom\x12'\n" +
+	"\x0fdirection_final\x18, \x01(\bR\x0edirectionFinal\"4\n" +
 	"\tDirection\x12\v\n" +
 	"\aINBOUND\x10\x00\x12\f\n" +
 	"\bOUTBOUND\x10\x01\x12\f\n" +
@@ -1679,7 +1933,28 @@ const file_journal_proto_rawDesc = "" +
 	"\tVOICEMAIL\x10\x05\x12\x0f\n" +
 	"\vTRANSFERRED\x10\x06\x12\n" +
 	"\n" +
-	"\x06FAILED\x10\a\"\xc3\x01\n" +
+	"\x06FAILED\x10\a\"\xf8\x02\n" +
+	"\x05Visit\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1d\n" +
+	"\n" +
+	"entered_ms\x18\x02 \x01(\x03R\tenteredMs\x125\n" +
+	"\x06result\x18\x03 \x01(\x0e2\x1d.holdline.fsm.v1.Visit.ResultR\x06result\x12\x17\n" +
+	"\await_ms\x18\x04 \x01(\x03R\x06waitMs\x12\x17\n" +
+	"\atalk_ms\x18\x05 \x01(\x03R\x06talkMs\x12\x1f\n" +
+	"\vanswered_by\x18\x06 \x01(\tR\n" +
+	"answeredBy\x12\x14\n" +
+	"\x05agent\x18\a \x01(\tR\x05agent\x12\x18\n" +
+	"\atalking\x18\b \x01(\bR\atalking\x12\x16\n" +
+	"\x06joined\x18\t \x01(\rR\x06joined\"h\n" +
+	"\x06Result\x12\v\n" +
+	"\aWAITING\x10\x00\x12\f\n" +
+	"\bANSWERED\x10\x01\x12\r\n" +
+	"\tABANDONED\x10\x02\x12\r\n" +
+	"\tTIMED_OUT\x10\x03\x12\n" +
+	"\n" +
+	"\x06EXITED\x10\x04\x12\f\n" +
+	"\bDIVERTED\x10\x05\x12\v\n" +
+	"\aUNKNOWN\x10\x06\"\xc3\x01\n" +
 	"\tCallParty\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
 	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\x12\x0e\n" +
@@ -1687,13 +1962,13 @@ const file_journal_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\bR\x05queue\x12\x14\n" +
 	"\x05agent\x18\x05 \x01(\tR\x05agent\x12\x16\n" +
 	"\x06joined\x18\x06 \x01(\rR\x06joined\x12\x12\n" +
-	"\x04left\x18\a \x01(\rR\x04left\"\xbe\x03\n" +
+	"\x04left\x18\a \x01(\rR\x04left\"\xca\x03\n" +
 	"\fJournalEvent\x126\n" +
 	"\x04type\x18\x01 \x01(\x0e2\".holdline.fsm.v1.JournalEvent.TypeR\x04type\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
 	"\x06device\x18\x03 \x01(\tR\x06device\x12/\n" +
 	"\x04call\x18\x04 \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x04call\x12,\n" +
-	"\x05agent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\"\xe5\x01\n" +
+	"\x05agent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\"\xf1\x01\n" +
 	"\x04Type\x12\a\n" +
 	"\x03GAP\x10\x00\x12\v\n" +
 	"\aSTARTED\x10\x01\x12\n" +
@@ -1714,7 +1989,9 @@ const file_journal_proto_rawDesc = "" +
 	"\x05ENDED\x10\r\x12\t\n" +
 	"\x05AGENT\x10\x14\x12\x0f\n" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
-	"\tSWITCH_UP\x10\x16\"\xdc\x01\n" +
+	"\tSWITCH_UP\x10\x16\x12\n" +
+	"\n" +
+	"\x06ERASED\x10\x1e\"\x93\x02\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -1722,17 +1999,21 @@ const file_journal_proto_rawDesc = "" +
 	"\x05ended\x18\x04 \x01(\v2\x15.holdline.fsm.v1.SpanR\x05ended\x12\x12\n" +
 	"\x04down\x18\x05 \x01(\bR\x04down\x12\x19\n" +
 	"\blast_gap\x18\x06 \x01(\x04R\alastGap\x12\x18\n" +
-	"\aawaited\x18\a \x01(\rR\aawaited\"F\n" +
+	"\aawaited\x18\a \x01(\rR\aawaited\x12\x1d\n" +
+	"\n" +
+	"covered_ms\x18\b \x01(\x03R\tcoveredMs\x12\x16\n" +
+	"\x06erased\x18\t \x01(\x04R\x06erased\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\x82\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\xa0\x01\n" +
 	"\fJournalEntry\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x14\n" +
 	"\x05event\x18\x04 \x01(\fR\x05event\x12\x16\n" +
-	"\x06before\x18\x05 \x01(\fR\x06before\"\x9b\x01\n" +
+	"\x06before\x18\x05 \x01(\fR\x06before\x12\x1c\n" +
+	"\tuncounted\x18\x06 \x01(\rR\tuncounted\"\x9b\x01\n" +
 	"\x06Before\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordH\x00R\x04call\x127\n" +
 	"\x06agents\x18\x02 \x01(\v2\x1d.holdline.fsm.v1.DeviceAgentsH\x00R\x06agents\x12\x1d\n" +
@@ -1740,12 +2021,13 @@ const file_journal_proto_rawDesc = "" +
 	"\x04kind\"V\n" +
 	"\fDeviceAgents\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
-	"\x06agents\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AgentR\x06agents\"g\n" +
+	"\x06agents\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AgentR\x06agents\"\x85\x01\n" +
 	"\tEndedCall\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\x04R\x04call\x12\x16\n" +
-	"\x06record\x18\x04 \x01(\fR\x06record\"X\n" +
+	"\x06record\x18\x04 \x01(\fR\x06record\x12\x1c\n" +
+	"\tuncounted\x18\x05 \x01(\rR\tuncounted\"X\n" +
 	"\rSubscriptions\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x123\n" +
 	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"\x84\x01\n" +
@@ -1796,55 +2078,59 @@ func file_journal_proto_rawDescGZIP() []byte {
 	return file_journal_proto_rawDescData
 }
 
-var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_journal_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_journal_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_journal_proto_goTypes = []any{
 	(CallRecord_Direction)(0), // 0: holdline.fsm.v1.CallRecord.Direction
 	(CallRecord_Outcome)(0),   // 1: holdline.fsm.v1.CallRecord.Outcome
-	(JournalEvent_Type)(0),    // 2: holdline.fsm.v1.JournalEvent.Type
-	(*CallRecord)(nil),        // 3: holdline.fsm.v1.CallRecord
-	(*CallParty)(nil),         // 4: holdline.fsm.v1.CallParty
-	(*JournalEvent)(nil),      // 5: holdline.fsm.v1.JournalEvent
-	(*Journal)(nil),           // 6: holdline.fsm.v1.Journal
-	(*Span)(nil),              // 7: holdline.fsm.v1.Span
-	(*JournalEntry)(nil),      // 8: holdline.fsm.v1.JournalEntry
-	(*Before)(nil),            // 9: holdline.fsm.v1.Before
-	(*DeviceAgents)(nil),      // 10: holdline.fsm.v1.DeviceAgents
-	(*EndedCall)(nil),         // 11: holdline.fsm.v1.EndedCall
-	(*Subscriptions)(nil),     // 12: holdline.fsm.v1.Subscriptions
-	(*Subscription)(nil),      // 13: holdline.fsm.v1.Subscription
-	(*Webhook)(nil),           // 14: holdline.fsm.v1.Webhook
-	(*HeldLane)(nil),          // 15: holdline.fsm.v1.HeldLane
-	(*Voicemail)(nil),         // 16: holdline.fsm.v1.Voicemail
-	(*KeyedOutcome)(nil),      // 17: holdline.fsm.v1.KeyedOutcome
-	(*CallData)(nil),          // 18: holdline.fsm.v1.CallData
-	(ConnectionState)(0),      // 19: holdline.fsm.v1.ConnectionState
-	(*Agent)(nil),             // 20: holdline.fsm.v1.Agent
-	(OutcomeResult)(0),        // 21: holdline.fsm.v1.OutcomeResult
+	(Visit_Result)(0),         // 2: holdline.fsm.v1.Visit.Result
+	(JournalEvent_Type)(0),    // 3: holdline.fsm.v1.JournalEvent.Type
+	(*CallRecord)(nil),        // 4: holdline.fsm.v1.CallRecord
+	(*Visit)(nil),             // 5: holdline.fsm.v1.Visit
+	(*CallParty)(nil),         // 6: holdline.fsm.v1.CallParty
+	(*JournalEvent)(nil),      // 7: holdline.fsm.v1.JournalEvent
+	(*Journal)(nil),           // 8: holdline.fsm.v1.Journal
+	(*Span)(nil),              // 9: holdline.fsm.v1.Span
+	(*JournalEntry)(nil),      // 10: holdline.fsm.v1.JournalEntry
+	(*Before)(nil),            // 11: holdline.fsm.v1.Before
+	(*DeviceAgents)(nil),      // 12: holdline.fsm.v1.DeviceAgents
+	(*EndedCall)(nil),         // 13: holdline.fsm.v1.EndedCall
+	(*Subscriptions)(nil),     // 14: holdline.fsm.v1.Subscriptions
+	(*Subscription)(nil),      // 15: holdline.fsm.v1.Subscription
+	(*Webhook)(nil),           // 16: holdline.fsm.v1.Webhook
+	(*HeldLane)(nil),          // 17: holdline.fsm.v1.HeldLane
+	(*Voicemail)(nil),         // 18: holdline.fsm.v1.Voicemail
+	(*KeyedOutcome)(nil),      // 19: holdline.fsm.v1.KeyedOutcome
+	(*CallData)(nil),          // 20: holdline.fsm.v1.CallData
+	(ConnectionState)(0),      // 21: holdline.fsm.v1.ConnectionState
+	(*Agent)(nil),             // 22: holdline.fsm.v1.Agent
+	(OutcomeResult)(0),        // 23: holdline.fsm.v1.OutcomeResult
 }
 var file_journal_proto_depIdxs = []int32{
 	0,  // 0: holdline.fsm.v1.CallRecord.direction:type_name -> holdline.fsm.v1.CallRecord.Direction
-	4,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
+	6,  // 1: holdline.fsm.v1.CallRecord.parties:type_name -> holdline.fsm.v1.CallParty
 	1,  // 2: holdline.fsm.v1.CallRecord.outcome:type_name -> holdline.fsm.v1.CallRecord.Outcome
-	18, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
-	3,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
-	19, // 5: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	2,  // 6: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
-	3,  // 7: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
-	20, // 8: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
-	7,  // 9: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
-	7,  // 10: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
-	3,  // 11: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
-	10, // 12: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
-	20, // 13: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
-	13, // 14: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
-	15, // 15: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
-	21, // 16: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	20, // 3: holdline.fsm.v1.CallRecord.data:type_name -> holdline.fsm.v1.CallData
+	4,  // 4: holdline.fsm.v1.CallRecord.at_gap:type_name -> holdline.fsm.v1.CallRecord
+	5,  // 5: holdline.fsm.v1.CallRecord.visits:type_name -> holdline.fsm.v1.Visit
+	2,  // 6: holdline.fsm.v1.Visit.result:type_name -> holdline.fsm.v1.Visit.Result
+	21, // 7: holdline.fsm.v1.CallParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	3,  // 8: holdline.fsm.v1.JournalEvent.type:type_name -> holdline.fsm.v1.JournalEvent.Type
+	4,  // 9: holdline.fsm.v1.JournalEvent.call:type_name -> holdline.fsm.v1.CallRecord
+	22, // 10: holdline.fsm.v1.JournalEvent.agent:type_name -> holdline.fsm.v1.Agent
+	9,  // 11: holdline.fsm.v1.Journal.events:type_name -> holdline.fsm.v1.Span
+	9,  // 12: holdline.fsm.v1.Journal.ended:type_name -> holdline.fsm.v1.Span
+	4,  // 13: holdline.fsm.v1.Before.call:type_name -> holdline.fsm.v1.CallRecord
+	12, // 14: holdline.fsm.v1.Before.agents:type_name -> holdline.fsm.v1.DeviceAgents
+	22, // 15: holdline.fsm.v1.DeviceAgents.agents:type_name -> holdline.fsm.v1.Agent
+	15, // 16: holdline.fsm.v1.Subscriptions.items:type_name -> holdline.fsm.v1.Subscription
+	17, // 17: holdline.fsm.v1.Webhook.held:type_name -> holdline.fsm.v1.HeldLane
+	23, // 18: holdline.fsm.v1.KeyedOutcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_journal_proto_init() }
@@ -1853,7 +2139,7 @@ func file_journal_proto_init() {
 		return
 	}
 	file_fact_proto_init()
-	file_journal_proto_msgTypes[6].OneofWrappers = []any{
+	file_journal_proto_msgTypes[7].OneofWrappers = []any{
 		(*Before_Call)(nil),
 		(*Before_Agents)(nil),
 		(*Before_SwitchUp)(nil),
@@ -1863,8 +2149,8 @@ func file_journal_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_journal_proto_rawDesc), len(file_journal_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   15,
+			NumEnums:      4,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -53,6 +53,61 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb0
 	}
+	if m.DirectionFinal {
+		i--
+		if m.DirectionFinal {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xe0
+	}
+	if m.ConsultedFrom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ConsultedFrom))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xd8
+	}
+	if len(m.LinkageIds) > 0 {
+		for iNdEx := len(m.LinkageIds) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.LinkageIds[iNdEx])
+			copy(dAtA[i:], m.LinkageIds[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.LinkageIds[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xd2
+		}
+	}
+	if len(m.SwitchCallIds) > 0 {
+		for iNdEx := len(m.SwitchCallIds) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.SwitchCallIds[iNdEx])
+			copy(dAtA[i:], m.SwitchCallIds[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SwitchCallIds[iNdEx])))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xca
+		}
+	}
+	if len(m.Visits) > 0 {
+		for iNdEx := len(m.Visits) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Visits[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x2
+			i--
+			dAtA[i] = 0xc2
+		}
+	}
 	if m.AtGap != nil {
 		size, err := m.AtGap.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -326,6 +381,95 @@ func (m *CallRecord) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	return len(dAtA) - i, nil
 }
 
+func (m *Visit) MarshalVT() (dAtA []byte, err error) {
+	if m == nil {
+		return nil, nil
+	}
+	size := m.SizeVT()
+	dAtA = make([]byte, size)
+	n, err := m.MarshalToSizedBufferVT(dAtA[:size])
+	if err != nil {
+		return nil, err
+	}
+	return dAtA[:n], nil
+}
+
+func (m *Visit) MarshalToVT(dAtA []byte) (int, error) {
+	size := m.SizeVT()
+	return m.MarshalToSizedBufferVT(dAtA[:size])
+}
+
+func (m *Visit) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
+	if m == nil {
+		return 0, nil
+	}
+	i := len(dAtA)
+	_ = i
+	var l int
+	_ = l
+	if m.unknownFields != nil {
+		i -= len(m.unknownFields)
+		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Joined != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Joined))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.Talking {
+		i--
+		if m.Talking {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x40
+	}
+	if len(m.Agent) > 0 {
+		i -= len(m.Agent)
+		copy(dAtA[i:], m.Agent)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Agent)))
+		i--
+		dAtA[i] = 0x3a
+	}
+	if len(m.AnsweredBy) > 0 {
+		i -= len(m.AnsweredBy)
+		copy(dAtA[i:], m.AnsweredBy)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.AnsweredBy)))
+		i--
+		dAtA[i] = 0x32
+	}
+	if m.TalkMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TalkMs))
+		i--
+		dAtA[i] = 0x28
+	}
+	if m.WaitMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.WaitMs))
+		i--
+		dAtA[i] = 0x20
+	}
+	if m.Result != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Result))
+		i--
+		dAtA[i] = 0x18
+	}
+	if m.EnteredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EnteredMs))
+		i--
+		dAtA[i] = 0x10
+	}
+	if len(m.Queue) > 0 {
+		i -= len(m.Queue)
+		copy(dAtA[i:], m.Queue)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Queue)))
+		i--
+		dAtA[i] = 0xa
+	}
+	return len(dAtA) - i, nil
+}
+
 func (m *CallParty) MarshalVT() (dAtA []byte, err error) {
 	if m == nil {
 		return nil, nil
@@ -508,6 +652,16 @@ func (m *Journal) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Erased != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Erased))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.CoveredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CoveredMs))
+		i--
+		dAtA[i] = 0x40
+	}
 	if m.Awaited != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Awaited))
 		i--
@@ -640,6 +794,11 @@ func (m *JournalEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Uncounted != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Uncounted))
+		i--
+		dAtA[i] = 0x30
 	}
 	if len(m.Before) > 0 {
 		i -= len(m.Before)
@@ -853,6 +1012,11 @@ func (m *EndedCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Uncounted != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Uncounted))
+		i--
+		dAtA[i] = 0x28
 	}
 	if len(m.Record) > 0 {
 		i -= len(m.Record)
@@ -1399,8 +1563,72 @@ func (m *CallRecord) SizeVT() (n int) {
 		l = m.AtGap.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if len(m.Visits) > 0 {
+		for _, e := range m.Visits {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.SwitchCallIds) > 0 {
+		for _, s := range m.SwitchCallIds {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.LinkageIds) > 0 {
+		for _, s := range m.LinkageIds {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if m.ConsultedFrom != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ConsultedFrom))
+	}
+	if m.DirectionFinal {
+		n += 3
+	}
 	if m.SteppedMs != 0 {
 		n += 2 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
+	}
+	n += len(m.unknownFields)
+	return n
+}
+
+func (m *Visit) SizeVT() (n int) {
+	if m == nil {
+		return 0
+	}
+	var l int
+	_ = l
+	l = len(m.Queue)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.EnteredMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.EnteredMs))
+	}
+	if m.Result != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Result))
+	}
+	if m.WaitMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.WaitMs))
+	}
+	if m.TalkMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TalkMs))
+	}
+	l = len(m.AnsweredBy)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.Agent)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Talking {
+		n += 2
+	}
+	if m.Joined != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Joined))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1497,6 +1725,12 @@ func (m *Journal) SizeVT() (n int) {
 	if m.Awaited != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Awaited))
 	}
+	if m.CoveredMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.CoveredMs))
+	}
+	if m.Erased != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Erased))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1543,6 +1777,9 @@ func (m *JournalEntry) SizeVT() (n int) {
 	l = len(m.Before)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Uncounted != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Uncounted))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1633,6 +1870,9 @@ func (m *EndedCall) SizeVT() (n int) {
 	l = len(m.Record)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Uncounted != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Uncounted))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -249,6 +249,7 @@ const (
 	DeadlineKind_JOURNAL_SWEEP      DeadlineKind = 41
 	DeadlineKind_SUSPENDED_RECORD   DeadlineKind = 42
 	DeadlineKind_FAILOVER           DeadlineKind = 33
+	DeadlineKind_RETENTION          DeadlineKind = 43
 	DeadlineKind_WAITING_FACTS      DeadlineKind = 50
 )
 
@@ -275,6 +276,7 @@ var (
 		41: "JOURNAL_SWEEP",
 		42: "SUSPENDED_RECORD",
 		33: "FAILOVER",
+		43: "RETENTION",
 		50: "WAITING_FACTS",
 	}
 	DeadlineKind_value = map[string]int32{
@@ -298,6 +300,7 @@ var (
 		"JOURNAL_SWEEP":      41,
 		"SUSPENDED_RECORD":   42,
 		"FAILOVER":           33,
+		"RETENTION":          43,
 		"WAITING_FACTS":      50,
 	}
 )
@@ -639,7 +642,8 @@ type Settings struct {
 	StuckQueuedMs    int64    `protobuf:"varint,15,opt,name=stuck_queued_ms,json=stuckQueuedMs,proto3" json:"stuck_queued_ms,omitempty"`
 	StuckHeldMs      int64    `protobuf:"varint,16,opt,name=stuck_held_ms,json=stuckHeldMs,proto3" json:"stuck_held_ms,omitempty"`
 	StuckConnectedMs int64    `protobuf:"varint,17,opt,name=stuck_connected_ms,json=stuckConnectedMs,proto3" json:"stuck_connected_ms,omitempty"`
-	Fixed            []string `protobuf:"bytes,20,rep,name=fixed,proto3" json:"fixed,omitempty"` // level 12: limits that the operator set to their base value, so that they do not grow
+	Fixed            []string `protobuf:"bytes,20,rep,name=fixed,proto3" json:"fixed,omitempty"`                                               // level 12: limits that the operator set to their base value, so that they do not grow
+	CallRetentionMs  int64    `protobuf:"varint,21,opt,name=call_retention_ms,json=callRetentionMs,proto3" json:"call_retention_ms,omitempty"` // level 13: ended calls, journal entries and feed records are deleted at this age; 0: never
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -798,6 +802,13 @@ func (x *Settings) GetFixed() []string {
 		return x.Fixed
 	}
 	return nil
+}
+
+func (x *Settings) GetCallRetentionMs() int64 {
+	if x != nil {
+		return x.CallRetentionMs
+	}
+	return 0
 }
 
 // Token lets an operator in from elsewhere than a node's own host. Level 6.
@@ -2154,6 +2165,8 @@ type Device struct {
 	JournalStart    uint64         `protobuf:"varint,73,opt,name=journal_start,json=journalStart,proto3" json:"journal_start,omitempty"`            // level 12: the next number of the journal when its monitor began; only if it is not provisioned
 	Spellings       []string       `protobuf:"bytes,80,rep,name=spellings,proto3" json:"spellings,omitempty"`                                       // level 12: how the switch names it, if not by its ID: in connection IDs, then as a party
 	MonitorDataAdds bool           `protobuf:"varint,81,opt,name=monitor_data_adds,json=monitorDataAdds,proto3" json:"monitor_data_adds,omitempty"` // level 12: monitor_data only adds events, so clients without private data share the monitor
+	Queues          []*Membership  `protobuf:"bytes,90,rep,name=queues,proto3" json:"queues,omitempty"`                                             // level 13: of its agent, sorted by queue
+	JournalAgents   []*Agent       `protobuf:"bytes,91,rep,name=journal_agents,json=journalAgents,proto3" json:"journal_agents,omitempty"`          // level 13: its agents as applications see them, sorted like agents
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2536,6 +2549,20 @@ func (x *Device) GetMonitorDataAdds() bool {
 		return x.MonitorDataAdds
 	}
 	return false
+}
+
+func (x *Device) GetQueues() []*Membership {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *Device) GetJournalAgents() []*Agent {
+	if x != nil {
+		return x.JournalAgents
+	}
+	return nil
 }
 
 // Doubt is a difference between a snapshot and events that had no gap.
@@ -6882,7 +6909,7 @@ type Record struct {
 	ModelOnly    bool                   `protobuf:"varint,4,opt,name=model_only,json=modelOnly,proto3" json:"model_only,omitempty"`              // level 11: not for relayed streams, which carry the switch's own event
 	WallOffsetMs int64                  `protobuf:"zigzag64,5,opt,name=wall_offset_ms,json=wallOffsetMs,proto3" json:"wall_offset_ms,omitempty"` // level 13: time_ms plus this is the wall time of the change, or of its fact's receipt
 	SteppedMs    int64                  `protobuf:"zigzag64,6,opt,name=stepped_ms,json=steppedMs,proto3" json:"stepped_ms,omitempty"`            // level 13: ClockOffset.stepped_ms at that time
-	AgentsBefore *DeviceAgents          `protobuf:"bytes,40,opt,name=agents_before,json=agentsBefore,proto3" json:"agents_before,omitempty"`     // level 13: with an agent change, if the switch's journal needs it
+	Erased       bool                   `protobuf:"varint,7,opt,name=erased,proto3" json:"erased,omitempty"`                                     // level 13: Erase has removed its numbers and data
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Record_Call
@@ -6979,11 +7006,11 @@ func (x *Record) GetSteppedMs() int64 {
 	return 0
 }
 
-func (x *Record) GetAgentsBefore() *DeviceAgents {
+func (x *Record) GetErased() bool {
 	if x != nil {
-		return x.AgentsBefore
+		return x.Erased
 	}
-	return nil
+	return false
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -7442,12 +7469,13 @@ type CallChange struct {
 	Services        string                 `protobuf:"bytes,30,opt,name=services,proto3" json:"services,omitempty"`                       // servicesPermitted, raw
 	ServicesOf      string                 `protobuf:"bytes,31,opt,name=services_of,json=servicesOf,proto3" json:"services_of,omitempty"` // the device that they are for
 	Characteristics *Characteristics       `protobuf:"bytes,32,opt,name=characteristics,proto3" json:"characteristics,omitempty"`
-	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`         // level 6: with a call's first event: what the link that told of it calls it
-	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`         // level 7: that the call belongs to, sorted
-	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`  // level 11: data has all that is attached to the call, named variables included
-	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`   // level 12: Call.withheld_parties
-	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"` // level 11, Stop: the digits that the caller entered
-	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`     // level 13: of the call that goes on, if a device joined or calls became one
+	Named           *CallName              `protobuf:"bytes,33,opt,name=named,proto3" json:"named,omitempty"`                                                          // level 6: with a call's first event: what the link that told of it calls it
+	Sites           []string               `protobuf:"bytes,34,rep,name=sites,proto3" json:"sites,omitempty"`                                                          // level 7: that the call belongs to, sorted
+	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`                                                   // level 11: data has all that is attached to the call, named variables included
+	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: Call.withheld_parties
+	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
+	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`                                                      // level 13: of the call that goes on, if a device joined or calls became one
+	QueueExit       QueueExit              `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -7746,6 +7774,13 @@ func (x *CallChange) GetContext() *CallContext {
 		return x.Context
 	}
 	return nil
+}
+
+func (x *CallChange) GetQueueExit() QueueExit {
+	if x != nil {
+		return x.QueueExit
+	}
+	return QueueExit_EXIT_UNSPECIFIED
 }
 
 // CallContext is what a client that meets a call in a record learns of it. The state may be ahead of that.
@@ -9364,7 +9399,7 @@ const file_state_proto_rawDesc = "" +
 	"fact.proto\x1a\rjournal.proto\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\rR\x06offset\"\x84\x05\n" +
+	"\x06offset\x18\x02 \x01(\rR\x06offset\"\xb0\x05\n" +
 	"\bSettings\x12!\n" +
 	"\ffeed_records\x18\x01 \x01(\rR\vfeedRecords\x12\x1d\n" +
 	"\n" +
@@ -9385,7 +9420,8 @@ const file_state_proto_rawDesc = "" +
 	"\x0fstuck_queued_ms\x18\x0f \x01(\x03R\rstuckQueuedMs\x12\"\n" +
 	"\rstuck_held_ms\x18\x10 \x01(\x03R\vstuckHeldMs\x12,\n" +
 	"\x12stuck_connected_ms\x18\x11 \x01(\x03R\x10stuckConnectedMs\x12\x14\n" +
-	"\x05fixed\x18\x14 \x03(\tR\x05fixed\"\xa0\x02\n" +
+	"\x05fixed\x18\x14 \x03(\tR\x05fixed\x12*\n" +
+	"\x11call_retention_ms\x18\x15 \x01(\x03R\x0fcallRetentionMs\"\xa0\x02\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x15.holdline.fsm.v1.RoleR\x04role\x12\x12\n" +
@@ -9522,7 +9558,7 @@ const file_state_proto_rawDesc = "" +
 	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
-	"\x06groups\x18\t \x03(\tR\x06groups\"\x9a\x0e\n" +
+	"\x06groups\x18\t \x03(\tR\x06groups\"\x8e\x0f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -9581,7 +9617,9 @@ const file_state_proto_rawDesc = "" +
 	"\awas_out\x18H \x01(\bR\x06wasOut\x12#\n" +
 	"\rjournal_start\x18I \x01(\x04R\fjournalStart\x12\x1c\n" +
 	"\tspellings\x18P \x03(\tR\tspellings\x12*\n" +
-	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\":\n" +
+	"\x11monitor_data_adds\x18Q \x01(\bR\x0fmonitorDataAdds\x123\n" +
+	"\x06queues\x18Z \x03(\v2\x1b.holdline.fsm.v1.MembershipR\x06queues\x12=\n" +
+	"\x0ejournal_agents\x18[ \x03(\v2\x16.holdline.fsm.v1.AgentR\rjournalAgents\":\n" +
 	"\x05Doubt\x12\x16\n" +
 	"\x06object\x18\x01 \x01(\tR\x06object\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"\xa2\x01\n" +
@@ -10021,8 +10059,7 @@ const file_state_proto_rawDesc = "" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\x85\n" +
-	"\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xdf\t\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
@@ -10031,8 +10068,8 @@ const file_state_proto_rawDesc = "" +
 	"model_only\x18\x04 \x01(\bR\tmodelOnly\x12$\n" +
 	"\x0ewall_offset_ms\x18\x05 \x01(\x12R\fwallOffsetMs\x12\x1d\n" +
 	"\n" +
-	"stepped_ms\x18\x06 \x01(\x12R\tsteppedMs\x12B\n" +
-	"\ragents_before\x18( \x01(\v2\x1d.holdline.fsm.v1.DeviceAgentsR\fagentsBefore\x121\n" +
+	"stepped_ms\x18\x06 \x01(\x12R\tsteppedMs\x12\x16\n" +
+	"\x06erased\x18\a \x01(\bR\x06erased\x121\n" +
 	"\x04call\x18\n" +
 	" \x01(\v2\x1b.holdline.fsm.v1.CallChangeH\x00R\x04call\x124\n" +
 	"\x05agent\x18\v \x01(\v2\x1c.holdline.fsm.v1.AgentChangeH\x00R\x05agent\x12:\n" +
@@ -10053,7 +10090,7 @@ const file_state_proto_rawDesc = "" +
 	"fromSwitch\x12:\n" +
 	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemail\x12D\n" +
 	"\runseen_merger\x182 \x01(\v2\x1d.holdline.fsm.v1.UnseenMergerH\x00R\funseenMergerB\x06\n" +
-	"\x04kind\"\xa2\x02\n" +
+	"\x04kindJ\x04\b(\x10)\"\xa2\x02\n" +
 	"\fRelayedEvent\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -10065,7 +10102,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\x8a\r\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xc5\r\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -10108,7 +10145,9 @@ const file_state_proto_rawDesc = "" +
 	"\battached\x18# \x01(\bR\battached\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x128\n" +
 	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x126\n" +
-	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontextB\x10\n" +
+	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontext\x129\n" +
+	"\n" +
+	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
 	"\x0f_calls_in_front\"\xb0\x01\n" +
 	"\vCallContext\x120\n" +
@@ -10281,7 +10320,7 @@ const file_state_proto_rawDesc = "" +
 	"\vDEVICE_TYPE\x10\x00\x12\r\n" +
 	"\tCALL_TYPE\x10\x01\x12\x0e\n" +
 	"\n" +
-	"EVERYTHING\x10\x02*\xdb\x02\n" +
+	"EVERYTHING\x10\x02*\xea\x02\n" +
 	"\fDeadlineKind\x12\x11\n" +
 	"\rDEADLINE_NONE\x10\x00\x12\v\n" +
 	"\aSESSION\x10\x01\x12\x16\n" +
@@ -10308,7 +10347,8 @@ const file_state_proto_rawDesc = "" +
 	"\vJOURNAL_GAP\x10(\x12\x11\n" +
 	"\rJOURNAL_SWEEP\x10)\x12\x14\n" +
 	"\x10SUSPENDED_RECORD\x10*\x12\f\n" +
-	"\bFAILOVER\x10!\x12\x11\n" +
+	"\bFAILOVER\x10!\x12\r\n" +
+	"\tRETENTION\x10+\x12\x11\n" +
 	"\rWAITING_FACTS\x102*7\n" +
 	"\x04Role\x12\n" +
 	"\n" +
@@ -10449,27 +10489,28 @@ var file_state_proto_goTypes = []any{
 	(*Agent)(nil),             // 78: holdline.fsm.v1.Agent
 	(*Forward)(nil),           // 79: holdline.fsm.v1.Forward
 	(*Fact)(nil),              // 80: holdline.fsm.v1.Fact
-	(*Party)(nil),             // 81: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 82: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 83: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 84: holdline.fsm.v1.ConnectionState
-	(EventType)(0),            // 85: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 86: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 87: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 88: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 89: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 90: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 91: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 92: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 93: holdline.fsm.v1.Webhook
-	(*DeviceAgents)(nil),      // 94: holdline.fsm.v1.DeviceAgents
+	(*Membership)(nil),        // 81: holdline.fsm.v1.Membership
+	(*Party)(nil),             // 82: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 83: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 84: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 85: holdline.fsm.v1.ConnectionState
+	(EventType)(0),            // 86: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 87: holdline.fsm.v1.Verbatim
+	(*Note)(nil),              // 88: holdline.fsm.v1.Note
+	(*Subscriptions)(nil),     // 89: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 90: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 91: holdline.fsm.v1.JournalEntry
+	(*CallRecord)(nil),        // 92: holdline.fsm.v1.CallRecord
+	(*EndedCall)(nil),         // 93: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 94: holdline.fsm.v1.Webhook
 	(*PrivateEvent)(nil),      // 95: holdline.fsm.v1.PrivateEvent
 	(*Voicemail)(nil),         // 96: holdline.fsm.v1.Voicemail
 	(*SwitchMessage)(nil),     // 97: holdline.fsm.v1.SwitchMessage
 	(*Characteristics)(nil),   // 98: holdline.fsm.v1.Characteristics
 	(*SecretRef)(nil),         // 99: holdline.fsm.v1.SecretRef
-	(AgentState)(0),           // 100: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 101: holdline.fsm.v1.OutcomeResult
+	(QueueExit)(0),            // 100: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 101: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 102: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -10495,163 +10536,165 @@ var file_state_proto_depIdxs = []int32{
 	80,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
 	61,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	23,  // 22: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	31,  // 23: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	32,  // 24: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	81,  // 25: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 26: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	81,  // 27: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	82,  // 28: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	33,  // 29: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	32,  // 30: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	57,  // 31: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	83,  // 32: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	31,  // 33: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	28,  // 34: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	57,  // 35: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	84,  // 36: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	59,  // 37: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	85,  // 38: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 39: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	84,  // 40: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	85,  // 41: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	31,  // 42: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	32,  // 43: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	82,  // 44: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 45: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 46: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 47: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 48: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 49: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 50: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 51: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 52: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	38,  // 53: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	38,  // 54: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	82,  // 55: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	40,  // 56: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	39,  // 57: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	81,  // 58: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 59: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	82,  // 60: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	86,  // 61: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	39,  // 62: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 63: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 64: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	47,  // 65: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 66: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	49,  // 67: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 68: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	51,  // 69: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	50,  // 70: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 71: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 72: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 73: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	22,  // 74: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	26,  // 75: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	34,  // 76: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	35,  // 77: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	36,  // 78: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	41,  // 79: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	42,  // 80: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	43,  // 81: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	45,  // 82: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	54,  // 83: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	53,  // 84: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	44,  // 85: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 86: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 87: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 88: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 89: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	21,  // 90: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	46,  // 91: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	24,  // 92: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 93: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	27,  // 94: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	37,  // 95: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	87,  // 96: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	30,  // 97: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	29,  // 98: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	88,  // 99: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	89,  // 100: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	90,  // 101: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	91,  // 102: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	92,  // 103: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	93,  // 104: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	77,  // 105: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 106: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	94,  // 107: holdline.fsm.v1.Record.agents_before:type_name -> holdline.fsm.v1.DeviceAgents
-	57,  // 108: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 109: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 110: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	95,  // 111: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 112: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 113: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 114: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 115: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 116: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 117: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 118: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 119: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 120: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	55,  // 121: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	56,  // 122: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	96,  // 123: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	75,  // 124: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	85,  // 125: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	86,  // 126: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	57,  // 127: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 128: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	97,  // 129: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	86,  // 130: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	85,  // 131: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 132: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	59,  // 133: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	81,  // 134: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	81,  // 135: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 136: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	81,  // 137: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	81,  // 138: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	81,  // 139: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 140: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	82,  // 141: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	81,  // 142: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	81,  // 143: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	81,  // 144: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	98,  // 145: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	31,  // 146: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	99,  // 147: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	58,  // 148: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	81,  // 149: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 150: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	84,  // 151: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	81,  // 152: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	84,  // 153: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	85,  // 154: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	100, // 155: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	85,  // 156: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 157: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 158: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 159: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 160: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 161: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 162: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	36,  // 163: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 164: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	101, // 165: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	38,  // 166: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 167: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	86,  // 168: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 169: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	43,  // 170: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	81,  // 171: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	86,  // 172: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	84,  // 173: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	84,  // 174: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	175, // [175:175] is the sub-list for method output_type
-	175, // [175:175] is the sub-list for method input_type
-	175, // [175:175] is the sub-list for extension type_name
-	175, // [175:175] is the sub-list for extension extendee
-	0,   // [0:175] is the sub-list for field type_name
+	81,  // 23: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	78,  // 24: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	31,  // 25: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	32,  // 26: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	82,  // 27: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	82,  // 28: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	82,  // 29: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	83,  // 30: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	33,  // 31: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	32,  // 32: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	57,  // 33: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	84,  // 34: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	31,  // 35: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	28,  // 36: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	57,  // 37: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	85,  // 38: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	59,  // 39: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	86,  // 40: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	80,  // 41: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	85,  // 42: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	86,  // 43: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	31,  // 44: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	32,  // 45: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	83,  // 46: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 47: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 48: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 49: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 50: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 51: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 52: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 53: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 54: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	38,  // 55: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	38,  // 56: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	83,  // 57: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	40,  // 58: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	39,  // 59: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	82,  // 60: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	82,  // 61: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	83,  // 62: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	87,  // 63: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	39,  // 64: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 65: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 66: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	47,  // 67: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 68: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	49,  // 69: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 70: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	51,  // 71: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	50,  // 72: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 73: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 74: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 75: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	22,  // 76: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	26,  // 77: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	34,  // 78: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	35,  // 79: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	36,  // 80: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	41,  // 81: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	42,  // 82: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	43,  // 83: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	45,  // 84: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	54,  // 85: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	53,  // 86: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	44,  // 87: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 88: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 89: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 90: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 91: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	21,  // 92: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	46,  // 93: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	24,  // 94: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 95: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	27,  // 96: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	37,  // 97: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	88,  // 98: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	30,  // 99: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	29,  // 100: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	89,  // 101: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	90,  // 102: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	91,  // 103: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	92,  // 104: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	93,  // 105: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	94,  // 106: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	77,  // 107: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 108: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	57,  // 109: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 110: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 111: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	95,  // 112: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 113: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 114: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 115: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 116: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 117: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 118: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 119: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 120: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 121: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	55,  // 122: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	56,  // 123: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	96,  // 124: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	75,  // 125: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	86,  // 126: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	87,  // 127: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	57,  // 128: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 129: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	97,  // 130: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	87,  // 131: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	86,  // 132: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	85,  // 133: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	59,  // 134: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	82,  // 135: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	82,  // 136: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	82,  // 137: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	82,  // 138: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	82,  // 139: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	82,  // 140: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 141: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	83,  // 142: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	82,  // 143: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	82,  // 144: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	82,  // 145: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	98,  // 146: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	31,  // 147: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	99,  // 148: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	58,  // 149: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	100, // 150: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	82,  // 151: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	82,  // 152: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	85,  // 153: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	82,  // 154: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	85,  // 155: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	86,  // 156: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	101, // 157: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	86,  // 158: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	79,  // 159: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 160: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 161: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 162: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 163: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 164: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	36,  // 165: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 166: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	102, // 167: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	38,  // 168: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 169: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	87,  // 170: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 171: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	43,  // 172: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	82,  // 173: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	87,  // 174: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	85,  // 175: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	85,  // 176: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	177, // [177:177] is the sub-list for method output_type
+	177, // [177:177] is the sub-list for method input_type
+	177, // [177:177] is the sub-list for extension type_name
+	177, // [177:177] is the sub-list for extension extendee
+	0,   // [0:177] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }

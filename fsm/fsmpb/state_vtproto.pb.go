@@ -89,6 +89,13 @@ func (m *Settings) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.CallRetentionMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.CallRetentionMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa8
+	}
 	if len(m.Fixed) > 0 {
 		for iNdEx := len(m.Fixed) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.Fixed[iNdEx])
@@ -1444,6 +1451,34 @@ func (m *Device) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.JournalAgents) > 0 {
+		for iNdEx := len(m.JournalAgents) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.JournalAgents[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0xda
+		}
+	}
+	if len(m.Queues) > 0 {
+		for iNdEx := len(m.Queues) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Queues[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0x5
+			i--
+			dAtA[i] = 0xd2
+		}
 	}
 	if m.MonitorDataAdds {
 		i--
@@ -6162,17 +6197,15 @@ func (m *Record) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		}
 		i -= size
 	}
-	if m.AgentsBefore != nil {
-		size, err := m.AgentsBefore.MarshalToSizedBufferVT(dAtA[:i])
-		if err != nil {
-			return 0, err
+	if m.Erased {
+		i--
+		if m.Erased {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
 		}
-		i -= size
-		i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
 		i--
-		dAtA[i] = 0x2
-		i--
-		dAtA[i] = 0xc2
+		dAtA[i] = 0x38
 	}
 	if m.SteppedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64((uint64(m.SteppedMs)<<1)^uint64((m.SteppedMs>>63))))
@@ -6742,6 +6775,13 @@ func (m *CallChange) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.QueueExit != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.QueueExit))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xe0
 	}
 	if m.Context != nil {
 		size, err := m.Context.MarshalToSizedBufferVT(dAtA[:i])
@@ -8663,6 +8703,9 @@ func (m *Settings) SizeVT() (n int) {
 			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
+	if m.CallRetentionMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.CallRetentionMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -9406,6 +9449,18 @@ func (m *Device) SizeVT() (n int) {
 	}
 	if m.MonitorDataAdds {
 		n += 3
+	}
+	if len(m.Queues) > 0 {
+		for _, e := range m.Queues {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.JournalAgents) > 0 {
+		for _, e := range m.JournalAgents {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11319,12 +11374,11 @@ func (m *Record) SizeVT() (n int) {
 	if m.SteppedMs != 0 {
 		n += 1 + protohelpers.SizeOfZigzag(uint64(m.SteppedMs))
 	}
+	if m.Erased {
+		n += 2
+	}
 	if vtmsg, ok := m.Kind.(interface{ SizeVT() int }); ok {
 		n += vtmsg.SizeVT()
-	}
-	if m.AgentsBefore != nil {
-		l = m.AgentsBefore.SizeVT()
-		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -11752,6 +11806,9 @@ func (m *CallChange) SizeVT() (n int) {
 	if m.Context != nil {
 		l = m.Context.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.QueueExit != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.QueueExit))
 	}
 	n += len(m.unknownFields)
 	return n

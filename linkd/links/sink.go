@@ -190,7 +190,9 @@ func (s *factSink) open(epoch uint64, before *fsm.State, c standbyproof.Claim, f
 
 // send numbers a fact and puts it on its way.
 func (s *factSink) send(f *fsmpb.Fact) {
-	driver.Date(f, s.m.o.SteadyMS)
+	if driver.Date(f, s.m.o.SteadyMS); f.ReceivedMs == 0 { // a dated fact saves the view, which waits for Apply
+		fsm.OmitUnsupported(f, s.m.o.Replica.View().Level())
+	}
 	err := s.stream.Send(s.ctx, func(ordinal uint64) *fsmpb.Command {
 		f.Link, f.Epoch, f.Ordinal = s.link, s.epoch, ordinal
 		return &fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}}

@@ -187,6 +187,9 @@ func (t *Provisioning) setSettings(s *fsmpb.Settings) {
 	if t.Level < state.LevelSizedLimits {
 		s.Fixed = nil
 	}
+	if t.Level < state.LevelRetention {
+		s.CallRetentionMs = 0
+	}
 	t.Settings = s
 }
 

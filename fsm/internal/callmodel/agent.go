@@ -41,6 +41,11 @@ func matchesAgent(a *fsmpb.Agent, id, group string) bool {
 
 // AgentEvent applies an agent event. One that changes nothing is a copy, and is not emitted.
 func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
+	if e.Queues != nil && src.Level >= state.LevelJournalAgents {
+		if src.reportQueues(cmp.Or(e.Device, e.Via), e.Queues); e.Type == fsmpb.EventType_EVENT_UNKNOWN {
+			return
+		}
+	}
 	st := agentState(e.Type)
 	hasState, off := st != fsmpb.AgentState_AGENT_STATE_UNKNOWN, e.Type == fsmpb.EventType_AGENT_LOGGED_OFF
 	known := hasState || off || e.Type == fsmpb.EventType_AGENT_LOGGED_ON
@@ -82,7 +87,6 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 		i, _ := slices.BinarySearchFunc(agents, a, byGroup)
 		agents = slices.Insert(agents, i, a)
 	}
-	before := d
 	d = touchFeatures(src, d)
 	d.Agents = agents
 	src.devices.Put(d)
@@ -91,20 +95,15 @@ func (src *Source) AgentEvent(e *fsmpb.AgentEvent) {
 		src.Counters.Twins++
 		return
 	}
-	src.devices.emitAgent(before, &fsmpb.AgentChange{Type: e.Type, Device: d.Id, AgentId: e.AgentId, Group: e.Group,
+	src.devices.emitAgent(d.Switch, &fsmpb.AgentChange{Type: e.Type, Device: d.Id, AgentId: e.AgentId, Group: e.Group,
 		Cause: e.Cause, Pending: e.Pending, Private: e.Private, Reason: reason})
 }
 
-// emitAgent emits a change of an agent. before is its device without the change.
-func (t *Devices) emitAgent(before *fsmpb.Device, ch *fsmpb.AgentChange) {
-	sw := before.Switch
+// emitAgent emits a change of an agent.
+func (t *Devices) emitAgent(sw string, ch *fsmpb.AgentChange) {
 	ch.Site = t.SiteAt(sw, ch.Device)
 	t.notify.Streams.AgentChanged(sw, ch)
-	x := &fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}}
-	if state.KeepsGap(t.Journals.At(sw)) {
-		x.AgentsBefore = &fsmpb.DeviceAgents{Device: before.Id, Agents: before.Agents}
-	}
-	t.EmitDeviceRecord(x)
+	t.EmitDeviceRecord(&fsmpb.Record{Switch: sw, Kind: &fsmpb.Record_Agent{Agent: ch}})
 }
 
 // touchFeatures copies a device and stamps it with the fact, so that an earlier snapshot cannot undo
@@ -138,7 +137,7 @@ func (r *resync) agents(reported []*fsmpb.Agent) {
 	}
 	for _, ch := range changes {
 		ch.Reconstructed = true
-		r.devices.emitAgent(d, ch)
+		r.devices.emitAgent(d.Switch, ch)
 	}
 }
 
@@ -236,7 +235,7 @@ func (t *Devices) SetAgents(d *fsmpb.Device, want []*fsmpb.Agent) {
 		t.Edit(d, func(d *fsmpb.Device) { d.Agents = want })
 	}
 	for _, ch := range changes {
-		t.emitAgent(d, ch)
+		t.emitAgent(d.Switch, ch)
 	}
 }
 
@@ -284,7 +283,7 @@ func (src *Source) reconstructLogOn(d *fsmpb.Device, e *fsmpb.AgentEvent) *fsmpb
 		return d
 	}
 	src.devices.Edit(d, func(d *fsmpb.Device) { d.Agents = agents })
-	src.devices.emitAgent(d, ch)
+	src.devices.emitAgent(d.Switch, ch)
 	d, _ = src.DeviceByID(src.Switch, d.Id) // the relay has noted the event
 	return d
 }

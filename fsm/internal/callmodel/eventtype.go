@@ -112,6 +112,9 @@ func (src *Source) recordOf(e *fsmpb.CallEvent, dev string, answered bool) *call
 	if src.Level >= state.LevelControl {
 		ch.Collected = e.Collected
 	}
+	if src.Level >= state.LevelVisits {
+		ch.QueueExit = e.QueueExit
+	}
 	if src.Level >= state.LevelEventServices {
 		ch.Characteristics = e.Characteristics
 		if e.Services != "" {

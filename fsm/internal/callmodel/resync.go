@@ -84,6 +84,7 @@ func (r *resync) features(s *fsmpb.DeviceSnapshot) {
 	if s.AgentsKnown {
 		r.agents(s.Agents)
 	}
+	r.queues(s.Queues)
 	if s.DndKnown {
 		r.dnd(s.Dnd)
 	}

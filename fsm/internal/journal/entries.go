@@ -14,6 +14,19 @@ const (
 	bytesPerItem = 512
 )
 
+// maxUncounted bounds the bytes of an item that uncountedOf exempts from its limit.
+const maxUncounted = 512
+
+// uncountedOf is the size of a record's visits and references. They do not count, so that a journal
+// keeps as many items as it did without them. c may be nil.
+func uncountedOf(c *fsmpb.CallRecord) uint32 {
+	added := fsmpb.CallRecord{
+		Visits: c.GetVisits(), SwitchCallIds: c.GetSwitchCallIds(), LinkageIds: c.GetLinkageIds(),
+		ConsultedFrom: c.GetConsultedFrom(), DirectionFinal: c.GetDirectionFinal(),
+	}
+	return uint32(min(added.SizeVT(), maxUncounted))
+}
+
 // trimBatch bounds the entries that one new entry displaces.
 const trimBatch = 16
 
@@ -25,26 +38,40 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before) {
 	e.TimeMs = t.Now().WallMS
 	j := t.Journals.At(sw)
-	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e)}
+	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e), Uncounted: uncountedOf(e.Call)}
 	if before != nil && state.KeepsGap(j) {
 		x.Before = state.AppendEncoded(nil, before)
 	}
 	s := &fsmpb.Span{Floor: j.Events.Floor, Last: x.Number, Bytes: j.Events.Bytes + sizeOf(x)}
 	t.tables.Entries.Put(x)
 	for n := 0; n < trimBatch && exceeds(s, keptEvents) && !t.oldestNeeded(sw, s); n++ {
-		s.Floor++
-		key := state.JournalKey(sw, s.Floor)
-		s.Bytes -= sizeOf(t.JournalEntries.At(key))
-		t.tables.Entries.Delete(key)
+		t.dropOldestEntry(sw, s)
 	}
-	t.putSpans(j, s, j.Ended)
+	j = copyJournal(j)
+	j.Events = s
+	t.tables.Journals.Put(j)
 }
 
-func sizeOf(x *fsmpb.JournalEntry) uint64 { return uint64(len(x.GetEvent()) + len(x.GetBefore())) }
+// dropOldestEntry deletes the first entry of a span that the caller owns.
+func (t *Journals) dropOldestEntry(sw string, s *fsmpb.Span) {
+	s.Floor++
+	key := state.JournalKey(sw, s.Floor)
+	s.Bytes -= sizeOf(t.JournalEntries.At(key))
+	t.tables.Entries.Delete(key)
+}
 
-// putSpans stores a journal with new spans. It avoids the deep copy of an Edit, because each event calls it.
-func (t *Journals) putSpans(j *fsmpb.Journal, events, ended *fsmpb.Span) {
-	t.tables.Journals.Put(&fsmpb.Journal{Switch: j.Switch, Epoch: j.Epoch, Events: events, Ended: ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited})
+func sizeOf(x *fsmpb.JournalEntry) uint64 {
+	return uint64(len(x.GetEvent())+len(x.GetBefore())) - uint64(x.GetUncounted())
+}
+
+func sizeOfCall(c *fsmpb.EndedCall) uint64 { return uint64(len(c.Record)) - uint64(c.Uncounted) }
+
+// copyJournal avoids the deep copy of an Edit, because each event calls it. The spans are shared.
+func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
+	return &fsmpb.Journal{
+		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
+		CoveredMs: j.CoveredMs, Erased: j.Erased,
+	}
 }
 
 // oldestNeeded reports whether a journal's oldest event is within the backlog of a webhook that has
@@ -57,16 +84,29 @@ func (t *Journals) oldestNeeded(sw string, s *fsmpb.Span) bool {
 
 // keep stores the record of an ended call.
 func (t *Journals) keep(c *fsmpb.CallRecord) {
-	j, encoded := t.Journals.At(c.Switch), state.AppendEncoded(nil, c)
-	s := &fsmpb.Span{Floor: j.Ended.Floor, Last: j.Ended.Last + 1, Bytes: j.Ended.Bytes + uint64(len(encoded))}
-	t.tables.EndedCalls.Put(&fsmpb.EndedCall{Switch: j.Switch, Number: s.Last, Call: c.Id, Record: encoded})
-	for exceeds(s, keptCalls) {
-		s.Floor++
-		key := state.JournalKey(j.Switch, s.Floor)
-		s.Bytes -= uint64(len(t.EndedCalls.At(key).GetRecord()))
-		t.tables.EndedCalls.Delete(key)
+	j := copyJournal(t.Journals.At(c.Switch))
+	x := &fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Last + 1, Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c)}
+	j.Ended = &fsmpb.Span{Floor: j.Ended.Floor, Last: x.Number, Bytes: j.Ended.Bytes + sizeOfCall(x)}
+	t.tables.EndedCalls.Put(x)
+	for exceeds(j.Ended, keptCalls) {
+		t.dropOldestCall(j)
 	}
-	t.putSpans(j, j.Events, s)
+	t.tables.Journals.Put(j)
+}
+
+// dropOldestCall deletes the first ended call of a journal that the caller owns, with its span.
+func (t *Journals) dropOldestCall(j *fsmpb.Journal) {
+	j.Ended.Floor++
+	key := state.JournalKey(j.Switch, j.Ended.Floor)
+	c, ok := t.EndedCalls.Get(key)
+	if !ok {
+		return // it was erased
+	}
+	if t.Level >= state.LevelVisits {
+		j.CoveredMs = max(j.CoveredMs, RecordOf(c).ChangedMs+1)
+	}
+	j.Ended.Bytes -= sizeOfCall(c)
+	t.tables.EndedCalls.Delete(key)
 }
 
 // Ended returns the record of an ended call, or nil if it is not kept.

@@ -45,6 +45,7 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 		if calls.get(k.Voicemail.Call) != nil {
 			r := open(k.Voicemail.Call)
 			r.voicemail()
+			r.mailboxAnswered()
 			calls.put(r)
 		}
 	case *fsmpb.Record_Unsynced:
@@ -79,6 +80,8 @@ func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 			result.AnsweredBy, result.AnsweredMs, result.Agent, result.Outcome = old.AnsweredBy, result.ChangedMs, old.Agent, fsmpb.CallRecord_ANSWERED
 		}
 		isNew = false
+		result.takeVisits(old)
+		result.takeReferences(old.CallRecord)
 		old.Into = ch.ResultCall
 		if ch.Type == fsmpb.EventType_TRANSFERRED || old.AnsweredBy == "" {
 			old.Outcome = fsmpb.CallRecord_TRANSFERRED

@@ -25,6 +25,8 @@ type Journals struct {
 	tables  Tables
 	devices *callmodel.Devices
 	touched []uint64 // the calls that the present command has changed
+
+	touchedDevices []deviceRef // the same for devices, with duplicates
 }
 
 // New returns the journal layer.
@@ -45,16 +47,24 @@ func (t *Journals) Follow(before state.Position) {
 	})
 	t.linkSuccessors()
 	t.endTouched()
+	t.publishTouchedAgents()
 }
 
 // Applied handles the effects of a command that the feed does not show.
 func (t *Journals) Applied(c *fsmpb.Command) {
+	if c.GetFact() == nil {
+		t.scheduleRetention()
+	}
 	if t.Journals.Len() == 0 {
 		return
 	}
 	switch k := c.Kind.(type) {
+	case *fsmpb.Command_RaiseLevel:
+		t.followLevel()
 	case *fsmpb.Command_Fact:
-		switch sw := t.Links.At(k.Fact.Link).GetSwitch(); {
+		sw := t.Links.At(k.Fact.Link).GetSwitch()
+		t.followFact(sw, k.Fact)
+		switch {
 		case t.HasJournal(sw) && t.reportsGap(sw, k.Fact.GetLost()):
 			t.noteGap(sw)
 		case k.Fact.GetDeviceSnapshot() != nil && t.decidesSuspended(sw, k.Fact.GetDeviceSnapshot().Device):
@@ -80,6 +90,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 }
 
 func (t *Journals) add(x *fsmpb.Record) {
+	t.touchDevices(x)
 	if ch := x.GetCall(); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.suspends(x.Switch) {
 		t.suspend(ch.Call)
 		return
@@ -92,11 +103,9 @@ func (t *Journals) add(x *fsmpb.Record) {
 	}
 	switch k := x.Kind.(type) {
 	case *fsmpb.Record_Agent:
-		var before *fsmpb.Before
-		if x.AgentsBefore != nil {
-			before = &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: x.AgentsBefore}}
+		if t.Level < state.LevelJournalAgents {
+			t.append(x.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: k.Agent.Device, Agent: callmodel.AgentAfter(k.Agent)}, nil)
 		}
-		t.append(x.Switch, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: k.Agent.Device, Agent: callmodel.AgentAfter(k.Agent)}, before)
 	case *fsmpb.Record_Status:
 		if k.Status.Status == state.StatusMessagesLost {
 			t.noteGap(x.Switch)
@@ -104,6 +113,24 @@ func (t *Journals) add(x *fsmpb.Record) {
 	case *fsmpb.Record_Link:
 		t.linkChanged(x.Switch, k.Link.Up)
 	}
+}
+
+// followLevel starts what a higher feature level adds to the journals.
+func (t *Journals) followLevel() {
+	for _, j := range slices.Collect(t.Journals.Values()) {
+		if j.CoveredMs == 0 && t.Level >= state.LevelVisits {
+			t.begin(j.Switch)
+			t.requestQueues(j.Switch)
+		}
+	}
+}
+
+// begin notes from when a journal has all visits, and takes the switch's agents as they are.
+func (t *Journals) begin(sw string) {
+	if t.Level >= state.LevelVisits {
+		t.tables.Journals.Edit(t.Journals.At(sw), func(j *fsmpb.Journal) { j.CoveredMs = t.Now().WallMS })
+	}
+	t.adoptAgents(sw)
 }
 
 // NoteLink appends an event if a switch has become unreachable, or reachable again.
@@ -235,6 +262,7 @@ func (t *Journals) resync(sw string) {
 	if !t.HasJournal(sw) {
 		return
 	}
+	t.adoptAgents(sw)
 	if t.adoptCalls(sw); t.Level < state.LevelOneReset {
 		t.ReportGap(sw)
 	} else {
@@ -273,10 +301,11 @@ func (t *Journals) adoptCalls(sw string) {
 
 // adopt takes a call's present state in place of the changes that led to it.
 func (r record) adopt(c *fsmpb.Call) {
-	ch := &fsmpb.CallChange{Calling: callmodel.CallingOf(c), Called: c.Called, Withheld: c.WithheldParties, Data: c.Data}
+	ch := &fsmpb.CallChange{Calling: callmodel.CallingOf(c), Called: c.Called, Withheld: c.WithheldParties, Data: c.Data, Linkage: c.Linkage}
 	for _, x := range c.Connections {
 		ch.Heard = append(ch.Heard, &fsmpb.Hearer{Device: x.Device, State: x.State})
 	}
+	before := r.Parties
 	r.setParties(ch)
 	r.identify(ch)
 	r.Gap = true
@@ -287,4 +316,6 @@ func (r record) adopt(c *fsmpb.Call) {
 			r.answer(x.Device)
 		}
 	}
+	r.applyToVisits(ch, before, false)
+	r.reconcileVisits()
 }

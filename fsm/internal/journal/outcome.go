@@ -23,6 +23,13 @@ var causeOutcomes = map[string]fsmpb.CallRecord_Outcome{
 
 // apply applies a change of the call, and returns its event. ok is false if applications get none.
 func (r record) apply(ch *fsmpb.CallChange) (event fsmpb.JournalEvent_Type, ok bool) {
+	before := r.Parties
+	event, ok = r.applyToOutcome(ch)
+	r.applyToVisits(ch, before, ok && event == fsmpb.JournalEvent_ANSWERED)
+	return event, ok
+}
+
+func (r record) applyToOutcome(ch *fsmpb.CallChange) (event fsmpb.JournalEvent_Type, ok bool) {
 	was := r.party(ch.Device).GetState()
 	if ch.Type != fsmpb.EventType_CALL_CLEARED {
 		r.setParties(ch)
@@ -219,6 +226,7 @@ func (r record) lost() {
 // end completes the record.
 func (r record) end() {
 	r.Ended = true
+	r.endVisits()
 	for _, p := range r.Parties {
 		r.setParty(p.Device, fsmpb.ConnectionState_NULL)
 	}

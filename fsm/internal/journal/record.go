@@ -40,6 +40,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		BeganMs: c.BeganMs, AnsweredMs: c.AnsweredMs, ChangedMs: c.ChangedMs, SteppedMs: c.SteppedMs, Ended: c.Ended, WaitMs: c.WaitMs, TalkMs: c.TalkMs,
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
 		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap,
+		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
 	}, s}
 	r.elapse(at)
 	return r
@@ -53,6 +54,7 @@ func (r record) elapse(to state.Instant) {
 		to.WallMS, ms = to.WallMS-ms, 0
 	}
 	r.ChangedMs, r.SteppedMs = to.WallMS, to.SteppedMS
+	r.elapseVisits(ms)
 	switch {
 	case r.HungUpBy != "":
 	case r.Outcome == fsmpb.CallRecord_ANSWERED:
@@ -168,6 +170,7 @@ func (r record) identify(ch *fsmpb.CallChange) {
 		}
 	}
 	r.setDirection()
+	r.noteReferences(ch)
 }
 
 // keepWithheld adds parties that withhold their numbers. The model forgets them when linger clears their
@@ -187,11 +190,11 @@ func originates(t fsmpb.EventType) bool {
 	return t == fsmpb.EventType_SERVICE_INITIATED || t == fsmpb.EventType_ORIGINATED
 }
 
-// setDirection decides the direction, which an answer makes final.
+// setDirection decides the direction, which an answer or a merger makes final.
 func (r record) setDirection() {
 	otherDN := func(p *fsmpb.CallParty) bool { return p.Dn && p.Device != r.Calling }
 	switch {
-	case r.AnsweredBy != "":
+	case r.AnsweredBy != "", r.DirectionFinal:
 	case r.kind(r.Calling) == fsmpb.DeviceKind_TRUNK:
 		r.Direction = fsmpb.CallRecord_INBOUND
 	case r.kind(r.Called) != fsmpb.DeviceKind_TRUNK || slices.ContainsFunc(r.Parties, otherDN):
@@ -223,6 +226,8 @@ func (r record) queueOf(ch *fsmpb.CallChange) string {
 func (r record) inherit(from *fsmpb.CallRecord, controller string) {
 	r.Calling, r.Called, r.CallingName, r.CallingWithheld = from.Calling, from.Called, from.CallingName, from.CallingWithheld
 	r.Direction, r.Queue, r.Gap = from.Direction, cmp.Or(r.Queue, from.Queue), r.Gap || from.Gap
+	r.DirectionFinal = r.s.Level >= state.LevelInheritedDirection
+	r.ConsultedFrom = from.ConsultedFrom
 	if r.Calling == controller && r.Direction == fsmpb.CallRecord_INTERNAL {
 		r.Calling, r.Called, r.CallingName, r.CallingWithheld = from.Called, controller, "", false
 	}

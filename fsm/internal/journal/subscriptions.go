@@ -116,6 +116,7 @@ func (t *Journals) match() {
 			events, ended := emptySpan(&t.JournalEntries, x.Switch), emptySpan(&t.EndedCalls, x.Switch)
 			t.tables.Journals.Put(&fsmpb.Journal{Switch: x.Switch, Epoch: t.Index, Events: events, Ended: ended, Down: down})
 			t.devices.WatchAll(x.Switch)
+			t.begin(x.Switch)
 			t.adoptCalls(x.Switch)
 		}
 		if x.Webhook != "" && t.Webhooks.At(x.Webhook) == nil {
@@ -130,7 +131,8 @@ func (t *Journals) close(j *fsmpb.Journal) {
 		t.ClearDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(c.Id))
 	}
 	t.tables.Journals.Delete(j.Switch)
-	t.devices.EditEach(j.Switch, func(d *fsmpb.Device) bool { return d.JournalStart != 0 }, func(d *fsmpb.Device) { d.JournalStart = 0 })
+	inJournal := func(d *fsmpb.Device) bool { return d.JournalStart != 0 || len(d.JournalAgents) > 0 }
+	t.devices.EditEach(j.Switch, inJournal, func(d *fsmpb.Device) { d.JournalStart, d.JournalAgents = 0, nil })
 	t.Sweep(j.Switch)
 	t.ClearDeadline(fsmpb.DeadlineKind_JOURNAL_GAP, j.Switch)
 	if t.Switches.At(j.Switch) != nil {

@@ -65,6 +65,8 @@ func (t *Journals) linkSuccessors() {
 			r.continueFrom(old.CallRecord)
 		}
 		r.keepWithheld(old.Withheld)
+		r.continueVisits(old)
+		r.takeReferences(old.CallRecord)
 		continued[x.call] = true
 		t.put(r)
 		old.Into, old.Outcome, old.HungUpBy = x.call, fsmpb.CallRecord_TRANSFERRED, ""
@@ -181,6 +183,7 @@ func (r record) continueFrom(old *fsmpb.CallRecord) {
 	r.Found, r.Gap = false, true
 	r.Calling, r.Called, r.CallingName = cmp.Or(old.Calling, r.Calling), cmp.Or(old.Called, r.Called), cmp.Or(old.CallingName, r.CallingName)
 	r.Direction, r.Queue, r.CallingWithheld = old.Direction, cmp.Or(r.Queue, old.Queue), r.CallingWithheld || old.CallingWithheld
+	r.ConsultedFrom, r.DirectionFinal = old.ConsultedFrom, old.DirectionFinal
 	if old.AnsweredBy == "" {
 		return
 	}

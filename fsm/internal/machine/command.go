@@ -101,6 +101,8 @@ func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {
 		return t.Journals.Subscribe(k.Subscribe), nil
 	case *fsmpb.Command_WebhookProgress:
 		return t.Journals.Progress(k.WebhookProgress), nil
+	case *fsmpb.Command_Erase:
+		return t.Journals.Erase(k.Erase), nil
 	case *fsmpb.Command_KeyedRequest:
 		return t.Intents.Keyed(k.KeyedRequest), nil
 	case *fsmpb.Command_HashCheck: // only in old logs, and ignored: the proposer's hash may be the wrong one

@@ -52,6 +52,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Journals.SuspensionExpired(id)
 	case fsmpb.DeadlineKind_JOURNAL_SWEEP:
 		t.Journals.Sweep(c.Key)
+	case fsmpb.DeadlineKind_RETENTION:
+		t.Journals.DeleteOld()
 	case fsmpb.DeadlineKind_STREAM:
 		t.Relay.ResyncDue(c.Key)
 	case fsmpb.DeadlineKind_COMPARISON:

@@ -74,7 +74,7 @@ func (s *Data) workOf(d *fsmpb.Deadline) int {
 		id, _ := strconv.ParseUint(d.Key, 10, 64)
 		return 1 + int(s.MonitorCounts.At(id))
 	case fsmpb.DeadlineKind_LINGER, fsmpb.DeadlineKind_CLIENT_GONE, fsmpb.DeadlineKind_SITE, fsmpb.DeadlineKind_ISLAND, fsmpb.DeadlineKind_JOURNAL_SWEEP,
-		fsmpb.DeadlineKind_WAITING_FACTS:
+		fsmpb.DeadlineKind_WAITING_FACTS, fsmpb.DeadlineKind_RETENTION:
 		return BatchLimit
 	case fsmpb.DeadlineKind_JOURNAL_GAP:
 		for range s.SuspendedAt(d.Key, "") {

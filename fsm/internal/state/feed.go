@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -178,9 +179,7 @@ func (f *Feed) append(r *fsmpb.Record) {
 		f.cool(n - feedWarm)
 	}
 	// Views know how far the chunk was filled: what comes after that is invisible to them.
-	k := storedRecord{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession(), unsynced: r.GetUnsynced() != nil}
-	k.encoded = f.encode(r)
-	k.hash = hashOf(kindRecord, k.encoded)
+	k := f.stored(r)
 	f.chunks[n-1][f.filled] = k
 	f.filled++
 	f.count++
@@ -188,6 +187,36 @@ func (f *Feed) append(r *fsmpb.Record) {
 	f.bytes += uint64(len(k.encoded))
 	f.sum += k.hash
 	f.last = k.at
+}
+
+func (f *Feed) stored(r *fsmpb.Record) storedRecord {
+	k := storedRecord{record: r, at: PositionOf(r.Position), sw: r.Switch, replyTo: r.GetReply().GetSession(), unsynced: r.GetUnsynced() != nil}
+	k.encoded = f.encode(r)
+	k.hash = hashOf(kindRecord, k.encoded)
+	return k
+}
+
+// replace puts a record in the place of the one with its position and switch, if the feed holds that.
+// Views keep theirs.
+func (f *Feed) replace(r *fsmpb.Record) {
+	at := PositionOf(r.Position)
+	if !f.floor.Before(at) || f.last.Before(at) || f.count == 0 {
+		return
+	}
+	ci := sort.Search(len(f.chunks)-1, func(i int) bool { return !f.chunks[i][feedChunk-1].at.Before(at) })
+	i, found := slices.BinarySearchFunc(f.chunk(ci), at, func(k storedRecord, at Position) int { return k.at.Compare(at) })
+	if !found || f.chunks[ci][i].sw != r.Switch {
+		return
+	}
+	old, k := f.chunks[ci][i], f.stored(r)
+	if old.record == nil {
+		k.record = nil // cool looks only at a chunk's last record
+	}
+	f.own()
+	f.chunks[ci] = slices.Clone(f.chunks[ci])
+	f.chunks[ci][i] = k
+	f.bytes += uint64(len(k.encoded)) - uint64(len(old.encoded))
+	f.sum += k.hash - old.hash
 }
 
 // feedRoom is the size of the buffers that hold the encodings of records.

@@ -148,6 +148,21 @@ const (
 	// LevelOneReset: a journal reports a gap once, after the resync, and keeps the state at that place.
 	LevelOneReset = 13
 
+	// LevelVisits: call records list their visits to queues, and a journal notes from when it has them all.
+	LevelVisits = 13
+
+	// LevelRecordReferences: call records have the switch's call IDs, and a consultation names the held call.
+	LevelRecordReferences = 13
+
+	// LevelInheritedDirection: the result of a transfer keeps the direction of the customer's call.
+	LevelInheritedDirection = 13
+
+	// LevelJournalAgents: applications' agents follow their devices' calls and service, and have queues and a time.
+	LevelJournalAgents = 13
+
+	// LevelRetention: call records can be deleted by age, and erased.
+	LevelRetention = 13
+
 	// LevelCallIDRanges: applications' call IDs start from the time of forming or of a recovery.
 	LevelCallIDRanges = 13
 

@@ -37,3 +37,9 @@ func (t *Txn) ResetFeed() {
 	t.offset++
 	t.Feed.forget(Position{Index: t.Index, Offset: t.offset})
 }
+
+// ReplaceRecord puts a record in the place of the feed's at the same position, if there is one.
+func (t *Txn) ReplaceRecord(r *fsmpb.Record) { t.Feed.replace(r) }
+
+// DropRecords drops the feed's n oldest records.
+func (t *Txn) DropRecords(n int) { t.Feed.trim(uint32(t.Feed.count-n), t.Feed.bytes) }

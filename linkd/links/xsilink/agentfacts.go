@@ -10,7 +10,7 @@ import (
 
 // BroadWorks has one state for all queues of an agent, and does not report that an agent is busy.
 // The agent has no group. With Settings.GenesysConnector, a signed-in agent is also logged on to each
-// queue that it has joined.
+// queue that it has joined. Without it, only applications see the queues.
 
 // agentEvents are the events that lead to an agent's states.
 var agentEvents = map[xsi.AgentState]struct {
@@ -52,7 +52,7 @@ func (vs *views) agentFacts(device string, info *xsi.AgentStateInfo) (facts []*f
 	}
 	v.agent = &fsmpb.Agent{AgentId: vs.agentID(device), State: to.state, LoggedOn: true, Reason: strings.Clone(info.UnavailableCode)}
 	if state == xsi.AgentSignIn || !signedIn { // the sign-in may predate this link
-		for _, group := range append([]string{""}, v.queues...) {
+		for _, group := range append([]string{""}, vs.groups(v)...) {
 			facts = append(facts, vs.agentFact(fsmpb.EventType_AGENT_LOGGED_ON, device, group))
 		}
 	}
@@ -71,15 +71,48 @@ func (vs *views) agentSnapshotFacts(device string, e *xsi.AgentSubscriptionEvent
 		}
 	}
 	for i := range e.Joined {
-		facts = append(facts, vs.joinFacts(device, &e.Joined[i])...)
+		facts = append(facts, vs.applyJoin(device, &e.Joined[i])...)
 	}
 	v.agentKnown = true
-	return append(facts, vs.agentFacts(device, e.State)...)
+	return vs.withQueues(device, append(facts, vs.agentFacts(device, e.State)...))
 }
 
 // joinFacts maps that an agent has joined or left a queue (§4.7.4.3).
 func (vs *views) joinFacts(device string, j *xsi.JoinInfo) []*fsmpb.Fact {
-	if !vs.o.GenesysConnector || j == nil || j.QueueUserID == "" {
+	return vs.withQueues(device, vs.applyJoin(device, j))
+}
+
+// withQueues adds the agent's queues to the first of its facts, or as a fact of their own.
+func (vs *views) withQueues(device string, facts []*fsmpb.Fact) []*fsmpb.Fact {
+	if vs.o.GenesysConnector {
+		return facts
+	}
+	if len(facts) == 0 {
+		facts = append(facts, vs.agentFact(fsmpb.EventType_EVENT_UNKNOWN, device, ""))
+	}
+	facts[0].GetAgent().Queues = vs.of(device).memberships()
+	return facts
+}
+
+// memberships has no pauses, because BroadWorks has none for a single queue.
+func (v *view) memberships() *fsmpb.Memberships {
+	all := new(fsmpb.Memberships)
+	for _, queue := range v.queues {
+		all.Items = append(all.Items, &fsmpb.Membership{Queue: queue})
+	}
+	return all
+}
+
+// groups are the queues to which a signed-in agent is logged on.
+func (vs *views) groups(v *view) []string {
+	if !vs.o.GenesysConnector {
+		return nil
+	}
+	return v.queues
+}
+
+func (vs *views) applyJoin(device string, j *xsi.JoinInfo) []*fsmpb.Fact {
+	if j == nil || j.QueueUserID == "" {
 		return nil
 	}
 	return vs.setJoined(device, vs.device(j.QueueUserID), j.Joined)
@@ -89,11 +122,14 @@ func (vs *views) setJoined(device, queue string, joined bool) []*fsmpb.Fact {
 	v := vs.of(device)
 	was := slices.Contains(v.queues, queue)
 	v.queues = slices.DeleteFunc(slices.Clone(v.queues), func(q string) bool { return q == queue })
-	if !joined {
-		return []*fsmpb.Fact{vs.agentFact(fsmpb.EventType_AGENT_LOGGED_OFF, device, queue)}
+	if joined {
+		v.queues = append(v.queues, queue)
 	}
-	if v.queues = append(v.queues, queue); was || v.agent == nil {
+	switch {
+	case !vs.o.GenesysConnector, joined && (was || v.agent == nil):
 		return nil
+	case !joined:
+		return []*fsmpb.Fact{vs.agentFact(fsmpb.EventType_AGENT_LOGGED_OFF, device, queue)}
 	}
 	facts := []*fsmpb.Fact{vs.agentFact(fsmpb.EventType_AGENT_LOGGED_ON, device, queue)}
 	for state, to := range agentEvents {
@@ -105,9 +141,9 @@ func (vs *views) setJoined(device, queue string, joined bool) []*fsmpb.Fact {
 }
 
 // agents are the signed-in agent's entries in a snapshot.
-func (v *view) agents() []*fsmpb.Agent {
+func (vs *views) agents(v *view) []*fsmpb.Agent {
 	all := []*fsmpb.Agent{v.agent}
-	for _, queue := range v.queues {
+	for _, queue := range vs.groups(v) {
 		all = append(all, &fsmpb.Agent{AgentId: v.agent.AgentId, Group: queue, State: v.agent.State, LoggedOn: true, Reason: v.agent.Reason})
 	}
 	return all

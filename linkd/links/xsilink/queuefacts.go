@@ -18,6 +18,23 @@ type waiting struct {
 	agent   string // who gets it; empty: nobody is known to
 	bounced bool   // at some time
 	removed bool   // from the queue
+
+	exit fsmpb.QueueExit // if the event takes the call out of a call center's queue
+}
+
+// exitOf returns why an event's call leaves its queue, if it does.
+func exitOf(e *xsi.QueueEvent) fsmpb.QueueExit {
+	switch {
+	case e.Type == xsi.ACDCallAnsweredByAgent:
+		return fsmpb.QueueExit_EXIT_ANSWERED
+	case e.Type == xsi.ACDCallAbandoned:
+		return fsmpb.QueueExit_EXIT_ABANDONED
+	case e.Type == xsi.ACDCallEscaped:
+		return fsmpb.QueueExit_EXIT_KEY
+	case e.OverflowReason == "time":
+		return fsmpb.QueueExit_EXIT_TIMEOUT
+	}
+	return fsmpb.QueueExit_EXIT_DIVERTED
 }
 
 // change is what an event reports of a queued call.
@@ -61,6 +78,7 @@ func (w *waiting) tell(typ fsmpb.EventType, subject, cause string) *fsmpb.CallEv
 		e.Calling, e.Called = w.party(w.call.RemoteParty), named(w.device)
 	case fsmpb.EventType_CALL_INFORMATION, fsmpb.EventType_STOP, fsmpb.EventType_PLAY:
 	default:
+		e.QueueExit = w.exit
 		w.v.drop(w.h.id)
 		delete(w.v.offers, w.h.id)
 	}
@@ -136,6 +154,7 @@ func (w *waiting) applyPolicy(c change) {
 // policyFacts maps the forced forwarding, night and holiday policies, and the ends of their announcements.
 func (vs *views) policyFacts(queue string, e *xsi.PolicyEvent) []*fsmpb.Fact {
 	w := vs.waiting(queue, e.CallID, e.ExtTrackingID, e.RemoteParty, "")
+	w.exit = fsmpb.QueueExit_EXIT_DIVERTED
 	if e.Type != xsi.RoutePointNewCall && w.wasQueued() {
 		w.applyPolicy(change{to: e.Redirect, treated: e.TreatmentStarted})
 	}

@@ -42,7 +42,10 @@ func (vs *views) callSnapshot(device string, e *xsi.CallSnapshot) []*fsmpb.Fact 
 		s.Calls = append(s.Calls, call)
 	}
 	if s.AgentsKnown = v.agentKnown; v.agent != nil {
-		s.Agents = v.agents()
+		s.Agents = vs.agents(v)
+	}
+	if len(v.queues) > 0 && !vs.o.GenesysConnector { // an empty list may be one that this link has not received yet
+		s.Queues = v.memberships()
 	}
 	return vs.subs.complete(s)
 }

@@ -99,7 +99,9 @@ func (vs *views) facts(device string, e *xsi.SubscriptionEvent) []*fsmpb.Fact {
 	case *xsi.CallSnapshot:
 		return vs.callSnapshot(device, d)
 	case *xsi.QueueEvent:
-		return vs.entry(device, &d.Entry).happens(change{d.Type, d.Position, d.Redirect, d.TreatmentStarted})
+		w := vs.entry(device, &d.Entry)
+		w.exit = exitOf(d)
+		return w.happens(change{d.Type, d.Position, d.Redirect, d.TreatmentStarted})
 	case *xsi.PolicyEvent:
 		return vs.policyFacts(device, d)
 	case *xsi.QueueSnapshot:
@@ -227,7 +229,7 @@ type view struct {
 
 	agent      *fsmpb.Agent // nil: signed out
 	agentKnown bool
-	queues     []string // that the agent has joined, with Settings.GenesysConnector
+	queues     []string // that the agent has joined
 
 	offers map[string]*offer // of a queue's or route point's calls, by callId
 

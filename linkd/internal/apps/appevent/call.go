@@ -31,6 +31,7 @@ type Call struct {
 	HungUpBy        string            `json:"hung_up_by,omitempty"`
 	Cause           string            `json:"cause,omitempty"`
 	Into            string            `json:"into,omitempty"`
+	ConsultedFrom   string            `json:"consulted_from,omitempty"`
 	Began           string            `json:"began"`
 	Answered        string            `json:"answered,omitempty"`
 	Ended           string            `json:"ended,omitempty"`
@@ -38,6 +39,9 @@ type Call struct {
 	TalkMS          int64             `json:"talk_ms"`
 	HoldMS          int64             `json:"hold_ms"`
 	Gap             bool              `json:"gap"`
+	Visits          []Visit           `json:"visits,omitempty"`
+	SwitchCallIDs   []string          `json:"switch_call_ids,omitempty"`
+	LinkageIDs      []string          `json:"linkage_ids,omitempty"`
 	Data            map[string]string `json:"data,omitempty"`
 	UserData        []byte            `json:"user_data,omitempty"`
 }
@@ -48,6 +52,17 @@ type Party struct {
 	State  string `json:"state"`
 	DN     bool   `json:"dn"`
 	Agent  string `json:"agent,omitempty"`
+}
+
+// Visit is one stay of a call in a queue.
+type Visit struct {
+	Queue      string `json:"queue"`
+	Entered    string `json:"entered"`
+	Result     string `json:"result"`
+	WaitMS     int64  `json:"wait_ms"`
+	TalkMS     int64  `json:"talk_ms"`
+	AnsweredBy string `json:"answered_by,omitempty"`
+	Agent      string `json:"agent,omitempty"`
 }
 
 // Viewer is a reader of one switch's journal.
@@ -104,6 +119,12 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 		CallingWithheld: c.CallingWithheld || slices.Contains(c.Withheld, c.Calling), Called: name(c.Called), Queue: name(c.Queue),
 		Parties: []Party{}, AnsweredBy: name(c.AnsweredBy), Began: Time(c.BeganMs), Answered: Time(c.AnsweredMs),
 		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap,
+		ConsultedFrom: CallID(v.PublicCallID(c.ConsultedFrom)), SwitchCallIDs: c.SwitchCallIds, LinkageIDs: c.LinkageIds,
+	}
+	for _, x := range c.Visits {
+		if x.Joined <= last {
+			out.Visits = append(out.Visits, visitOf(x, name))
+		}
 	}
 	if !out.CallingWithheld && name(c.Calling) == c.Calling { // a transfer can bring a later party in as the caller
 		out.Calling, out.CallingName = c.Calling, c.CallingName
@@ -126,6 +147,17 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 	}
 	if c.DataSequence <= last {
 		out.Data, out.UserData = dataOf(c.Data), c.Data.GetUserData()
+	}
+	return out
+}
+
+func visitOf(x *fsmpb.Visit, name func(string) string) Visit {
+	out := Visit{
+		Queue: name(x.Queue), Entered: Time(x.EnteredMs), Result: strings.ToLower(x.Result.String()),
+		WaitMS: x.WaitMs, TalkMS: x.TalkMs, AnsweredBy: name(x.AnsweredBy),
+	}
+	if out.AnsweredBy == x.AnsweredBy {
+		out.Agent = x.Agent
 	}
 	return out
 }

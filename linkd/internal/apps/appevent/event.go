@@ -61,12 +61,22 @@ func (e *Event) JSON() []byte {
 
 // Agent is an agent's state at a DN.
 type Agent struct {
-	DN      string `json:"dn"`
-	Agent   string `json:"agent,omitempty"`
-	Group   string `json:"group,omitempty"`
-	State   string `json:"state"`
-	Pending string `json:"pending,omitempty"`
-	Reason  string `json:"reason,omitempty"`
+	DN          string       `json:"dn"`
+	Agent       string       `json:"agent,omitempty"`
+	Group       string       `json:"group,omitempty"`
+	State       string       `json:"state"`
+	Pending     string       `json:"pending,omitempty"`
+	Reason      string       `json:"reason,omitempty"`
+	Unavailable bool         `json:"unavailable,omitempty"`
+	Since       string       `json:"since,omitempty"`
+	Queues      []Membership `json:"queues"`
+}
+
+// Membership is an agent's place in one queue.
+type Membership struct {
+	Queue  string `json:"queue"`
+	Paused bool   `json:"paused"`
+	Reason string `json:"reason,omitempty"`
 }
 
 // Events returns a viewer's events for the journal entry at a cursor: none, one, or two if the call
@@ -75,6 +85,8 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 	e := &Event{Type: types[x.Type], Switch: w.Switch}
 	first, last := uint32(0), uint32(0)
 	switch c := x.Call; {
+	case x.Type == fsmpb.JournalEvent_ERASED:
+		return nil
 	case c != nil:
 		if first, last = w.span(v, c); first == 0 || c.Sequence < first || c.Sequence > last && !c.Ended {
 			return nil
@@ -104,7 +116,10 @@ var agentStates = map[fsmpb.AgentState]string{
 }
 
 func agentOf(device string, a *fsmpb.Agent) *Agent {
-	out := &Agent{DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off"}
+	out := &Agent{DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off", Unavailable: a.Unavailable, Since: Time(a.SinceMs), Queues: []Membership{}}
+	for _, m := range a.Queues {
+		out.Queues = append(out.Queues, Membership{Queue: m.Queue, Paused: m.Paused, Reason: m.Reason})
+	}
 	if a.LoggedOn {
 		out.State, out.Pending, out.Reason = cmp.Or(agentStates[a.State], "logged_on"), agentStates[a.Pending], a.Reason
 	}

@@ -90,7 +90,7 @@ func (w Viewer) loggedOn(v *fsm.State, earlier map[string][]*fsmpb.Agent) []*Age
 	add := func(d *fsm.Device) {
 		list, changed := earlier[d.GetId()]
 		if !changed {
-			list = d.GetAgents()
+			list = v.JournalAgents(d)
 		}
 		for _, a := range list {
 			if a.LoggedOn && w.has(v, d.Id, a.AgentId) {

@@ -71,7 +71,7 @@ func TestLateReaderGetsTheStateAtEachGap(t *testing.T) {
 				states = append(states, text)
 			}
 		}
-		r.want(fmt.Sprintf("%q", states), `["true 1:ringing 2:ringing 3:connected 1001:ready" "true 2:ringing 3:connected 4:ringing 1001:not_ready 1002:logged_on"]`)
+		r.want(fmt.Sprintf("%q", states), `["true 1:ringing 2:ringing 3:connected 1001:busy" "true 2:ringing 3:connected 4:ringing 1001:not_ready 1002:logged_on"]`)
 	})
 }
 

@@ -1,0 +1,158 @@
+package journal
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// A switch's agent state is about its queues' calls alone. Applications want to know whether the agent
+// can take a call, so theirs also follows the device's other calls and its service. Device.JournalAgents
+// has that state, and each difference after a command is one event.
+
+type deviceRef struct{ sw, id string }
+
+// touchDevices notes the devices whose agents a feed record may change.
+func (t *Journals) touchDevices(x *fsmpb.Record) {
+	if t.Level < state.LevelJournalAgents {
+		return
+	}
+	touch := func(id string) { t.touchedDevices = append(t.touchedDevices, deviceRef{x.Switch, id}) }
+	switch k := x.Kind.(type) {
+	case *fsmpb.Record_Agent:
+		touch(k.Agent.Device)
+	case *fsmpb.Record_Feature:
+		touch(k.Feature.Device)
+	case *fsmpb.Record_Call:
+		for _, h := range k.Call.Heard {
+			touch(h.Device)
+		}
+	}
+}
+
+func (t *Journals) publishTouchedAgents() {
+	for _, ref := range t.touchedDevices {
+		t.publishAgents(ref.sw, ref.id)
+	}
+	t.touchedDevices = t.touchedDevices[:0]
+}
+
+// followFact publishes what a fact changes without a record in the feed: queues, and reasons in a snapshot.
+func (t *Journals) followFact(sw string, f *fsmpb.Fact) {
+	device := cmp.Or(f.GetDeviceSnapshot().GetDevice(), f.GetAgent().GetDevice(), f.GetAgent().GetVia())
+	if device != "" && t.Level >= state.LevelJournalAgents && t.HasJournal(sw) {
+		t.publishAgents(sw, t.DeviceID(sw, device))
+	}
+}
+
+// publishAgents brings a device's agents up to date, with an event for each that has changed.
+func (t *Journals) publishAgents(sw, device string) {
+	d, _ := t.DeviceByID(sw, device)
+	was, now := d.GetJournalAgents(), t.deriveAgents(d)
+	if slices.Equal(was, now) {
+		return
+	}
+	t.devices.Edit(d, func(d *fsmpb.Device) { d.JournalAgents = now })
+	before := &fsmpb.Before{Kind: &fsmpb.Before_Agents{Agents: &fsmpb.DeviceAgents{Device: device, Agents: was}}}
+	publish := func(a *fsmpb.Agent) {
+		t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: device, Agent: a}, before)
+		before = nil // a reader needs only the first
+	}
+	for _, a := range was {
+		if findAgent(now, a) == nil {
+			publish(&fsmpb.Agent{AgentId: a.AgentId, Group: a.Group, SinceMs: t.Now().WallMS})
+		}
+	}
+	for _, a := range now {
+		if !slices.Contains(was, a) {
+			publish(a)
+		}
+	}
+}
+
+// adoptAgents brings a switch's agents up to date without events, where a reset takes their place.
+func (t *Journals) adoptAgents(sw string) {
+	if t.Level >= state.LevelJournalAgents {
+		outdated := func(d *fsmpb.Device) bool { return !slices.Equal(d.JournalAgents, t.deriveAgents(d)) }
+		t.devices.EditEach(sw, outdated, func(d *fsmpb.Device) { d.JournalAgents = t.deriveAgents(d) })
+	}
+}
+
+// requestQueues has the link report the queues that a lower feature level did not store. CSTA's are
+// the agents' groups.
+func (t *Journals) requestQueues(sw string) {
+	if !state.SpeaksCSTA(t.Switches.At(sw)) {
+		t.devices.EditEach(sw, func(d *fsmpb.Device) bool { return len(d.Agents) > 0 }, callmodel.MarkForResync)
+	}
+}
+
+// deriveAgents returns the agents of a device, which may be nil. One that has not changed is the stored object.
+func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
+	if len(d.GetAgents()) == 0 {
+		return nil
+	}
+	onCall, unavailable := t.onCall(d), d.Service == fsmpb.ServiceState_SERVICE_OUT || d.WasOut
+	for _, a := range d.Agents {
+		x := &fsmpb.Agent{
+			AgentId: a.AgentId, Group: a.Group, State: a.State, Pending: a.Pending, LoggedOn: true, Reason: a.Reason,
+			Unavailable: unavailable, Queues: t.queuesOf(d, a), SinceMs: t.Now().WallMS,
+		}
+		switch {
+		case a.State != fsmpb.AgentState_AGENT_READY:
+		case onCall:
+			x.State = fsmpb.AgentState_AGENT_BUSY
+		case unavailable:
+			x.State = fsmpb.AgentState_AGENT_NOT_READY
+		}
+		old := findAgent(d.JournalAgents, a)
+		if old != nil && old.State == x.State && old.Reason == x.Reason && old.Unavailable == x.Unavailable {
+			if x.SinceMs = old.SinceMs; proto.Equal(old, x) {
+				x = old
+			}
+		}
+		all = append(all, x)
+	}
+	return all
+}
+
+// onCall reports whether a device is in a call that does not merely ring there. A queue may ring all
+// its agents for each call, which would reset their idle times.
+func (t *Journals) onCall(d *fsmpb.Device) bool {
+	return slices.ContainsFunc(d.Calls, func(id uint64) bool {
+		switch state.ConnOf(t.Calls.At(id), d.Id).GetState() {
+		case fsmpb.ConnectionState_INITIATED, fsmpb.ConnectionState_CONNECTED, fsmpb.ConnectionState_HOLD:
+			return true
+		}
+		return false
+	})
+}
+
+// queuesOf returns the queues to which an agent's state applies: its group, or else the device's.
+func (t *Journals) queuesOf(d *fsmpb.Device, a *fsmpb.Agent) []*fsmpb.Membership {
+	queues := d.Queues
+	if a.Group != "" {
+		queues = []*fsmpb.Membership{{Queue: t.DeviceID(d.Switch, a.Group)}}
+	}
+	if a.State != fsmpb.AgentState_AGENT_NOT_READY {
+		return queues
+	}
+	paused := make([]*fsmpb.Membership, len(queues))
+	for i, m := range queues {
+		paused[i] = &fsmpb.Membership{Queue: m.Queue, Paused: true, Reason: cmp.Or(m.Reason, a.Reason)}
+	}
+	return paused
+}
+
+// findAgent returns the agent of a list that has another's ID and group, or nil.
+func findAgent(list []*fsmpb.Agent, a *fsmpb.Agent) *fsmpb.Agent {
+	for _, x := range list {
+		if x.AgentId == a.AgentId && x.Group == a.Group {
+			return x
+		}
+	}
+	return nil
+}

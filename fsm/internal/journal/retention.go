@@ -1,0 +1,120 @@
+package journal
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+// A call leaves three traces: its record, its journal entries and its records in the feed. Retention
+// drops each from the old end. Erasure keeps the places of entries and feed records, because cursors
+// count them.
+
+// retentionEvery is how long a trace may outlast Settings.CallRetentionMs.
+const retentionEvery = state.Minute
+
+// MaxErased bounds each list of an Erase.
+const MaxErased = state.BatchLimit
+
+// scheduleRetention makes sure that DeleteOld runs while the setting is on.
+func (t *Journals) scheduleRetention() {
+	if t.Settings.CallRetentionMs > 0 && !t.HasDeadline(fsmpb.DeadlineKind_RETENTION, "") {
+		t.SetDeadline(fsmpb.DeadlineKind_RETENTION, "", t.TimeMS+retentionEvery)
+	}
+}
+
+// DeleteOld deletes a batch of the traces that have reached their age, even if a webhook still needs them.
+func (t *Journals) DeleteOld() {
+	if t.Settings.CallRetentionMs == 0 {
+		return
+	}
+	limitMS, room := t.Now().WallMS-t.Settings.CallRetentionMs, state.BatchLimit
+	for _, j := range slices.Collect(t.Journals.Values()) {
+		oldCall := func(j *fsmpb.Journal) bool {
+			c, ok := t.EndedCalls.Get(state.JournalKey(j.Switch, j.Ended.Floor+1))
+			return j.Ended.Floor < j.Ended.Last && (!ok || RecordOf(c).ChangedMs <= limitMS)
+		}
+		oldEntry := func(j *fsmpb.Journal) bool {
+			x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Floor+1))
+			return ok && EventOf(x).TimeMs <= limitMS
+		}
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
+			for ; room > 0 && oldCall(j); room-- {
+				t.dropOldestCall(j)
+			}
+			for ; room > 0 && oldEntry(j); room-- {
+				t.dropOldestEntry(j.Switch, j.Events)
+			}
+		})
+	}
+	old := t.countOldRecords(limitMS, room)
+	if t.DropRecords(old); old == room {
+		t.SetDeadline(fsmpb.DeadlineKind_RETENTION, "", t.TimeMS)
+	}
+}
+
+// countOldRecords counts the feed's records up to a wall time, as far as every session has received them.
+func (t *Journals) countOldRecords(limitMS int64, most int) (n int) {
+	delivered := t.Feed.Last()
+	for s := range t.Sessions.Values() {
+		if at := state.PositionOf(s.Delivered); s.Delivered != nil && at.Before(delivered) {
+			delivered = at
+		}
+	}
+	_ = t.Feed.After(t.Feed.Floor(), func(x *fsmpb.Record) bool { // the floor is always valid
+		if n == most || state.InstantOf(x).WallMS > limitMS || delivered.Before(state.PositionOf(x.Position)) {
+			return false
+		}
+		n++
+		return true
+	})
+	return n
+}
+
+// Erase removes the traces that a command lists.
+func (t *Journals) Erase(c *fsmpb.Erase) state.Result {
+	switch {
+	case t.Level < state.LevelRetention:
+		return state.Refuse("operation", "serviceNotSupported", "erase calls: it needs feature level %d; upgrade all nodes first", state.LevelRetention)
+	case max(len(c.Calls), len(c.Entries), len(c.Records)) > MaxErased:
+		return state.Refuse("operation", "valueOutOfRange", "erase calls: a command may list %d of each kind", MaxErased)
+	}
+	for _, x := range c.Records {
+		if x.Erased && x.Switch == c.Switch {
+			t.ReplaceRecord(x)
+		}
+	}
+	if j, ok := t.Journals.Get(c.Switch); ok {
+		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
+			for _, id := range c.Calls {
+				t.eraseRecord(j, id)
+			}
+			for _, number := range c.Entries {
+				t.eraseEntry(j, number)
+			}
+		})
+	}
+	return state.Result{}
+}
+
+// eraseRecord deletes an ended call of a journal that the caller owns.
+func (t *Journals) eraseRecord(j *fsmpb.Journal, id uint64) {
+	if c := t.EndedCall(j.Switch, id); c.GetNumber() > j.Ended.Floor {
+		j.Ended.Bytes, j.Erased = j.Ended.Bytes-sizeOfCall(c), j.Erased+1
+		t.tables.EndedCalls.Delete(state.JournalKey(j.Switch, c.Number))
+	}
+}
+
+// eraseEntry empties an entry of a journal that the caller owns, if it is an ended call's.
+func (t *Journals) eraseEntry(j *fsmpb.Journal, number uint64) {
+	x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, number))
+	if !ok || number <= j.Events.Floor {
+		return
+	}
+	if e := EventOf(x); e.Call != nil && t.get(e.Call.Id) == nil {
+		empty := state.AppendEncoded(nil, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_ERASED, TimeMs: e.TimeMs})
+		j.Events.Bytes += uint64(len(empty)) - sizeOf(x)
+		t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: x.Switch, Number: x.Number, Epoch: x.Epoch, Event: empty})
+	}
+}
