@@ -26,17 +26,26 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	}
 	m := Message{Stream: Stream{Name: SwitchStream}, Kind: fmt.Sprint(event["type"])}
 	delete(event, "id")
-	m.takeTimes(event, "time")
 	if agent, ok := event["agent"].(map[string]any); ok {
 		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
+		agent["since"] = agent["since"] == event["time"] // an earlier one may be when each cluster started
 	}
+	m.takeTimes(event, "time")
 	if call, ok := event["call"].(map[string]any); ok {
 		if t.endsUnobserved(call) {
 			return
 		}
 		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}
 		m.takeTimes(call, "began", "answered", "ended", "wait_ms", "talk_ms", "hold_ms")
-		for _, field := range []string{"id", "into"} {
+		visits, _ := call["visits"].([]any)
+		for _, v := range visits {
+			visit, _ := v.(map[string]any)
+			m.takeTimes(visit, "entered", "wait_ms", "talk_ms")
+		}
+		if ids, ok := call["switch_call_ids"].([]any); ok && t.IDsPerLink {
+			call["switch_call_ids"] = len(ids)
+		}
+		for _, field := range []string{"id", "into", "consulted_from"} {
 			if id, ok := call[field].(string); ok {
 				m.Calls, call[field] = append(m.Calls, id), "#"
 			}

@@ -38,6 +38,9 @@ func CSTAMessage(device string, body []byte) Message {
 
 // Transcript holds what one client has received. Its zero value is empty.
 type Transcript struct {
+	// IDsPerLink means that the switch has other call IDs on each link, so a record's are only counted.
+	IDsPerLink bool
+
 	mu      sync.Mutex
 	streams map[Stream][]receipt // since the last Clear
 	order   []Stream             // by first message

@@ -54,7 +54,7 @@ func newAppClient(w *world) attachment {
 		w: w, sockets: &stack{network: w.net, ip: appIP}, calls: map[string]*appevent.Call{}, ended: map[string]bool{},
 		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
 	}
-	a.observed.name = "the event stream"
+	a.observed.name, a.observed.IDsPerLink = "the event stream", w.o.has(LinkIDs)
 	a.observed.connection = func() (string, int) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -62,16 +62,17 @@ func newAppClient(w *world) attachment {
 	}
 	if w.lag == 0 { // its events are the model's
 		w.control.observe(&a.observed, "app", func(t *streams.Transcript) (string, func(context.Context)) {
+			t.IDsPerLink = a.observed.IDsPerLink
 			blocks := fmt.Sprintf("app_listener \"apps\" {\naddress = %q\nswitch = %q\n}\nclient \"crm\" { addresses = [%q] }\n", controlIP+appPort, firstSwitch, controlClientIP)
-			return blocks, func(ctx context.Context) { followControl(ctx, &stack{network: w.net, ip: controlClientIP}, t) }
+			return blocks, func(ctx context.Context) { a.followControl(ctx, t) }
 		})
 	}
 	return a
 }
 
 // followControl transcribes the control node's event stream until ctx ends.
-func followControl(ctx context.Context, sockets *stack, t *streams.Transcript) {
-	client := clientOn(sockets)
+func (a *appClient) followControl(ctx context.Context, t *streams.Transcript) {
+	client := clientOn(&stack{network: a.w.net, ip: controlClientIP})
 	defer client.CloseIdleConnections()
 	for ; ctx.Err() == nil; time.Sleep(2 * step) {
 		readStream(ctx, client, controlIP+appPort, appevent.Cursor{}, func(_ bool, body string) {
