@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -51,7 +50,7 @@ const (
 func Needs(c *fsmpb.Command) uint32 {
 	switch k := c.Kind.(type) {
 	case *fsmpb.Command_PutClient:
-		if admin.Delegates(k.PutClient.GetClient()) {
+		if slices.Contains(k.PutClient.GetClient().GetMay(), "delegate") {
 			return state.LevelDelegation
 		}
 		if len(k.PutClient.GetClient().GetGroups()) > 0 {

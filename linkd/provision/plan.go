@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -60,6 +61,17 @@ func (s *Setup) PutDevices(ctx context.Context, v *fsm.State, put *fsmpb.PutDevi
 	return s.carry(ctx, v, storing(put.Switch, append(givingUp(have, put.Devices), put.Devices...)))
 }
 
+// checkLevel rejects a client that an older node would store without understanding it. The proposer
+// cannot see the commands within a plan.
+func checkLevel(v *fsm.State, steps []step) error {
+	for _, c := range slices.Concat(steps...) {
+		if client := c.GetPutClient().GetClient(); client != nil && fsm.Needs(c) > v.Level() {
+			return fmt.Errorf("the rights of client %s need feature level %d: upgrade all nodes first", client.Name, fsm.Needs(c))
+		}
+	}
+	return nil
+}
+
 // carry puts a plan into the log and waits until it is carried out.
 func (s *Setup) carry(ctx context.Context, v *fsm.State, steps []step) error {
 	if len(steps) == 0 {
@@ -84,6 +96,9 @@ func (s *Setup) carry(ctx context.Context, v *fsm.State, steps []step) error {
 	s.trying.Unlock()
 	if refused != nil {
 		return fmt.Errorf("nothing was changed: %w", stored.Refusal(refused))
+	}
+	if err := checkLevel(v, steps); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	var plan uint64
 	for _, one := range all {

@@ -42,8 +42,6 @@ func CheckClient(s *state.Data, p *fsmpb.PutClient) state.Result {
 		return state.Refuse("operation", "serviceNotSupported", "client %s: tokens and destinations need feature level %d; upgrade all nodes first", c.Name, state.LevelApplicationRights)
 	case s.Level < state.LevelClientGroups && len(c.Groups) > 0:
 		return state.Refuse("operation", "serviceNotSupported", "client %s: groups needs feature level %d; upgrade all nodes first", c.Name, state.LevelClientGroups)
-	case s.Level < state.LevelDelegation && Delegates(c):
-		return state.Refuse("operation", "serviceNotSupported", "client %s: the right delegate needs feature level %d; upgrade all nodes first", c.Name, state.LevelDelegation)
 	case len(own) == 0:
 		return state.Refuse("operation", "invalidParameterValue", "client %s can't be told apart: give it addresses, certificates or applications", c.Name)
 	case !exists && s.Clients.Len() >= maxClients:

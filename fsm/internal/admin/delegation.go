@@ -2,7 +2,6 @@ package admin
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -10,9 +9,6 @@ import (
 )
 
 const signingKeyBytes = 32 // of the salt, and of the public key
-
-// Delegates reports whether a client has the right to create short-lived tokens.
-func Delegates(c *fsmpb.Client) bool { return slices.Contains(c.GetMay(), "delegate") }
 
 // putSigningKey gives an application token its signing key. The first key stays, because tokens may
 // already be signed with it.

@@ -7,11 +7,15 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
-	"github.com/holdline/holdline/fsm/internal/machine"
 )
 
 func TestTokenKeepsItsFirstSigningKey(t *testing.T) {
+	fsmtest.SingleRun(t, "it raises the feature level")
 	r := fsmtest.NewStand(t)
+	raise := func(level uint32) {
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1", Level: level}}}})
+		r.Ok(&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: level}}})
+	}
 	create := func(secret string) *fsmpb.Command {
 		c := putToken("crm", secret, r.Now+10)
 		c.GetPutToken().Token.Role, c.GetPutToken().Token.Application = fsmpb.Role_NOBODY, true
@@ -30,11 +34,11 @@ func TestTokenKeepsItsFirstSigningKey(t *testing.T) {
 	if got := fsm.Needs(bind("crm", "a", first)); got != fsm.LevelDelegation {
 		t.Errorf("a signing key needs level %d, want %d", got, fsm.LevelDelegation)
 	}
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelDelegation - 1 })
+	raise(fsm.LevelDelegation - 1)
 	r.Ok(create("a"))
 	r.Ok(putToken("ada", "o", r.Now+10))
 	r.Refused(bind("crm", "a", second), "operation", "invalidParameterValue")
-	r.In(func(t *machine.Layers) { t.Txn.Level = fsm.LevelDelegation })
+	raise(fsm.LevelDelegation)
 	r.Refused(bind("ada", "o", first), "operation", "objectNotKnown")
 	r.Refused(bind("crm", "b", first), "operation", "objectNotKnown")
 	r.Refused(bind("crm", "a", first[1:]), "operation", "invalidParameterValue")

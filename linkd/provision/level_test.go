@@ -1,0 +1,19 @@
+package provision
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func TestDelegateIsNotAppliedBelowItsLevel(t *testing.T) {
+	m := fsm.New()
+	store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: fsm.DefaultSettings(), Level: fsm.LevelDelegation - 1}}})
+	client := &fsm.Client{Name: "crm", Tokens: []string{"crm"}, May: []string{"monitor", "delegate"}}
+	plan := []step{{{Kind: &fsmpb.Command_PutClient{PutClient: &fsmpb.PutClient{Client: client}}}}}
+	if err := new(Setup).carry(t.Context(), m.View(), plan); err == nil || !strings.Contains(err.Error(), "client crm need feature level 13") {
+		t.Errorf("got %v, want the level that it needs", err)
+	}
+}
