@@ -2,7 +2,6 @@ package ivr
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"io"
@@ -118,10 +117,15 @@ func (s *Server) channel(w http.ResponseWriter, a *asked) {
 		refused.answer(w)
 		return
 	}
+	interval, refused := heartbeatOf(a.r)
+	if refused != nil {
+		refused.answer(w)
+		return
+	}
 	s.channels.Inc()
 	defer s.channels.Dec()
-	who := signon.Who{Switch: s.o.Switch, DN: a.dn.Id, By: channels + rand.Text(), From: fsmpb.ServiceFrom_FROM_CLIENT}
-	s.d.Desk.On(who, life)
+	who := signon.Who{Switch: s.o.Switch, DN: a.dn.Id, By: channelName(interval), From: fsmpb.ServiceFrom_FROM_CLIENT}
+	s.d.Desk.On(who, lifeOf(who.By))
 	for o := range a.v.SignOns(a.dn) {
 		if strings.HasPrefix(o.By, channels) {
 			s.d.Desk.Off(signon.Who{Switch: who.Switch, DN: who.DN, By: o.By, From: who.From})
@@ -175,6 +179,9 @@ func (s *Server) hold(w http.ResponseWriter, r *http.Request, who signon.Who, sa
 		was := signedOn
 		signedOn = hasSignOn(v, d, who.By)
 		switch {
+		case (was && !signedOn || !ok) && intervalOf(who.By) > 0:
+			write(no(0, "this channel has ended: another one was opened for %s, or no heartbeat came for %s", who.DN, lifeOf(who.By)))
+			return true
 		case was && !signedOn || !ok:
 			write(no(0, "this channel has ended: another one was opened for %s, or it could not be refreshed for %s", who.DN, life))
 			return true
@@ -187,7 +194,9 @@ func (s *Server) hold(w http.ResponseWriter, r *http.Request, who signon.Who, sa
 				write(refused)
 				return refused.status != http.StatusServiceUnavailable
 			}
-			s.d.Desk.On(who, life)
+			if intervalOf(who.By) == 0 {
+				s.d.Desk.On(who, life)
+			}
 		case signedOn && says != nil:
 			if s.report(r.Context(), says) == nil {
 				says = nil

@@ -51,7 +51,7 @@ func TestThePageIsRight(t *testing.T) {
 				t.Errorf("%s\n got %s\nwant %s", line, said.Text(), lines[i+1])
 			}
 		}
-		if shown != 6 {
+		if shown != 8 {
 			t.Errorf("%d lines with curl", shown)
 		}
 	})

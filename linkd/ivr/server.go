@@ -171,11 +171,12 @@ func (s *Server) questions() http.Handler {
 		may  clients.Right
 		ask  func(http.ResponseWriter, *asked)
 	}{
-		"GET /active":         {"active", clients.MayMonitor, s.active},
-		"GET /available/{dn}": {"available", clients.MayMonitor, s.available},
-		"POST /agent/{dn}":    {"channel", clients.MayControl, s.channel},
-		"PUT /agent/{dn}":     {"agent", clients.MayControl, s.agent},
-		"/":                   {"unknown", clients.MayMonitor, unknown},
+		"GET /active":                {"active", clients.MayMonitor, s.active},
+		"GET /available/{dn}":        {"available", clients.MayMonitor, s.available},
+		"POST /agent/{dn}":           {"channel", clients.MayControl, s.channel},
+		"PUT /agent/{dn}":            {"agent", clients.MayControl, s.agent},
+		"POST /agent/{dn}/heartbeat": {"heartbeat", clients.MayControl, s.heartbeat},
+		"/":                          {"unknown", clients.MayMonitor, unknown},
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			counted := &counted{ResponseWriter: w, status: http.StatusOK}
