@@ -44,11 +44,13 @@ func newMonitors(w *wire) *monitors {
 	return &monitors{wire: w, Monitors: driver.NewMonitors(), slow: make(map[string]driver.Timer), started: make(map[string]private)}
 }
 
-// event hands on an event in the name of the device that its monitor watches. One that came
+// event hands on an event in the name of each device that its monitor watches. One that came
 // before the answer to its MonitorStart is kept.
 func (m *monitors) event(ref string, event csta.Message, sum uint32) {
-	if device, ok := m.Device(ref); ok {
-		m.tell(event, m.frame, device, sum)
+	if devices := m.Devices(ref); len(devices) > 0 {
+		for _, device := range devices {
+			m.tell(event, m.frame, device, sum)
+		}
 	} else if m.starting > 0 && len(m.waiting) < maxEarly {
 		m.waiting = append(m.waiting, early{strings.Clone(ref), event, bytes.Clone(m.frame), sum})
 	} else {
@@ -188,7 +190,9 @@ func (m *monitors) late(device string, data []byte, a csta.Message) {
 		m.answer(device, data, a)
 		return
 	}
-	m.stop(strings.Clone(r.MonitorCrossRefID))
+	if len(m.Devices(r.MonitorCrossRefID)) == 0 {
+		m.stop(strings.Clone(r.MonitorCrossRefID))
+	}
 }
 
 // stop ends a monitor whose events are no longer read.
@@ -207,7 +211,7 @@ func (m *monitors) monitorData(device string) []byte {
 // dropOutdated stops a device's monitor if it was started with other private data.
 func (m *monitors) dropOutdated(device string, data []byte) {
 	m.InTurn(func() {
-		if ref, ok := m.Name(device); ok && m.relays() && !bytes.Equal(m.started[device].request, data) {
+		if ref, ok := m.Name(device); ok && m.relays() && !bytes.Equal(m.started[device].request, data) && !m.Leave(device) {
 			m.Drop(ref)
 			m.stop(ref)
 		}
@@ -228,7 +232,7 @@ func (m *monitors) Unwatch(device string, done func()) {
 		class: driver.Watching,
 		build: func() (csta.Message, error) {
 			ref, ok := m.Name(device)
-			if !ok {
+			if !ok || m.Leave(device) {
 				return nil, errAlready
 			}
 			return &csta.MonitorStop{MonitorCrossRefID: ref}, nil
@@ -236,7 +240,9 @@ func (m *monitors) Unwatch(device string, done func()) {
 		answered: func(_ csta.Message, err error) {
 			if err == nil || errors.Is(err, errAlready) || errors.Is(err, driver.ErrTimeout) {
 				// Whatever it answered, the switch was told, and what it still sends is dropped.
-				if ref, ok := m.Name(device); ok {
+				if ref, ok := m.Name(device); ok && m.Leave(device) {
+					m.end(ref) // another device has joined it while the request was under way
+				} else if ok {
 					m.Drop(ref)
 				}
 				delete(m.started, device)
@@ -249,13 +255,21 @@ func (m *monitors) Unwatch(device string, done func()) {
 
 // ended deals with a MonitorStop of the switch's.
 func (m *monitors) ended(invoke uint16, stop *csta.MonitorStop) {
-	device, ok := m.Drop(stop.MonitorCrossRefID)
-	if !ok {
+	if len(m.Devices(stop.MonitorCrossRefID)) == 0 {
 		m.reply(invoke, csta.NewError(csta.ErrorOperation, csta.OpInvalidMonitorCrossRefID))
 		return
 	}
 	m.reply(invoke, new(csta.MonitorStopResponse))
-	m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Ended: true}))
+	m.end(stop.MonitorCrossRefID)
+}
+
+// end reports that a monitor no longer exists at the switch.
+func (m *monitors) end(ref string) {
+	devices := m.Devices(ref)
+	m.Drop(ref)
+	for _, device := range devices {
+		m.Tell(driver.MonitorFact(&fsmpb.UpstreamMonitor{Device: device, Ended: true}))
+	}
 }
 
 // known are the events that facts can say.

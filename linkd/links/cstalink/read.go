@@ -64,7 +64,8 @@ func (c *Conn) read() {
 // on what it says.
 func (c *Conn) tellUnread(ref string, u driver.Unread) (taken bool) {
 	c.Hear(func() {
-		if u.Device, taken = c.monitors.Device(ref); taken {
+		if devices := c.monitors.Devices(ref); len(devices) == 1 {
+			u.Device = devices[0]
 			taken = !c.missed && c.TellUnread(u)
 		}
 	})

@@ -2,21 +2,23 @@ package driver
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 )
 
-// Monitors are a link's monitors: one a device, each under a name that the switch gave it.
+// Monitors are a link's monitors: one for each device, under a name that the switch gave it. Devices
+// that it gives the same name share the monitor, as two names of one phone do.
 type Monitors struct {
 	mu       sync.Mutex
-	byName   map[string]string
+	byName   map[string][]string // its slices are never changed in place
 	byDevice map[string]string
 	starting map[string][]func(answered bool) // who waits for one, by device
 }
 
 // NewMonitors returns none.
 func NewMonitors() *Monitors {
-	return &Monitors{byName: make(map[string]string), byDevice: make(map[string]string), starting: make(map[string][]func(bool))}
+	return &Monitors{byName: make(map[string][]string), byDevice: make(map[string]string), starting: make(map[string][]func(bool))}
 }
 
 // Await notes who waits for a device's monitor. starting tells whether one is being started
@@ -45,18 +47,34 @@ func (m *Monitors) Put(name, device string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	name = strings.Clone(name)
-	m.byName[name], m.byDevice[device] = device, name
+	if m.byDevice[device] = name; !slices.Contains(m.byName[name], device) {
+		m.byName[name] = append(slices.Clip(m.byName[name]), device)
+	}
 }
 
-// Drop forgets a monitor, if there is one of that name.
+// Drop forgets a monitor, if there is one of that name, and returns its first device.
 func (m *Monitors) Drop(name string) (device string, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if device, ok = m.byName[name]; ok {
-		delete(m.byName, name)
-		delete(m.byDevice, device)
+	devices := m.byName[name]
+	delete(m.byName, name)
+	for _, d := range devices {
+		delete(m.byDevice, d)
 	}
-	return device, ok
+	return first(devices)
+}
+
+// Leave takes a device out of a monitor that it shares with another, and reports whether it did.
+func (m *Monitors) Leave(device string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	name, ok := m.byDevice[device]
+	if !ok || len(m.byName[name]) < 2 {
+		return false
+	}
+	delete(m.byDevice, device)
+	m.byName[name] = slices.DeleteFunc(slices.Clone(m.byName[name]), func(d string) bool { return d == device })
+	return true
 }
 
 // Forget forgets all monitors.
@@ -68,16 +86,28 @@ func (m *Monitors) Forget() {
 }
 
 // Name is the name of a device's monitor.
-func (m *Monitors) Name(device string) (name string, ok bool) { return m.find(m.byDevice, device) }
-
-// Device is the device that a monitor is of.
-func (m *Monitors) Device(name string) (device string, ok bool) { return m.find(m.byName, name) }
-
-func (m *Monitors) find(in map[string]string, key string) (value string, ok bool) {
+func (m *Monitors) Name(device string) (name string, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	value, ok = in[key]
-	return value, ok
+	name, ok = m.byDevice[device]
+	return name, ok
+}
+
+// Devices are those that share a monitor. The caller must not change the slice.
+func (m *Monitors) Devices(name string) []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.byName[name]
+}
+
+// Device is the first device of a monitor.
+func (m *Monitors) Device(name string) (device string, ok bool) { return first(m.Devices(name)) }
+
+func first(devices []string) (device string, ok bool) {
+	if len(devices) == 0 {
+		return "", false
+	}
+	return devices[0], true
 }
 
 // Watches implements Conn.
