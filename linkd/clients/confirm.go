@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -39,6 +40,8 @@ type confirmations struct {
 	awaited    []awaited // oldest first
 	responses  uint64
 	optional   bool // the client need not respond to SystemStatus
+
+	spacing atomic.Int64 // see SpaceProbes
 }
 
 // add counts messages that need confirmation.
@@ -113,6 +116,17 @@ func (c *Conn) Responded(invoke uint32) { c.confirmations.respond(invoke) }
 // probes reports whether the client may be probed.
 func (c *Conn) probes() bool { return c.l.o.Heartbeat > 0 && !c.Unasking }
 
+// SpaceProbes leaves the client alone for an interval between two heartbeats, and sends no probes. Such a
+// client counts as one that confirms nothing.
+func (c *Conn) SpaceProbes(interval time.Duration) { c.confirmations.spacing.Store(int64(interval)) }
+
+func (c *Conn) spaced() bool { return c.confirmations.spacing.Load() > 0 }
+
+// heartbeat is the silence after which the client is asked for a sign of life.
+func (c *Conn) heartbeat() time.Duration {
+	return max(c.l.o.Heartbeat, time.Duration(c.confirmations.spacing.Load()))
+}
+
 // probeOverdue reports whether a heartbeat, or more than one SystemStatus, has no response.
 func (c *Conn) probeOverdue() bool {
 	k := &c.confirmations
@@ -153,7 +167,7 @@ func (c *Conn) confirm(now time.Time) {
 		}
 	}
 	switch {
-	case !open || !c.probes() || Leaves(c.Switch.Told): // the status that makes it leave is a probe too
+	case !open || !c.probes() || c.spaced() || Leaves(c.Switch.Told): // the status that makes it leave is a probe too
 		c.probeDue = time.Time{}
 	case c.probeDue.IsZero():
 		c.probeDue = now.Add(probeAfter)
@@ -172,7 +186,7 @@ type delivery struct {
 // Confirmed implements confirming.
 func (d delivery) Confirmed() (at fsm.Position, probed bool) {
 	at, _, responses := d.c.confirmations.state()
-	return at, d.c.probes() && responses > 0 && !d.c.ignoresProbes()
+	return at, d.c.probes() && !d.c.spaced() && responses > 0 && !d.c.ignoresProbes()
 }
 
 // CanConfirm implements confirming.

@@ -379,10 +379,10 @@ func (c *Conn) keepAlive(now time.Time) {
 	case c.Idle > 0 && silent >= c.Idle && !c.full.Load():
 		c.End(ErrIdle)
 	case !c.probes():
-	case silent < c.l.o.Heartbeat:
+	case silent < c.heartbeat():
 		c.missed = 0
 	case c.full.Load(): // it is us who don't read
-	case silent < time.Duration(c.missed+1)*c.l.o.Heartbeat:
+	case silent < time.Duration(c.missed+1)*c.heartbeat():
 	case c.missed >= c.l.o.Misses && !c.ignoresProbes():
 		c.End(errNoAnswer)
 	default:
@@ -398,7 +398,7 @@ func (c *Conn) nextDeadline() time.Time {
 		next = time.Now().Add(time.Hour)
 		heard := c.born.Add(time.Duration(c.heard.Load()))
 		if c.probes() {
-			next = heard.Add(time.Duration(c.missed+1) * c.l.o.Heartbeat)
+			next = heard.Add(time.Duration(c.missed+1) * c.heartbeat())
 		} else if c.Idle > 0 {
 			next = heard.Add(c.Idle)
 		}

@@ -73,6 +73,7 @@ func label(err error) string {
 		{errWanted, "told to leave, and its session is wanted elsewhere"},
 		{errUnserved, "monitors were refused during an outage"},
 		{ErrSessionEnd, "the session ended"},
+		{ErrSetupEnded, "a set-up ended with the link"},
 		{ErrStopped, "the client stopped its session"},
 		{ErrTimer, "the session timer expired"},
 		{ErrOffline, "the node doesn't serve clients now"},

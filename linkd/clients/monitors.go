@@ -50,8 +50,9 @@ type Hearer struct {
 type monitors struct {
 	hearing   []Hearer // of the last call of hearers
 	byXref    map[uint64]*Monitor
-	byDevice  map[string][]*Monitor // by cross reference ID; those on everything under ""
-	unbounded int                   // monitors that follow calls, or everything
+	byDevice  map[string][]*Monitor    // by cross reference ID; those on everything under ""
+	unbounded int                      // monitors that follow calls, or everything
+	name      func(xref uint64) string // gives a monitor another ID than its number; may be nil
 }
 
 func newMonitors() monitors {
@@ -60,6 +61,9 @@ func newMonitors() monitors {
 
 func (t *monitors) put(m *Monitor) {
 	t.drop(m.Xref)
+	if t.name != nil {
+		m.ID = t.name(m.Xref)
+	}
 	t.byXref[m.Xref] = m
 	if !m.bounded() {
 		t.unbounded++

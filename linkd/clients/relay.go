@@ -2,6 +2,7 @@ package clients
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/holdline/holdline/fsm"
@@ -18,6 +19,10 @@ type Relayer interface {
 	// LinkChanged reports that the association with the switch has ended, and its registrations with it.
 	LinkChanged()
 }
+
+// ErrSetupEnded ends a connection whose client cannot be told in another way that something that it set
+// up at the switch has ended.
+var ErrSetupEnded = errors.New("the link has changed, and a request must be sent again")
 
 // Relayed reports whether the client's switch is relayed.
 func (c *Conn) Relayed() bool {

@@ -68,6 +68,7 @@ type Session struct {
 	requests    int                // of these, that ask something of the switch
 	queries     int                // snapshots and the like that wait for the switch
 	monitors    monitors
+	shortRefs   *shortRefs // nil: cross references are numbers
 	unserved    unserved
 	requestsDue time.Time    // when failOverdue has work; zero: never
 	told        fsm.Position // everything up to here was sent

@@ -1,6 +1,8 @@
 package cstaserver
 
 import (
+	"time"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/transport/csta"
@@ -12,6 +14,12 @@ func (c *conn) Begin() {
 	c.serving = true
 	if c.switchOption("client_responses") == "optional" {
 		c.MakeResponsesOptional()
+	}
+	if interval, err := time.ParseDuration(c.switchOption("status_interval")); err == nil {
+		c.SpaceProbes(interval)
+	}
+	if c.ber != nil && c.switchOption("cross_references") == "two_bytes" {
+		c.Session.ShortenMonitorIDs()
 	}
 	if !c.o.StatusFirst || c.ber != nil {
 		return

@@ -5,7 +5,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +23,7 @@ const (
 // application is the client's application session (ECMA-354).
 type application struct {
 	c        *conn
-	version  string // the switch's private protocol version, if the client asked for it
+	version  string // the private protocol version that was agreed, if any
 	starting bool   // a StartApplicationSession waits for its answer
 }
 
@@ -109,12 +108,8 @@ func (a *application) start(invoke uint16, m *csta.StartApplicationSession) {
 		return
 	}
 	c.speak(edition)
-	if sw, _ := c.View().Switch(c.o.Switch); sw.GetRelayed() {
-		for _, o := range sw.Settings {
-			if o.Name == "csta_protocol_version" && slices.Contains(m.RequestedProtocolVersions.ProtocolVersion, o.Value) {
-				a.version = o.Value
-			}
-		}
+	if c.Relayed() {
+		a.version = a.privateVersion(m.RequestedProtocolVersions.ProtocolVersion, edition)
 	}
 	c.fixed, a.starting, s.Explicit = true, true, true
 	s.Life = duration(m.RequestedSessionDuration)
@@ -130,6 +125,25 @@ func (a *application) start(invoke uint16, m *csta.StartApplicationSession) {
 		}
 		c.Hold(func() { a.started(invoke) })
 	})
+}
+
+// privateVersion picks the private protocol version for the response, which must name one that the client
+// has offered. It is "" if the edition's namespace will do.
+func (a *application) privateVersion(offers []string, agreed csta.Edition) string {
+	ours, first := a.c.switchOption("csta_protocol_version"), ""
+	for _, o := range offers {
+		o = strings.TrimSpace(o)
+		if edition, _ := csta.NearestEdition(o); ours != "" && o == ours {
+			return o
+		} else if edition == agreed && (first == "" || o == agreed.Namespace()) {
+			first = o
+		}
+	}
+	if ours == "" || first == "" || first == agreed.Namespace() {
+		return ""
+	}
+	a.c.Log.Warn("client expects another private version than the links use: set protocol_version", "client_version", first, "protocol_version", ours)
+	return first
 }
 
 // started answers StartApplicationSession; the status follows.
@@ -189,7 +203,7 @@ func termReason(why error) *csta.SessionTermReason {
 		return &csta.SessionTermReason{DefinedTermReason: csta.TermTimerExpired}
 	case errors.Is(why, clients.ErrSlow):
 		return &csta.SessionTermReason{DefinedTermReason: csta.TermResourceLimitation}
-	case errors.Is(why, clients.ErrSessionEnd), errors.Is(why, clients.ErrStranger), errors.Is(why, clients.ErrChanged):
+	case errors.Is(why, clients.ErrSessionEnd), errors.Is(why, clients.ErrStranger), errors.Is(why, clients.ErrChanged), errors.Is(why, clients.ErrSetupEnded):
 		return &csta.SessionTermReason{ServerTermReason: why.Error()}
 	}
 	return nil

@@ -24,9 +24,9 @@ type relaying struct {
 	writer relay.Writer
 	// waiting are the switch's requests that the client may respond to, by our invoke ID.
 	waiting map[uint16]*fsmpb.RelayedMessage
-	// registrations are the client's at the switch, as "element=value".
-	registrations []string
-	transmissions []*transmission
+	setups  []*setup
+	// forgotten is the kind of a set-up for which there was no room; nil if there is none.
+	forgotten *relay.Setup
 }
 
 // Values of clients.Request.Asked.
@@ -85,7 +85,7 @@ func (c *conn) relayRequest(in inbound) *csta.ErrorCode {
 	if c.keepsDevice(in) {
 		return nil
 	}
-	c.noteTransmission(&asked, r, body)
+	c.noteSetup(in, &asked, r, body)
 	c.Session.Relay(clients.Command{Request: asked, Ask: &fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_Request{Request: r}}}, body)
 	return nil
 }
@@ -255,6 +255,9 @@ func (c *conn) putTemplate(invoke uint16, template []byte, values relay.Values) 
 
 // relayEvent sends one monitor's copy of an event to the client's monitors on that device.
 func (c *conn) relayEvent(e *fsmpb.RelayedEvent, to []clients.Hearer) (n int) {
+	if e.Type == fsmpb.EventType_EVENT_UNKNOWN {
+		c.noteSetupEvent(e)
+	}
 	for _, h := range to {
 		if e.Type == fsmpb.EventType_EVENT_UNKNOWN && !passesOther(h.Monitor, e.Name, c.o.Filter) {
 			continue
@@ -282,7 +285,7 @@ func (c *conn) relayAnswer(invoke uint16, k *fsmpb.Reply, v *fsmpb.Verbatim) {
 	if k.Category != "" {
 		c.Count.Errors.WithLabelValues(k.Category).Inc()
 	}
-	start, q := len(c.Out), k.GetDone().GetRequest().GetRelay()
+	q := k.GetDone().GetRequest().GetRelay()
 	values := relay.Values{}
 	if q.GetMonitor() != "" {
 		for _, m := range c.Session.Monitors() {
@@ -293,35 +296,7 @@ func (c *conn) relayAnswer(invoke uint16, k *fsmpb.Reply, v *fsmpb.Verbatim) {
 	}
 	if c.putVerbatim(invoke, v, values) != nil {
 		c.fail(invoke, refuse(csta.ErrorOperation, csta.OpGeneric))
-		return
 	}
-	switch r := &c.relay; {
-	case k.Category != "":
-	case strings.HasSuffix(q.GetName(), "RegisterCancel"):
-		r.registrations = slices.DeleteFunc(r.registrations, func(h string) bool { return slices.Contains(q.Handles, h) })
-	case strings.HasSuffix(q.GetName(), "Register") && len(r.registrations) < maxRegisters:
-		prefix := csta.HeaderLen
-		if c.ber != nil {
-			prefix = c.ber.Framing.Prefix()
-		}
-		m, _ := r.cutter.Cut(c.Out[start+prefix:], relay.KeepSecrets)
-		r.registrations = append(r.registrations, m.Handles...)
-	}
-}
-
-// aborts are the messages that end a registration, by the element that identifies it.
-var aborts = map[string]string{"escapeRegisterID": "EscapeRegisterAbort", "ioRegisterReqID": "IORegisterAbort"}
-
-// LinkChanged implements clients.Relayer.
-func (c *conn) LinkChanged() {
-	for _, handle := range c.relay.registrations {
-		element, value, _ := strings.Cut(handle, "=")
-		if name, ok := aborts[element]; ok {
-			c.putVerbatim(c.nextInvoke(), &fsmpb.Verbatim{Text: c.relay.writer.Notice(name, element)}, relay.Values{Registration: value})
-		}
-	}
-	c.relay.registrations, c.relay.waiting = nil, nil
-	c.restartTransmissions()
 }
 
 // FromSwitch implements clients.Relayer.

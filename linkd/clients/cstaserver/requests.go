@@ -188,7 +188,7 @@ func (c *conn) monitorStart(invoke uint16, m *csta.MonitorStart) *csta.ErrorCode
 
 // withMonitor submits a request about one of the client's monitors.
 func (c *conn) withMonitor(asked clients.Request, id string, ask func(xref uint64) *fsmpb.ClientCommand) *csta.ErrorCode {
-	xref, ok := cstamap.CallID(id) // monitors are numbered as calls are
+	xref, ok := c.Session.MonitorOf(strings.TrimSpace(id))
 	if !ok || !c.Session.Attached() {
 		return refuse(csta.ErrorOperation, csta.OpInvalidMonitorCrossRefID)
 	}
@@ -225,7 +225,7 @@ func (c *conn) getMonitors(invoke uint16) *csta.ErrorCode {
 
 // Refuse implements clients.Dialect.
 func (c *conn) Refuse(r clients.Request, why error) {
-	if !c.restartEnded(r, nil) && !c.lastReported(r) && r.Asked != (unanswerable{}) {
+	if !c.setupAnswered(r, nil) && !c.lastReported(r) && r.Asked != (unanswerable{}) {
 		c.fail(uint16(r.Invoke), errorCode(why))
 	}
 }
@@ -233,7 +233,7 @@ func (c *conn) Refuse(r clients.Request, why error) {
 // Answer implements clients.Dialect.
 func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	invoke := uint16(r.Invoke)
-	if c.restartEnded(r, k) {
+	if c.setupAnswered(r, k) {
 		return
 	}
 	if v := k.GetDone().GetVerbatim(); v != nil {
@@ -251,7 +251,7 @@ func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 	switch b := k.Body.(type) {
 	case *fsmpb.Reply_Monitor:
 		c.send(invoke, &csta.MonitorStartResponse{
-			MonitorCrossRefID: decimal(b.Monitor.Xref), ActualMonitorFilter: filter.MonitorFilter, MonitorExistingCalls: new(b.Monitor.Existing),
+			MonitorCrossRefID: c.Session.MonitorID(b.Monitor.Xref), ActualMonitorFilter: filter.MonitorFilter, MonitorExistingCalls: new(b.Monitor.Existing),
 			Extensions: filter.responseData(cstamap.Extensions(b.Monitor.Private)),
 		})
 	case *fsmpb.Reply_Filter:
@@ -274,7 +274,7 @@ func (c *conn) Answer(r clients.Request, k *fsmpb.Reply) {
 func (c *conn) Notice(r *fsm.Record) {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_MonitorEnded:
-		c.request(&csta.MonitorStop{MonitorCrossRefID: decimal(k.MonitorEnded.Xref)})
+		c.request(&csta.MonitorStop{MonitorCrossRefID: c.Session.MonitorID(k.MonitorEnded.Xref)})
 	case *fsmpb.Record_Route:
 		c.routeAsked(r, k.Route)
 	case *fsmpb.Record_RouteOver:

@@ -53,6 +53,7 @@ var all = []Profile{
 		Name: "hipath-3000",
 		Settings: Settings{
 			"relay": "true", "encoding": "ber", "framing": "hipath", "standby": "cold", "call_ids": "two_bytes", "client_responses": "optional",
+			"cross_references": "two_bytes", "session_escapes": "true",
 		},
 		ports: []string{"7001"}, usual: true,
 	},
@@ -68,13 +69,14 @@ var all = []Profile{
 	},
 	{
 		Name:     "openscape-voice",
-		Settings: Settings{"relay": "true", "edition": "4"},
+		Settings: Settings{"relay": "true", "edition": "4", "client_responses": "optional"},
 		sign:     regexp.MustCompile(`^[0-9A-F]{32}$|www\.siemens\.com/schema/csta`),
 	},
 	{
 		Name: "panasonic-kx",
 		Settings: Settings{
 			"relay": "true", "encoding": "ber", "standby": "cold", "device_ids": "mixed", "call_ids": "four_hex", "client_responses": "optional",
+			"status_interval": "2m", "escape_replies": "asker",
 		},
 		ports: []string{"33333"}, usual: true,
 	},

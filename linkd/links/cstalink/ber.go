@@ -29,6 +29,10 @@ func (s *Settings) checkEncoding() (field any, err error) {
 		return &s.Framing, errors.New(`framing has no effect on XML: set encoding = "ber"`)
 	case !ber && (s.CallIDs == "two_bytes" || s.CallIDs == "four_hex"):
 		return &s.CallIDs, fmt.Errorf(`call_ids = %q applies only to BER: set encoding = "ber", or call_ids = "decimal"`, s.CallIDs)
+	case !ber && s.CrossReferences == "two_bytes":
+		return &s.CrossReferences, errors.New(`cross_references has no effect on XML: set encoding = "ber"`)
+	case !ber && s.EscapeReplies == "asker":
+		return &s.EscapeReplies, errors.New(`escape_replies has no effect on XML: set encoding = "ber"`)
 	case !ber && s.DeviceIDs != "" && s.DeviceIDs != "digits":
 		return &s.DeviceIDs, errors.New(`device_ids has no effect on XML: set encoding = "ber"`)
 	case !ber:

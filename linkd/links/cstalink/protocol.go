@@ -53,6 +53,14 @@ type Settings struct {
 	CallIDs string `hcl:"call_ids" oneof:"holdline|decimal|two_bytes|four_hex"`
 	// ClientResponses: "optional" if the switch's clients may leave its requests unanswered.
 	ClientResponses string `hcl:"client_responses" oneof:"required|optional"`
+	// StatusInterval is the least time between two SystemStatus that the switch's clients expect.
+	StatusInterval time.Duration `hcl:"status_interval" range:"1s..10m" off:"true"`
+	// CrossReferences is the form of monitorCrossRefID that the switch's BER clients expect.
+	CrossReferences string `hcl:"cross_references" oneof:"holdline|two_bytes"`
+	// SessionEscapes: a client's Escape can set something up in the association, such as a heartbeat.
+	SessionEscapes bool `hcl:"session_escapes"`
+	// EscapeReplies says who receives the Escapes in which the switch continues its response to an Escape.
+	EscapeReplies string `hcl:"escape_replies" oneof:"all|asker"`
 	// SessionDeviceIDs makes each link request a device ID with GetDeviceId before it first uses it.
 	SessionDeviceIDs bool `hcl:"session_device_ids"`
 	// SharedDeviceIDs makes each GetDeviceId permit other sessions, such as the standbys', to obtain the ID.

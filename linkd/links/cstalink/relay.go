@@ -161,7 +161,20 @@ func (c *Conn) relayResponse(o *driver.Order, began uint64, response csta.Messag
 		c.Tell(f)
 	}
 	c.handles.own(m.Handles, sessions)
+	c.handles.own(c.escapeLink(asked), sessions)
 	return true
+}
+
+// escapeLink returns the handle that ties the switch's Escapes to its response to a client's Escape: the
+// first octet string in each. service is that of the message being dispatched.
+func (c *Conn) escapeLink(service string) []string {
+	if c.o.EscapeReplies != "asker" || service != "Escape" {
+		return nil
+	}
+	if ref, ok := cstaber.FirstOctetString(c.frame); ok {
+		return []string{"escape=" + ref}
+	}
+	return nil
 }
 
 // reported reads what a query's response says about a whole device; nil if it says nothing.
@@ -195,7 +208,7 @@ func (c *Conn) relayOther(invoke uint16, message csta.Message, sum uint32) bool 
 		return true
 	}
 	event := invoke == csta.EventInvokeID || strings.HasSuffix(m.Name, "Event")
-	owners := c.handles.owners(m.Handles)
+	owners := c.handles.owners(append(c.escapeLink(m.Name), m.Handles...))
 	switch {
 	case event && m.Monitor != "":
 		c.lively.Store(true)

@@ -111,6 +111,26 @@ func readElement[S bytestring](e *element, s S, at, limit int32, depth int) *Syn
 	return nil
 }
 
+// FirstOctetString returns the content of the first OCTET STRING with its own tag in a message, at any depth.
+func FirstOctetString(message []byte) (content string, ok bool) {
+	var e element
+	for at, limit := int32(0), int32(min(len(message), MaxMessage)); at < limit; {
+		switch {
+		case message[at] == 0: // of an end-of-contents marker
+			at++
+		case readElement(&e, message, at, limit, 0) != nil:
+			return "", false
+		case e.constructed:
+			at = e.content
+		case e.tag == tagOctetString:
+			return string(message[e.content:e.stop]), true
+		default:
+			at = e.end
+		}
+	}
+	return "", false
+}
+
 // integerOf reads the content of an INTEGER.
 func integerOf[S bytestring](s S) (n int64, ok bool) {
 	if len(s) == 0 || len(s) > 8 {
