@@ -66,14 +66,20 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 // foldMerger applies a transfer or conference to its result, and points the other calls to it.
 func foldMerger(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 	result, isNew := open(ch.ResultCall), calls.get(ch.ResultCall) == nil
-	for _, id := range slices.Compact([]uint64{ch.Call, ch.SecondaryCall}) {
+	ids := slices.Compact([]uint64{ch.Call, ch.SecondaryCall})
+	// A new result continues the customer's call, whichever the switch names first.
+	inheritsOnce := isNew && result.s.Level >= state.LevelInheritedDirection
+	if inheritsOnce && calls.get(ch.Call).GetCalling() == ch.Device && ch.Call > ch.SecondaryCall {
+		slices.Reverse(ids)
+	}
+	for _, id := range ids {
 		if id == ch.ResultCall || calls.get(id) == nil {
 			continue
 		}
 		old := open(id)
 		result.keepWithheld(old.Withheld)
 		consultation := result.Calling == ch.Device && result.BeganMs >= old.BeganMs && result.Id > old.Id
-		if isNew || consultation {
+		if isNew || consultation && !inheritsOnce {
 			result.inherit(old.CallRecord, ch.Device)
 		}
 		if isNew && result.AnsweredBy == "" && old.AnsweredBy != "" {

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // Queues and who answers for them. The PBX knows a member for each queue, ECMA-269 an agent: who
@@ -57,7 +59,7 @@ func (g *Graph) PutMember(device string, m Member) {
 	if was, ok := g.Members[m.MemberKey]; ok && was != device {
 		g.RemoveMember(was, m.MemberKey)
 	}
-	a := g.agentAt(device)
+	a, before := g.agentAt(device), g.memberships(device)
 	if x := a.in(m.MemberKey); x != nil {
 		m.StateInterface = x.StateInterface
 		*x = m
@@ -65,15 +67,16 @@ func (g *Graph) PutMember(device string, m Member) {
 		a.Members = append(a.Members, &m)
 		g.Members[m.MemberKey], g.queues[m.Queue] = device, true
 	}
-	g.agentChanged(device)
+	g.membersChanged(device, before)
 }
 
 // RemoveMember ends a device's membership in a queue.
 func (g *Graph) RemoveMember(device string, key MemberKey) {
 	delete(g.Members, key)
 	if a := g.Agents[device]; a != nil {
+		before := g.memberships(device)
 		a.Members = slices.DeleteFunc(a.Members, func(x *Member) bool { return x.MemberKey == key })
-		g.agentChanged(device)
+		g.membersChanged(device, before)
 	}
 }
 
@@ -85,11 +88,43 @@ func (g *Graph) TakeMembers(drawn *Graph) {
 		g.agentAt(device)
 	}
 	for _, device := range slices.Sorted(maps.Keys(g.Agents)) {
+		before := g.memberships(device)
 		g.Agents[device].Members = nil
 		if a := drawn.Agents[device]; a != nil {
 			g.Agents[device].Members = a.Members
 		}
-		g.agentChanged(device)
+		g.membersChanged(device, before)
+	}
+}
+
+// memberships returns a device's queues with their pauses, or nil if the feature level has none.
+func (g *Graph) memberships(device string) *fsmpb.Memberships {
+	if !g.at(fsm.LevelJournalAgents) {
+		return nil
+	}
+	all := new(fsmpb.Memberships)
+	if a := g.Agents[device]; a != nil {
+		for _, x := range a.Members {
+			m := &fsmpb.Membership{Queue: g.Resolve(x.Queue), Paused: x.Paused}
+			if x.Paused {
+				m.Reason = printable(x.Reason)
+			}
+			all.Items = append(all.Items, m)
+		}
+	}
+	slices.SortStableFunc(all.Items, func(a, b *fsmpb.Membership) int { return cmp.Compare(a.Queue, b.Queue) })
+	return all
+}
+
+// membersChanged reports a change of a device's members. Its queues go with the events that this
+// causes, or else in one of their own.
+func (g *Graph) membersChanged(device string, before *fsmpb.Memberships) {
+	queues := g.memberships(device)
+	if proto.Equal(before, queues) {
+		queues = nil
+	}
+	if reported := g.reportState(device, queues); !reported && queues != nil {
+		g.reportAgent(&fsmpb.AgentEvent{Device: device, Queues: queues})
 	}
 }
 
@@ -195,35 +230,40 @@ var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
 	fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT,
 }
 
-func (g *Graph) agentChanged(device string) {
+func (g *Graph) agentChanged(device string) { g.reportState(device, nil) }
+
+// reportState reports whether the state of the agent at a device has changed, and emits that. queues may be nil.
+func (g *Graph) reportState(device string, queues *fsmpb.Memberships) bool {
 	a := g.Agents[device]
 	if a == nil {
-		return
+		return false
 	}
 	is, reason := a.State()
 	if id := g.AgentID(device); is != fsmpb.AgentState_AGENT_NULL && id != a.ID {
 		if a.state != fsmpb.AgentState_AGENT_NULL { // another agent has taken the desk
 			a.state, a.reason = fsmpb.AgentState_AGENT_NULL, ""
-			g.reportAgent(fsmpb.EventType_AGENT_LOGGED_OFF, device, a.ID, "")
+			g.reportAgent(&fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_LOGGED_OFF, Device: device, AgentId: a.ID})
 		}
 		a.ID = id
 	}
 	was := a.state
 	if is == was && reason == a.reason {
-		return
+		return false
 	}
 	if a.state, a.reason = is, reason; is == fsmpb.AgentState_AGENT_NULL {
 		delete(g.Agents, device)
 		g.cancel(wrapUpTimer, device, "")
 	}
 	if was == fsmpb.AgentState_AGENT_NULL {
-		g.reportAgent(fsmpb.EventType_AGENT_LOGGED_ON, device, a.ID, "")
+		g.reportAgent(&fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_LOGGED_ON, Device: device, AgentId: a.ID, Queues: queues})
+		queues = nil
 	}
-	g.reportAgent(agentEvents[is], device, a.ID, printable(reason))
+	g.reportAgent(&fsmpb.AgentEvent{Type: agentEvents[is], Device: device, AgentId: a.ID, Reason: printable(reason), Queues: queues})
+	return true
 }
 
-func (g *Graph) reportAgent(typ fsmpb.EventType, device, id, reason string) {
-	if g.Wanted(device) {
-		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: typ, Via: device, Device: device, AgentId: id, Reason: reason}}})
+func (g *Graph) reportAgent(e *fsmpb.AgentEvent) {
+	if e.Via = e.Device; g.Wanted(e.Device) {
+		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: e}})
 	}
 }

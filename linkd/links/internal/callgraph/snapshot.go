@@ -10,7 +10,7 @@ import (
 // Snapshot is all that the graph has of a device.
 func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 	g.claim(device)
-	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true}
+	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true, Queues: g.memberships(device)}
 	for _, c := range g.Calls {
 		x := c.Part(device)
 		if x == nil {

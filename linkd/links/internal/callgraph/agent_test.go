@@ -1,0 +1,38 @@
+package callgraph
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func TestMembershipsAreReportedOnceFromLevel13(t *testing.T) {
+	for level, want := range map[uint32][]string{
+		12: {"AGENT_LOGGED_ON", "AGENT_READY_EVENT", "AGENT_NOT_READY_EVENT"},
+		13: {
+			"AGENT_LOGGED_ON 7001:", "AGENT_READY_EVENT", "EVENT_UNKNOWN 7000: 7001:", "EVENT_UNKNOWN 7000: 7001:lunch",
+			"AGENT_NOT_READY_EVENT 7001:lunch",
+		},
+	} {
+		g := New(Directory{Wanted: func(string) bool { return true }, DN: func(string) string { return "" }, Level: func() uint32 { return level }})
+		var got []string
+		g.Emit = func(f *fsmpb.Fact) {
+			text := f.GetAgent().Type.String()
+			for _, m := range f.GetAgent().Queues.GetItems() {
+				text += fmt.Sprintf(" %s:%s", m.Queue, m.Reason)
+			}
+			got = append(got, text)
+		}
+		first, second := MemberKey{"7001", "PJSIP/1001"}, MemberKey{"7000", "PJSIP/1001"}
+		g.PutMember("1001", Member{MemberKey: first})
+		g.PutMember("1001", Member{MemberKey: second})
+		g.PutMember("1001", Member{MemberKey: second, Reason: "stale"})
+		g.PutMember("1001", Member{MemberKey: first, Paused: true, Reason: "lunch"})
+		g.RemoveMember("1001", second)
+		if !slices.Equal(got, want) {
+			t.Errorf("level %d: facts %q, want %q", level, got, want)
+		}
+	}
+}
