@@ -24,7 +24,7 @@ func callsCommand() *cli.Command {
 			&cli.StringFlag{Name: "state", Usage: "filter by connection state: initiated, alerting, connected, hold, queued or fail"},
 			limitFlag(),
 		},
-		Subcommands: []*cli.Command{historyCommand()},
+		Subcommands: []*cli.Command{historyCommand(), eraseCommand()},
 		Action:      do(calls),
 	}
 }

@@ -50,6 +50,8 @@ func TestGolden(t *testing.T) {
 		{"trace-link", "trace link --numbers pbx1-a"},
 		{"calls-history", "calls history"},
 		{"calls-history-one", "calls history 4709"},
+		{"calls-erase", "calls erase +4930123456"},
+		{"calls-erase-dry", "calls erase --dry-run 030123456"},
 		{"log-level", "log level"},
 		{"log-level-set", "log level --node n2 --for 10m debug"},
 		{"apply", "apply --yes testdata/pbx.hcl"},

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/api/apipb"
+	"github.com/holdline/holdline/transport/textfile"
 )
 
 func historyCommand() *cli.Command {
@@ -19,13 +20,15 @@ func historyCommand() *cli.Command {
 		Description: "Lists calls newest first, as far back as the feed reaches (limits.feed_records, limits.feed_bytes).\n" +
 			"The last line shows that time. External numbers are masked. To collect each call once, pass the\n" +
 			"cursor of one run to --after in the next.\n\n" +
-			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history --json --after 184201.1", "linkctl calls history 4709"),
+			examples("linkctl calls history --last 10m", "linkctl calls history --dn 1042", "linkctl calls history --json --after 184201.1",
+				"linkctl calls history --csv --numbers > calls.csv", "linkctl calls history 4709"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dn", Usage: "filter by `NUMBER` (DN or alias)"},
 			&cli.DurationFlag{Name: "last", Usage: "only calls that ended within this time (0 = all)"},
 			&cli.StringFlag{Name: "switch", Usage: "filter by switch"},
 			&cli.StringFlag{Name: "after", Usage: "only calls that ended after this `CURSOR`; --limit then keeps the oldest"},
 			&cli.StringFlag{Name: "before", Usage: "only calls that ended before this `CURSOR`, to page back"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "csv", Usage: "write the list as CSV"},
 			numbersFlag(),
 			newestFlag("calls"),
 		},
@@ -43,6 +46,9 @@ func history(ctx context.Context, c *cmd) (err error) {
 			return err
 		}
 	}
+	if c.Bool("csv") && (c.out.json || q.Id != 0) {
+		return usagef("--csv writes the list of calls: omit --json and the call ID")
+	}
 	r, err := c.api.CallHistory(ctx, q)
 	if err != nil {
 		return err
@@ -53,8 +59,41 @@ func history(ctx context.Context, c *cmd) (err error) {
 	if r.CursorTooOld {
 		fmt.Fprintln(c.std.Err, "linkctl: cursor too old: the feed no longer reaches back to it, so calls may be missing")
 	}
-	err = c.out.show(historyOf(r, q.Id != 0))
+	if c.Bool("csv") {
+		err = c.writeHistoryCSV(r)
+	} else {
+		err = c.out.show(historyOf(r, q.Id != 0))
+	}
 	c.explainEmpty(r.EmptyBecause)
+	return err
+}
+
+// writeHistoryCSV writes the calls with times in UTC. The cursor of any that were left out goes to standard error.
+func (c *cmd) writeHistoryCSV(r *apipb.CallHistoryResponse) error {
+	rows := [][]string{{
+		"id", "switch", "began", "answered", "ended", "direction", "outcome", "calling", "calling_name", "called", "queue",
+		"answered_by", "agent", "hung_up_by", "cause", "wait_ms", "talk_ms", "hold_ms", "into", "gap", "switch_call_ids",
+	}}
+	utc := func(ms int64) string {
+		if ms == 0 {
+			return ""
+		}
+		return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
+	}
+	for _, e := range r.Calls {
+		rows = append(rows, []string{
+			number(e.Id), e.Switch, utc(e.BeganMs), utc(e.AnsweredMs), utc(e.EndedMs), e.Direction, e.Outcome, e.Calling, e.CallingName, e.Called, e.Queue,
+			e.AnsweredBy, e.Agent, e.HungUpBy, e.Cause, fmt.Sprint(e.WaitMs), fmt.Sprint(e.TalkMs), fmt.Sprint(e.HoldMs), unless0(e.Into), fmt.Sprint(e.Gap),
+			strings.Join(each(e.Names, (*apipb.CallName).GetCall), "|"),
+		})
+	}
+	switch {
+	case r.Older != "":
+		fmt.Fprintf(c.std.Err, "linkctl: older calls were left out: raise --limit, or continue with --before %s\n", r.Older)
+	case r.More:
+		fmt.Fprintf(c.std.Err, "linkctl: newer calls were left out: continue with --after %s\n", r.Cursor)
+	}
+	_, err := c.std.Out.Write(textfile.CSV(rows))
 	return err
 }
 

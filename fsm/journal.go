@@ -67,6 +67,11 @@ func (s *State) EndedCall(sw string, n uint64) (*fsmpb.CallRecord, bool) {
 	return journal.RecordOf(c), true
 }
 
+// HasEndedCall reports whether the n-th call that has ended in a switch's journal is kept.
+func (s *State) HasEndedCall(sw string, n uint64) bool {
+	return dataOf(s).EndedCalls.At(state.JournalKey(sw, n)) != nil
+}
+
 // JournalAgents returns the agents at a device, which may be nil, as applications see them.
 func (s *State) JournalAgents(d *Device) []*fsmpb.Agent {
 	if s.Level() < LevelJournalAgents {

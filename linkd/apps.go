@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/apps/appserver"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
 	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
 	"github.com/holdline/holdline/linkd/internal/apps/webhook"
 	"github.com/holdline/holdline/transport/crowd"
@@ -45,6 +46,9 @@ func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGrou
 		if err := w.Hold(s.Hold); err != nil {
 			logger.Warn("cannot monitor the unprovisioned DNs that applications requested", "error", err)
 		}
+	}
+	if err := d.registry.Register(report.Gauges{Replica: served{d}, Live: roleServed{d}.Live}); err != nil {
+		failed("queue metrics", err)
 	}
 	deps := appserver.Deps{
 		Node: d.c.Node.ID, Replica: served{d}, Log: served{d}, Live: roleServed{d}.Live, Hold: s.Hold, Known: d.c.Clients,

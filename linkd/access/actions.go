@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"connectrpc.com/connect"
 	"github.com/holdline/holdline/fsm"
@@ -205,6 +206,8 @@ func runs(f protoreflect.FieldDescriptor, l protoreflect.List) (out []string) {
 
 func value(f protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	switch {
+	case f.FullName() == "holdline.api.v1.EraseCallsRequest.number": // the audit log must not keep what was erased
+		return "•••" + string([]rune(v.String())[max(utf8.RuneCountInString(v.String())-2, 0):])
 	case f.Enum() != nil:
 		return string(f.Enum().Values().ByNumber(v.Enum()).Name())
 	case f.Message() != nil: // an object that is put: its ID says which

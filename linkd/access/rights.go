@@ -58,6 +58,7 @@ var rights = map[string]right{
 	"CreateToken":  {admin, true},
 	"RevokeToken":  {admin, true},
 	"RemoveMember": {admin, true},
+	"EraseCalls":   {admin, true},
 }
 
 // mayAskFor says why a method that somebody may use doesn't tell him all that he asks for: people's

@@ -136,6 +136,8 @@ type Timers struct {
 	StuckHeld         time.Duration `hcl:"stuck_held" range:"1s..24h" default:"10m"`        // on hold
 	StuckConnected    time.Duration `hcl:"stuck_connected" range:"1s..168h" default:"1h"`   // talking
 	RouteReply        time.Duration `hcl:"route_reply" range:"200ms..1m" default:"3s"`      // for a router, if the switch names no time
+	// CallRetention is the age at which the records and events of calls are deleted.
+	CallRetention time.Duration `hcl:"call_retention" range:"1m..87600h" off:"true" default:"0s"`
 }
 
 // Alarms is whom this node tells, while it leads, what needs a person.

@@ -103,6 +103,7 @@ func TestFullFile(t *testing.T) {
 		Timers: Timers{
 			Tombstone: 90 * time.Second, UnclaimedMonitors: 45 * time.Second, Request: 20 * time.Second,
 			RouteReply:    250 * time.Millisecond,
+			CallRetention: 720 * time.Hour,
 			StuckAlerting: 30 * time.Second, StuckQueued: 5 * time.Minute, StuckHeld: 6 * time.Minute, StuckConnected: 2 * time.Hour,
 		},
 		Alarms: Alarms{Syslog: "tls://syslog.example:6514", SyslogCA: "/etc/holdline/syslog-ca.pem", Facility: "local3"},

@@ -105,7 +105,7 @@ func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistory
 	calls, agents, records := make(map[uint64]*endedCall), make(agentLog), fsm.NewCallHistory(v)
 	_, err := s.readFeed(ctx, v.Feed(), v.Feed().Floor(), func(x *fsm.Record) bool {
 		r.SinceMs = cmp.Or(r.SinceMs, fsm.RecordWallMS(x))
-		if q.Switch != "" && x.Switch != q.Switch {
+		if q.Switch != "" && x.Switch != q.Switch || x.Erased {
 			return true
 		}
 		records.Add(x)

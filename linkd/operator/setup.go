@@ -86,6 +86,11 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 	for _, text := range to.GroupWarnings() {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
+	if to.Timers.CallRetention != 0 && v.Level() < fsm.LevelRetention {
+		text := fmt.Sprintf("call_retention needs version 0.%d on every node: upgrade them first", fsm.LevelRetention)
+		r.Errors = []string{config.Error{File: q.Name, Line: 1, Column: 1, Text: text}.Error()}
+		return nil, nil
+	}
 	changes, err := now.ChangesContext(ctx, to)
 	if err != nil || len(changes) == 0 {
 		return to, err

@@ -87,6 +87,7 @@ func limits(of *fsmpb.Settings, l *config.Limits, t *config.Timers) []limit {
 		{&of.Intents, &l.Intents}, {&of.CallDataBytes, &l.CallDataBytes},
 		{&of.TombstoneMs, &t.Tombstone}, {&of.UnclaimedMs, &t.UnclaimedMonitors}, {&of.IntentMs, &t.Request}, {&of.RouteMs, &t.RouteReply},
 		{&of.StuckAlertingMs, &t.StuckAlerting}, {&of.StuckQueuedMs, &t.StuckQueued}, {&of.StuckHeldMs, &t.StuckHeld}, {&of.StuckConnectedMs, &t.StuckConnected},
+		{&of.CallRetentionMs, &t.CallRetention},
 	}
 }
 

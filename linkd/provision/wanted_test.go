@@ -59,7 +59,7 @@ func TestWhatAFileMaySayIsTaken(t *testing.T) {
 			"session_life = \"24h\"\nheartbeat = \"10m\"\nheartbeat_misses = 10\nmax_clients = 10000\nqueue_records = 1000000\nqueue_bytes = 1073741824\nwrite_timeout = \"5m\"\n",
 			"monitor_release = \"1h\"\nrequests_per_second = 10000\nrequest_timeout = \"1m\"\nconnect_timeout = \"1m\"\nreconnect_max = \"10m\"\nkeepalive = \"10m\"\nkeepalive_misses = 10\nresync_rate = 10000\nsession = \"24h\"\n",
 			"feed_records = 4194304\nfeed_bytes = 4294967296\nsessions = 65536\nmonitors_per_session = 1000000\nintents = 100000\ncall_data_bytes = 65536\n",
-			"tombstone = \"1h\"\nunclaimed_monitors = \"1h\"\nrequest = \"5m\"\nroute_reply = \"1m\"\n",
+			"tombstone = \"1h\"\nunclaimed_monitors = \"1h\"\nrequest = \"5m\"\nroute_reply = \"1m\"\ncall_retention = \"87600h\"\n",
 		},
 		"off":   {listener: "heartbeat = \"0s\"\n", sw: "requests_per_second = 0\nkeepalive = \"0s\"\n"},
 		"other": {"filter = \"true_passes\"\nresume = \"snapshot\"\nserve = \"any\"\nedition = 6\n", "filter = \"true_passes\"\nstandby = \"cold\"\nedition = 3\nassociation = \"explicit\"\napplication = \"acd\"\n", "", ""},

@@ -183,6 +183,7 @@ timers {
   stuck_held         = "6m"
   stuck_connected    = "2h"
   route_reply        = "250ms"
+  call_retention     = "720h"
 }
 
 alarms {

@@ -7321,6 +7321,143 @@ func (x *EndedCall) GetGap() bool {
 	return false
 }
 
+// EraseCalls removes the ended calls that have a number, with any dialling prefix.
+type EraseCallsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        string                 `protobuf:"bytes,1,opt,name=number,proto3" json:"number,omitempty"`
+	Switch        string                 `protobuf:"bytes,2,opt,name=switch,proto3" json:"switch,omitempty"` // empty: all
+	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Force         bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"` // even if the number is a DN
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseCallsRequest) Reset() {
+	*x = EraseCallsRequest{}
+	mi := &file_api_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseCallsRequest) ProtoMessage() {}
+
+func (x *EraseCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseCallsRequest.ProtoReflect.Descriptor instead.
+func (*EraseCallsRequest) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *EraseCallsRequest) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
+}
+
+func (x *EraseCallsRequest) GetSwitch() string {
+	if x != nil {
+		return x.Switch
+	}
+	return ""
+}
+
+func (x *EraseCallsRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *EraseCallsRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+type EraseCallsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Calls         uint32                 `protobuf:"varint,1,opt,name=calls,proto3" json:"calls,omitempty"`
+	Events        uint32                 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`        // for applications
+	Numbers       []string               `protobuf:"bytes,3,rep,name=numbers,proto3" json:"numbers,omitempty"`       // as the calls wrote it
+	Active        []uint64               `protobuf:"varint,4,rep,packed,name=active,proto3" json:"active,omitempty"` // calls that have it, and are left because they have not ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseCallsResponse) Reset() {
+	*x = EraseCallsResponse{}
+	mi := &file_api_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseCallsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseCallsResponse) ProtoMessage() {}
+
+func (x *EraseCallsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseCallsResponse.ProtoReflect.Descriptor instead.
+func (*EraseCallsResponse) Descriptor() ([]byte, []int) {
+	return file_api_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *EraseCallsResponse) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *EraseCallsResponse) GetEvents() uint32 {
+	if x != nil {
+		return x.Events
+	}
+	return 0
+}
+
+func (x *EraseCallsResponse) GetNumbers() []string {
+	if x != nil {
+		return x.Numbers
+	}
+	return nil
+}
+
+func (x *EraseCallsResponse) GetActive() []uint64 {
+	if x != nil {
+		return x.Active
+	}
+	return nil
+}
+
 // LogLevel shows or changes what nodes log, until that time is over or they end.
 type LogLevelRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7334,7 +7471,7 @@ type LogLevelRequest struct {
 
 func (x *LogLevelRequest) Reset() {
 	*x = LogLevelRequest{}
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7346,7 +7483,7 @@ func (x *LogLevelRequest) String() string {
 func (*LogLevelRequest) ProtoMessage() {}
 
 func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[90]
+	mi := &file_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7359,7 +7496,7 @@ func (x *LogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelRequest.ProtoReflect.Descriptor instead.
 func (*LogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{90}
+	return file_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *LogLevelRequest) GetNode() string {
@@ -7399,7 +7536,7 @@ type LogLevelResponse struct {
 
 func (x *LogLevelResponse) Reset() {
 	*x = LogLevelResponse{}
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7411,7 +7548,7 @@ func (x *LogLevelResponse) String() string {
 func (*LogLevelResponse) ProtoMessage() {}
 
 func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[91]
+	mi := &file_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7424,7 +7561,7 @@ func (x *LogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLevelResponse.ProtoReflect.Descriptor instead.
 func (*LogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{91}
+	return file_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *LogLevelResponse) GetNodes() []*NodeLogLevel {
@@ -7447,7 +7584,7 @@ type NodeLogLevel struct {
 
 func (x *NodeLogLevel) Reset() {
 	*x = NodeLogLevel{}
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7459,7 +7596,7 @@ func (x *NodeLogLevel) String() string {
 func (*NodeLogLevel) ProtoMessage() {}
 
 func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[92]
+	mi := &file_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7472,7 +7609,7 @@ func (x *NodeLogLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLogLevel.ProtoReflect.Descriptor instead.
 func (*NodeLogLevel) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{92}
+	return file_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *NodeLogLevel) GetNode() string {
@@ -7521,7 +7658,7 @@ type DebugRequest struct {
 
 func (x *DebugRequest) Reset() {
 	*x = DebugRequest{}
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7533,7 +7670,7 @@ func (x *DebugRequest) String() string {
 func (*DebugRequest) ProtoMessage() {}
 
 func (x *DebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[93]
+	mi := &file_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7546,7 +7683,7 @@ func (x *DebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugRequest.ProtoReflect.Descriptor instead.
 func (*DebugRequest) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{93}
+	return file_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DebugRequest) GetNumbers() bool {
@@ -7575,7 +7712,7 @@ type DebugFile struct {
 
 func (x *DebugFile) Reset() {
 	*x = DebugFile{}
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7587,7 +7724,7 @@ func (x *DebugFile) String() string {
 func (*DebugFile) ProtoMessage() {}
 
 func (x *DebugFile) ProtoReflect() protoreflect.Message {
-	mi := &file_api_proto_msgTypes[94]
+	mi := &file_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7600,7 +7737,7 @@ func (x *DebugFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DebugFile.ProtoReflect.Descriptor instead.
 func (*DebugFile) Descriptor() ([]byte, []int) {
-	return file_api_proto_rawDescGZIP(), []int{94}
+	return file_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DebugFile) GetNode() string {
@@ -8270,7 +8407,17 @@ const file_api_proto_rawDesc = "" +
 	"\await_ms\x18\x1e \x01(\x03R\x06waitMs\x12\x17\n" +
 	"\atalk_ms\x18\x1f \x01(\x03R\x06talkMs\x12\x17\n" +
 	"\ahold_ms\x18  \x01(\x03R\x06holdMs\x12\x10\n" +
-	"\x03gap\x18! \x01(\bR\x03gap\"h\n" +
+	"\x03gap\x18! \x01(\bR\x03gap\"r\n" +
+	"\x11EraseCallsRequest\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\tR\x06number\x12\x16\n" +
+	"\x06switch\x18\x02 \x01(\tR\x06switch\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"t\n" +
+	"\x12EraseCallsResponse\x12\x14\n" +
+	"\x05calls\x18\x01 \x01(\rR\x05calls\x12\x16\n" +
+	"\x06events\x18\x02 \x01(\rR\x06events\x12\x18\n" +
+	"\anumbers\x18\x03 \x03(\tR\anumbers\x12\x16\n" +
+	"\x06active\x18\x04 \x03(\x04R\x06active\"h\n" +
 	"\x0fLogLevelRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\tR\x05level\x12\x15\n" +
@@ -8291,7 +8438,7 @@ const file_api_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\acontent\x18\x03 \x01(\fR\acontent\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error2\xa3\x12\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error2\xfa\x12\n" +
 	"\bOperator\x12I\n" +
 	"\x06Status\x12\x1e.holdline.api.v1.StatusRequest\x1a\x1f.holdline.api.v1.StatusResponse\x12I\n" +
 	"\x06Alarms\x12\x1e.holdline.api.v1.AlarmsRequest\x1a\x1f.holdline.api.v1.AlarmsResponse\x12a\n" +
@@ -8321,7 +8468,9 @@ const file_api_proto_rawDesc = "" +
 	"\vCreateToken\x12#.holdline.api.v1.CreateTokenRequest\x1a$.holdline.api.v1.CreateTokenResponse\x12X\n" +
 	"\vRevokeToken\x12#.holdline.api.v1.RevokeTokenRequest\x1a$.holdline.api.v1.RevokeTokenResponse\x12H\n" +
 	"\x05Trace\x12\x1d.holdline.api.v1.TraceRequest\x1a\x1e.holdline.api.v1.TraceResponse0\x01\x12X\n" +
-	"\vCallHistory\x12#.holdline.api.v1.CallHistoryRequest\x1a$.holdline.api.v1.CallHistoryResponse\x12O\n" +
+	"\vCallHistory\x12#.holdline.api.v1.CallHistoryRequest\x1a$.holdline.api.v1.CallHistoryResponse\x12U\n" +
+	"\n" +
+	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponse\x12O\n" +
 	"\bLogLevel\x12 .holdline.api.v1.LogLevelRequest\x1a!.holdline.api.v1.LogLevelResponse\x12D\n" +
 	"\x05Debug\x12\x1d.holdline.api.v1.DebugRequest\x1a\x1a.holdline.api.v1.DebugFile0\x01B2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
 
@@ -8338,7 +8487,7 @@ func file_api_proto_rawDescGZIP() []byte {
 }
 
 var file_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_api_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
 var file_api_proto_goTypes = []any{
 	(ChangeLinkRequest_Action)(0),  // 0: holdline.api.v1.ChangeLinkRequest.Action
 	(*NotLeader)(nil),              // 1: holdline.api.v1.NotLeader
@@ -8431,11 +8580,13 @@ var file_api_proto_goTypes = []any{
 	(*CallHistoryRequest)(nil),     // 88: holdline.api.v1.CallHistoryRequest
 	(*CallHistoryResponse)(nil),    // 89: holdline.api.v1.CallHistoryResponse
 	(*EndedCall)(nil),              // 90: holdline.api.v1.EndedCall
-	(*LogLevelRequest)(nil),        // 91: holdline.api.v1.LogLevelRequest
-	(*LogLevelResponse)(nil),       // 92: holdline.api.v1.LogLevelResponse
-	(*NodeLogLevel)(nil),           // 93: holdline.api.v1.NodeLogLevel
-	(*DebugRequest)(nil),           // 94: holdline.api.v1.DebugRequest
-	(*DebugFile)(nil),              // 95: holdline.api.v1.DebugFile
+	(*EraseCallsRequest)(nil),      // 91: holdline.api.v1.EraseCallsRequest
+	(*EraseCallsResponse)(nil),     // 92: holdline.api.v1.EraseCallsResponse
+	(*LogLevelRequest)(nil),        // 93: holdline.api.v1.LogLevelRequest
+	(*LogLevelResponse)(nil),       // 94: holdline.api.v1.LogLevelResponse
+	(*NodeLogLevel)(nil),           // 95: holdline.api.v1.NodeLogLevel
+	(*DebugRequest)(nil),           // 96: holdline.api.v1.DebugRequest
+	(*DebugFile)(nil),              // 97: holdline.api.v1.DebugFile
 }
 var file_api_proto_depIdxs = []int32{
 	3,  // 0: holdline.api.v1.StatusResponse.applied:type_name -> holdline.api.v1.Applied
@@ -8502,7 +8653,7 @@ var file_api_proto_depIdxs = []int32{
 	90, // 61: holdline.api.v1.CallHistoryResponse.calls:type_name -> holdline.api.v1.EndedCall
 	72, // 62: holdline.api.v1.CallHistoryResponse.events:type_name -> holdline.api.v1.WatchEvent
 	38, // 63: holdline.api.v1.EndedCall.names:type_name -> holdline.api.v1.CallName
-	93, // 64: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
+	95, // 64: holdline.api.v1.LogLevelResponse.nodes:type_name -> holdline.api.v1.NodeLogLevel
 	4,  // 65: holdline.api.v1.Operator.Status:input_type -> holdline.api.v1.StatusRequest
 	11, // 66: holdline.api.v1.Operator.Alarms:input_type -> holdline.api.v1.AlarmsRequest
 	14, // 67: holdline.api.v1.Operator.TransferLeader:input_type -> holdline.api.v1.TransferLeaderRequest
@@ -8530,39 +8681,41 @@ var file_api_proto_depIdxs = []int32{
 	81, // 89: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
 	83, // 90: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
 	88, // 91: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	91, // 92: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	94, // 93: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
-	5,  // 94: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
-	12, // 95: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
-	15, // 96: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
-	17, // 97: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
-	19, // 98: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
-	21, // 99: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
-	26, // 100: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
-	29, // 101: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
-	33, // 102: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
-	35, // 103: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
-	41, // 104: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
-	48, // 105: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
-	51, // 106: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
-	58, // 107: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
-	61, // 108: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
-	64, // 109: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
-	67, // 110: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
-	53, // 111: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
-	56, // 112: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
-	70, // 113: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
-	72, // 114: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
-	75, // 115: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
-	77, // 116: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
-	80, // 117: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
-	82, // 118: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
-	84, // 119: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
-	89, // 120: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	92, // 121: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	95, // 122: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
-	94, // [94:123] is the sub-list for method output_type
-	65, // [65:94] is the sub-list for method input_type
+	91, // 92: holdline.api.v1.Operator.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
+	93, // 93: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	96, // 94: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	5,  // 95: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
+	12, // 96: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
+	15, // 97: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
+	17, // 98: holdline.api.v1.Operator.RemoveMember:output_type -> holdline.api.v1.RemoveMemberResponse
+	19, // 99: holdline.api.v1.Operator.DrainMember:output_type -> holdline.api.v1.DrainMemberResponse
+	21, // 100: holdline.api.v1.Operator.Failover:output_type -> holdline.api.v1.FailoverResponse
+	26, // 101: holdline.api.v1.Operator.Rates:output_type -> holdline.api.v1.RatesResponse
+	29, // 102: holdline.api.v1.Operator.Links:output_type -> holdline.api.v1.LinksResponse
+	33, // 103: holdline.api.v1.Operator.ChangeLink:output_type -> holdline.api.v1.ChangeLinkResponse
+	35, // 104: holdline.api.v1.Operator.Calls:output_type -> holdline.api.v1.CallsResponse
+	41, // 105: holdline.api.v1.Operator.Devices:output_type -> holdline.api.v1.DevicesResponse
+	48, // 106: holdline.api.v1.Operator.PutDevices:output_type -> holdline.api.v1.PutDevicesResponse
+	51, // 107: holdline.api.v1.Operator.DeleteDevices:output_type -> holdline.api.v1.DeleteDevicesResponse
+	58, // 108: holdline.api.v1.Operator.Sessions:output_type -> holdline.api.v1.SessionsResponse
+	61, // 109: holdline.api.v1.Operator.Sites:output_type -> holdline.api.v1.SitesResponse
+	64, // 110: holdline.api.v1.Operator.Monitors:output_type -> holdline.api.v1.MonitorsResponse
+	67, // 111: holdline.api.v1.Operator.Intents:output_type -> holdline.api.v1.IntentsResponse
+	53, // 112: holdline.api.v1.Operator.Apply:output_type -> holdline.api.v1.ApplyResponse
+	56, // 113: holdline.api.v1.Operator.Export:output_type -> holdline.api.v1.ExportResponse
+	70, // 114: holdline.api.v1.Operator.Resync:output_type -> holdline.api.v1.ResyncProgress
+	72, // 115: holdline.api.v1.Operator.Watch:output_type -> holdline.api.v1.WatchEvent
+	75, // 116: holdline.api.v1.Operator.Actions:output_type -> holdline.api.v1.ActionInfo
+	77, // 117: holdline.api.v1.Operator.Tokens:output_type -> holdline.api.v1.TokensResponse
+	80, // 118: holdline.api.v1.Operator.CreateToken:output_type -> holdline.api.v1.CreateTokenResponse
+	82, // 119: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
+	84, // 120: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
+	89, // 121: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
+	92, // 122: holdline.api.v1.Operator.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
+	94, // 123: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	97, // 124: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	95, // [95:125] is the sub-list for method output_type
+	65, // [65:95] is the sub-list for method input_type
 	65, // [65:65] is the sub-list for extension type_name
 	65, // [65:65] is the sub-list for extension extendee
 	0,  // [0:65] is the sub-list for field type_name
@@ -8579,7 +8732,7 @@ func file_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_proto_rawDesc), len(file_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   95,
+			NumMessages:   97,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

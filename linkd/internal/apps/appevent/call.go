@@ -76,8 +76,8 @@ type Viewer struct {
 // Unrestricted reports whether the viewer sees everything of the switch.
 func (w Viewer) Unrestricted() bool { return len(w.Rights)+len(w.Devices)+len(w.Agents) == 0 }
 
-// has reports whether a DN, with the agent at it, is in the viewer's scope.
-func (w Viewer) has(v *fsm.State, device, agent string) bool {
+// Has reports whether a DN, with the agent at it, is in the viewer's scope.
+func (w Viewer) Has(v *fsm.State, device, agent string) bool {
 	wanted := len(w.Devices)+len(w.Agents) == 0 || slices.Contains(w.Devices, device) || slices.Contains(w.Agents, agent)
 	return wanted && (len(w.Rights) == 0 || clients.Covers(v, w.Switch, w.Rights, device))
 }
@@ -86,7 +86,7 @@ func (w Viewer) has(v *fsm.State, device, agent string) bool {
 // must not reveal a withheld number.
 func (w Viewer) owns(v *fsm.State, p *fsmpb.CallParty) bool {
 	d, _ := v.Device(w.Switch, p.Device)
-	return w.has(v, p.Device, p.Agent) && (d.GetProvisioned() || len(w.Rights) > 0)
+	return w.Has(v, p.Device, p.Agent) && (d.GetProvisioned() || len(w.Rights) > 0)
 }
 
 // span returns the sequence numbers of the first and the last event of a call in which the viewer
@@ -96,7 +96,7 @@ func (w Viewer) span(v *fsm.State, c *fsmpb.CallRecord) (first, last uint32) {
 		return 1, math.MaxUint32
 	}
 	for _, p := range c.Parties {
-		if !p.Dn || !w.has(v, p.Device, p.Agent) {
+		if !p.Dn || !w.Has(v, p.Device, p.Agent) {
 			continue
 		}
 		first, last = min(cmp.Or(first, p.Joined), p.Joined), max(last, p.Left)

@@ -93,7 +93,7 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 		}
 		e.Sequence, e.Device, e.Call = c.Sequence, w.names(v, c, last)(x.Device), w.Call(v, c)
 	case x.Agent != nil:
-		if !w.has(v, x.Device, x.Agent.AgentId) {
+		if !w.Has(v, x.Device, x.Agent.AgentId) {
 			return nil
 		}
 		e.Agent = agentOf(x.Device, x.Agent)

@@ -17,12 +17,12 @@ type State struct {
 
 // State returns the present state.
 func (w Viewer) State(v *fsm.State) *State {
-	return &State{SwitchUp: w.switchUp(v), Calls: w.Calls(v), Agents: w.LoggedOn(v)}
+	return &State{SwitchUp: w.SwitchUp(v), Calls: w.Calls(v), Agents: w.LoggedOn(v)}
 }
 
-// switchUp agrees with the journal's last event about the link, so it stays true during a failover,
+// SwitchUp agrees with the journal's last event about the link, so it stays true during a failover,
 // which no switch.up follows. A switch's first link and an island start without such an event.
-func (w Viewer) switchUp(v *fsm.State) bool {
+func (w Viewer) SwitchUp(v *fsm.State) bool {
 	sw, _ := v.Switch(w.Switch)
 	j, _ := v.Journal(w.Switch)
 	return sw.GetLinkUp() || !j.GetDown() && sw.GetEpoch() != 0 && v.Island() == nil
@@ -58,7 +58,7 @@ func (w Viewer) StateAtGap(v *fsm.State, gap uint64) *State {
 			calls[c.Id] = c
 		}
 	}
-	s := &State{SwitchUp: w.switchUp(v), Calls: []*Call{}, Agents: w.loggedOn(v, agents)}
+	s := &State{SwitchUp: w.SwitchUp(v), Calls: []*Call{}, Agents: w.loggedOn(v, agents)}
 	if up != nil {
 		s.SwitchUp = *up
 	}
@@ -93,7 +93,7 @@ func (w Viewer) loggedOn(v *fsm.State, earlier map[string][]*fsmpb.Agent) []*Age
 			list = v.JournalAgents(d)
 		}
 		for _, a := range list {
-			if a.LoggedOn && w.has(v, d.Id, a.AgentId) {
+			if a.LoggedOn && w.Has(v, d.Id, a.AgentId) {
 				agents = append(agents, agentOf(d.Id, a))
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
 )
 
 // control sends a request, and lets the switch respond to it.
@@ -216,10 +217,12 @@ func TestDescriptionMatchesTheCode(t *testing.T) {
 	for name, value := range map[string]any{
 		"Event": appevent.Event{}, "Call": appevent.Call{}, "Party": appevent.Party{}, "Agent": appevent.Agent{}, "State": appevent.State{},
 		"EndedCallPage": endedPage{}, "Done": done{}, "Problem": problem{},
+		"Visit": appevent.Visit{}, "Membership": appevent.Membership{}, "Queues": report.Queues{}, "Queue": report.Queue{},
+		"Bucket": report.Bucket{}, "Backlog": report.Backlog{}, "Staff": report.Staff{}, "Figures": report.Figures{},
 	} {
 		var fields []string
 		for f := range reflect.TypeOf(value).Fields() {
-			if f.IsExported() {
+			if f.IsExported() && !f.Anonymous {
 				fields = append(fields, strings.TrimSuffix(f.Tag.Get("json"), ",omitempty"))
 			}
 		}

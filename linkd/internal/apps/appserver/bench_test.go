@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -62,9 +61,7 @@ func BenchmarkThousandStreams(b *testing.B) {
 		r.call(fmt.Sprint(i), dn(i))
 	}
 	arrived.Wait()
-	slices.Sort(latencies)
-	b.ReportMetric(latencies[len(latencies)/2].Seconds()*1000, "p50-ms")
-	b.ReportMetric(latencies[len(latencies)*99/100].Seconds()*1000, "p99-ms")
+	reportPercentiles(b, latencies)
 	b.ReportMetric((memory()-before)/1e6, "live-MB")
 }
 

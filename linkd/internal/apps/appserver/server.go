@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/crowd"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -86,6 +88,9 @@ type Server struct {
 
 	connections *connections
 
+	index   *report.Index
+	reports chan struct{} // has an item for each report that is being computed
+
 	mu      sync.Mutex
 	streams map[string][]*stream // open ones, by client, oldest first
 	open    int
@@ -102,6 +107,7 @@ func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
 	s := &Server{
 		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch), hub: newHub(o.Switch, d.Replica), streams: make(map[string][]*stream),
+		index: report.NewIndex(o.Switch), reports: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "holdline", Subsystem: "app", Name: "requests_total", ConstLabels: labels, Help: "Requests of applications, by HTTP status.",
 		}, []string{"status"}),
@@ -164,6 +170,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
 	running.Go(func() { s.hub.run(ctx) })
+	running.Go(func() { s.index.Run(ctx, s.d.Replica.View) })
 	running.Go(func() {
 		<-ctx.Done()
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -180,6 +187,12 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 
 // handler answers an admitted request with a body or a problem.
 type handler func(*request) (any, *problem)
+
+// document is a handler's body that is not JSON.
+type document struct {
+	contentType, links string
+	body               []byte
+}
 
 // endpoints maps each path and method to its handler. neededRight gives the right that each needs.
 func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
@@ -202,7 +215,8 @@ func (s *Server) endpoints() map[string]map[string]http.HandlerFunc {
 		"/v1/calls/{id}/conference": post(conference),
 		"/v1/calls/{id}/end":        {"POST": s.handle(s.control(end))},
 		"/v1/calls/{id}/data":       {"PATCH": s.handle(s.control(single(setData)))},
-		"/v1/ended-calls":           get(s.endedCalls),
+		"/v1/ended-calls":           get(s.reporting(s.endedCalls)),
+		"/v1/queues":                get(s.reporting(s.queues)),
 		"/v1/agents":                get(s.agents),
 		"/v1/agents/{dn}":           {"PUT": s.handle(s.control(single(setAgent)))},
 	}
@@ -244,9 +258,14 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 		if p == nil {
 			body, p = h(q)
 		}
-		if p != nil {
+		switch d, isDocument := body.(document); {
+		case p != nil:
 			s.reject(w, p)
-		} else {
+		case isDocument:
+			w.Header().Set("Link", d.links)
+			w.Header().Add("Access-Control-Expose-Headers", "Link")
+			s.respond(w, http.StatusOK, d.contentType, d.body)
+		default:
 			s.respond(w, http.StatusOK, "application/json", encode(body))
 		}
 	}

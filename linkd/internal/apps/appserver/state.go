@@ -8,16 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 )
 
-const (
-	maxFilters = 100 // DNs and agents in one request
-	// One request lists at most maxEnded ended calls, and looks at maxScanned.
-	defaultEnded, maxEnded, maxScanned = 100, 1000, 5000
-)
+const maxFilters = 100 // DNs and agents in one request, or values of another parameter
 
 var isName = regexp.MustCompile(`^[!-~]{1,64}$`).MatchString
 
@@ -81,7 +76,7 @@ func (s *Server) agents(q *request) (any, *problem) {
 	if p != nil {
 		return nil, p
 	}
-	return map[string]any{"agents": w.LoggedOn(q.v), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+	return map[string]any{"agents": w.LoggedOn(q.v), "time": appevent.Time(s.nowMS(q.v)), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
 }
 
 func (s *Server) call(q *request) (any, *problem) {
@@ -119,74 +114,4 @@ func (q *request) noControl(id string) *problem {
 
 func noCall(id string) *problem {
 	return fail(http.StatusNotFound, "call_not_found", "there is no call %.40q, or none of the client's DNs is in it", id)
-}
-
-// endedPage is a page of ended calls, oldest first.
-type endedPage struct {
-	Calls        []*appevent.Call `json:"calls"`
-	Cursor       string           `json:"cursor"`
-	Older        string           `json:"older,omitempty"`
-	More         bool             `json:"more"`
-	CursorTooOld bool             `json:"cursor_too_old"`
-}
-
-// endedCalls lists the calls that ended after a cursor, or else the newest ones before one.
-func (s *Server) endedCalls(q *request) (any, *problem) {
-	w, p := q.viewer("after", "before", "limit")
-	if p != nil {
-		return nil, p
-	}
-	values, limit := q.URL.Query(), defaultEnded
-	if values.Has("limit") {
-		if limit, _ = strconv.Atoi(values.Get("limit")); limit < 1 || limit > maxEnded {
-			return nil, invalid("limit must be 1 to %d", maxEnded)
-		}
-	}
-	// These cursors count calls, not events, so they have an origin of their own.
-	origin, kept := q.cursor(0).Origin+1, q.journal.Ended
-	at, forward := appevent.Cursor{Origin: origin, Number: kept.Last}, values.Has("after")
-	if text := values["after"]; len(text)+len(values["before"]) > 0 {
-		var ok bool
-		text = append(text, values["before"]...)
-		if at, ok = appevent.ParseCursor(text[0]); !ok || len(text) > 1 {
-			return nil, invalid("specify either after or before, with a cursor that this list returned")
-		}
-	}
-	page := &endedPage{Calls: []*appevent.Call{}, CursorTooOld: at.Origin != origin || at.Number < kept.Floor}
-	if page.CursorTooOld {
-		at.Number = kept.Floor
-	}
-	from, to := page.fill(q, w, kept, at.Number, forward, limit)
-	page.Cursor, page.More = appevent.Cursor{Origin: origin, Number: to}.String(), to < kept.Last
-	if from > kept.Floor {
-		page.Older = appevent.Cursor{Origin: origin, Number: from}.String()
-	}
-	return page, nil
-}
-
-// fill adds the calls next to a number, and returns the numbers that it has covered: above from, up to to.
-func (page *endedPage) fill(q *request, w appevent.Viewer, kept *fsmpb.Span, at uint64, forward bool, limit int) (from, to uint64) {
-	add := func(n uint64) {
-		if c, ok := q.v.EndedCall(q.sw, n); ok {
-			if call := w.Call(q.v, c); call != nil {
-				page.Calls = append(page.Calls, call)
-			}
-		}
-	}
-	for from, to = at, at; len(page.Calls) < limit && to-from < maxScanned; {
-		switch {
-		case forward && to < kept.Last:
-			to++
-			add(to)
-		case !forward && from > kept.Floor:
-			add(from)
-			from--
-		default:
-			limit = 0
-		}
-	}
-	if !forward {
-		slices.Reverse(page.Calls)
-	}
-	return from, to
 }

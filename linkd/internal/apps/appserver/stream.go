@@ -278,7 +278,7 @@ func (t *stream) catchUp(v *fsm.State, reset string) bool {
 		reset = appevent.ReasonTooOld
 	}
 	if reset != "" {
-		e := &appevent.Event{ID: end.String(), Type: appevent.Reset, Time: appevent.Time(v.WallMS(t.s.d.Replica.NowMS())), Switch: t.q.sw, Reason: reset}
+		e := &appevent.Event{ID: end.String(), Type: appevent.Reset, Time: appevent.Time(t.s.nowMS(v)), Switch: t.q.sw, Reason: reset}
 		e.State, t.at, t.sent = t.viewer.State(v), end, end
 		t.write(frame(nil, e))
 		return true
@@ -329,7 +329,7 @@ func (t *stream) follow(ctx context.Context, tap *tap, tick <-chan time.Time) {
 func (t *stream) beat(tap *tap) {
 	if at, ok := t.s.hub.passed(tap); ok && at.Number > t.sent.Number {
 		t.at, t.sent = at, at
-		t.write(frame(nil, &appevent.Event{ID: at.String(), Type: "cursor", Time: appevent.Time(t.s.d.Replica.View().WallMS(t.s.d.Replica.NowMS())), Switch: t.q.sw}))
+		t.write(frame(nil, &appevent.Event{ID: at.String(), Type: "cursor", Time: appevent.Time(t.s.nowMS(t.s.d.Replica.View())), Switch: t.q.sw}))
 	} else {
 		t.write([]byte(": heartbeat\n\n"))
 	}

@@ -47,6 +47,8 @@ type appClient struct {
 	// What the journal had at a recent time, and the stream and the webhook must reach.
 	goal  appevent.Cursor
 	since time.Time
+	// figuresFrom is the start of the period whose queue figures must equal the control node's.
+	figuresFrom time.Time
 }
 
 func newAppClient(w *world) attachment {
@@ -298,6 +300,7 @@ func (a *appClient) disturb() {}
 
 // check requires a reset after an outage, and none after a failover. BroadWorks keeps its events meanwhile.
 func (a *appClient) check(want *expectation) {
+	a.checkFigures(want)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {

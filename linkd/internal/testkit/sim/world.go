@@ -93,6 +93,7 @@ type Result struct {
 	Votes        int                    // found on their voter's disk
 	CiscoEvents  int                    // checked by the Cisco client
 	EdgeEvents   int                    // that the edge's client received exactly once
+	Visits       int                    // to queues, in figures that equal the control node's; summed over the checks
 	AppEvents    int                    // of calls, equal in the stream and the webhook
 	Controlled   int                    // messages that equal the control node's
 	Reordered    int                    // episodes in which they were equal only in number and kind

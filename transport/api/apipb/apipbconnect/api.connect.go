@@ -87,6 +87,8 @@ const (
 	OperatorTraceProcedure = "/holdline.api.v1.Operator/Trace"
 	// OperatorCallHistoryProcedure is the fully-qualified name of the Operator's CallHistory RPC.
 	OperatorCallHistoryProcedure = "/holdline.api.v1.Operator/CallHistory"
+	// OperatorEraseCallsProcedure is the fully-qualified name of the Operator's EraseCalls RPC.
+	OperatorEraseCallsProcedure = "/holdline.api.v1.Operator/EraseCalls"
 	// OperatorLogLevelProcedure is the fully-qualified name of the Operator's LogLevel RPC.
 	OperatorLogLevelProcedure = "/holdline.api.v1.Operator/LogLevel"
 	// OperatorDebugProcedure is the fully-qualified name of the Operator's Debug RPC.
@@ -122,6 +124,7 @@ type OperatorClient interface {
 	RevokeToken(context.Context, *connect.Request[apipb.RevokeTokenRequest]) (*connect.Response[apipb.RevokeTokenResponse], error)
 	Trace(context.Context, *connect.Request[apipb.TraceRequest]) (*connect.ServerStreamForClient[apipb.TraceResponse], error)
 	CallHistory(context.Context, *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error)
+	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
 	LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error)
 	Debug(context.Context, *connect.Request[apipb.DebugRequest]) (*connect.ServerStreamForClient[apipb.DebugFile], error)
 }
@@ -299,6 +302,12 @@ func NewOperatorClient(httpClient connect.HTTPClient, baseURL string, opts ...co
 			connect.WithSchema(operatorMethods.ByName("CallHistory")),
 			connect.WithClientOptions(opts...),
 		),
+		eraseCalls: connect.NewClient[apipb.EraseCallsRequest, apipb.EraseCallsResponse](
+			httpClient,
+			baseURL+OperatorEraseCallsProcedure,
+			connect.WithSchema(operatorMethods.ByName("EraseCalls")),
+			connect.WithClientOptions(opts...),
+		),
 		logLevel: connect.NewClient[apipb.LogLevelRequest, apipb.LogLevelResponse](
 			httpClient,
 			baseURL+OperatorLogLevelProcedure,
@@ -343,6 +352,7 @@ type operatorClient struct {
 	revokeToken    *connect.Client[apipb.RevokeTokenRequest, apipb.RevokeTokenResponse]
 	trace          *connect.Client[apipb.TraceRequest, apipb.TraceResponse]
 	callHistory    *connect.Client[apipb.CallHistoryRequest, apipb.CallHistoryResponse]
+	eraseCalls     *connect.Client[apipb.EraseCallsRequest, apipb.EraseCallsResponse]
 	logLevel       *connect.Client[apipb.LogLevelRequest, apipb.LogLevelResponse]
 	debug          *connect.Client[apipb.DebugRequest, apipb.DebugFile]
 }
@@ -482,6 +492,11 @@ func (c *operatorClient) CallHistory(ctx context.Context, req *connect.Request[a
 	return c.callHistory.CallUnary(ctx, req)
 }
 
+// EraseCalls calls holdline.api.v1.Operator.EraseCalls.
+func (c *operatorClient) EraseCalls(ctx context.Context, req *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
+	return c.eraseCalls.CallUnary(ctx, req)
+}
+
 // LogLevel calls holdline.api.v1.Operator.LogLevel.
 func (c *operatorClient) LogLevel(ctx context.Context, req *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error) {
 	return c.logLevel.CallUnary(ctx, req)
@@ -521,6 +536,7 @@ type OperatorHandler interface {
 	RevokeToken(context.Context, *connect.Request[apipb.RevokeTokenRequest]) (*connect.Response[apipb.RevokeTokenResponse], error)
 	Trace(context.Context, *connect.Request[apipb.TraceRequest], *connect.ServerStream[apipb.TraceResponse]) error
 	CallHistory(context.Context, *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error)
+	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
 	LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error)
 	Debug(context.Context, *connect.Request[apipb.DebugRequest], *connect.ServerStream[apipb.DebugFile]) error
 }
@@ -694,6 +710,12 @@ func NewOperatorHandler(svc OperatorHandler, opts ...connect.HandlerOption) (str
 		connect.WithSchema(operatorMethods.ByName("CallHistory")),
 		connect.WithHandlerOptions(opts...),
 	)
+	operatorEraseCallsHandler := connect.NewUnaryHandler(
+		OperatorEraseCallsProcedure,
+		svc.EraseCalls,
+		connect.WithSchema(operatorMethods.ByName("EraseCalls")),
+		connect.WithHandlerOptions(opts...),
+	)
 	operatorLogLevelHandler := connect.NewUnaryHandler(
 		OperatorLogLevelProcedure,
 		svc.LogLevel,
@@ -762,6 +784,8 @@ func NewOperatorHandler(svc OperatorHandler, opts ...connect.HandlerOption) (str
 			operatorTraceHandler.ServeHTTP(w, r)
 		case OperatorCallHistoryProcedure:
 			operatorCallHistoryHandler.ServeHTTP(w, r)
+		case OperatorEraseCallsProcedure:
+			operatorEraseCallsHandler.ServeHTTP(w, r)
 		case OperatorLogLevelProcedure:
 			operatorLogLevelHandler.ServeHTTP(w, r)
 		case OperatorDebugProcedure:
@@ -881,6 +905,10 @@ func (UnimplementedOperatorHandler) Trace(context.Context, *connect.Request[apip
 
 func (UnimplementedOperatorHandler) CallHistory(context.Context, *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.CallHistory is not implemented"))
+}
+
+func (UnimplementedOperatorHandler) EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.EraseCalls is not implemented"))
 }
 
 func (UnimplementedOperatorHandler) LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error) {

@@ -1,0 +1,114 @@
+package appserver
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/transport/textfile"
+)
+
+// The number of ended calls on a page.
+const defaultEnded, maxEnded = 100, 1000
+
+// endedPage is a page of ended calls, oldest first.
+type endedPage struct {
+	Calls        []*appevent.Call `json:"calls"`
+	Cursor       string           `json:"cursor"`
+	Older        string           `json:"older,omitempty"`
+	More         bool             `json:"more"`
+	CursorTooOld bool             `json:"cursor_too_old"`
+}
+
+// endedCalls lists the matching calls that ended after a cursor, or else the newest ones before one.
+func (s *Server) endedCalls(q *request) (any, *problem) {
+	w, bad := q.viewer("after", "before", "limit", "format", "from", "to", "number", "queue", "outcome", "direction", "switch_call_id", "called_back")
+	if bad != nil {
+		return nil, bad
+	}
+	p := &parameters{Values: q.URL.Query()}
+	filter := report.Filter{
+		Viewer: w, Period: p.period(), Numbers: p.numbers("number"), SwitchIDs: p.list("switch_call_id"), CalledBack: p.boolean("called_back"),
+		Outcomes:   enumerated[fsmpb.CallRecord_Outcome](p, "outcome", fsmpb.CallRecord_Outcome_value),
+		Directions: enumerated[fsmpb.CallRecord_Direction](p, "direction", fsmpb.CallRecord_Direction_value),
+	}
+	for _, queue := range p.numbers("queue") {
+		filter.Queues = append(filter.Queues, q.v.DeviceID(q.sw, queue))
+	}
+	limit, asCSV := p.integer("limit", defaultEnded, maxEnded), wantsCSV(p, q.Header)
+
+	// These cursors count calls, not events, so they have an origin of their own.
+	origin, kept := q.cursor(0).Origin+1, q.journal.Ended
+	at := appevent.Cursor{Origin: origin, Number: kept.Last}
+	if text := append(p.Values["after"], p.Values["before"]...); len(text) > 0 {
+		var ok bool
+		if at, ok = appevent.ParseCursor(text[0]); !ok || len(text) > 1 {
+			p.reject("specify either after or before, with a cursor that this list returned")
+		}
+	}
+	page := &endedPage{CursorTooOld: at.Origin != origin || at.Number < kept.Floor}
+	if page.CursorTooOld {
+		if at.Number = kept.Floor; asCSV && p.Has("after") { // it has no place to say so
+			p.reject("calls after the cursor in after are no longer kept: start again without it")
+		}
+	}
+	if p.problem != nil {
+		return nil, p.problem
+	}
+	found := s.index.Search(q.v, filter, at.Number, p.Has("after"), limit)
+	page.Calls, page.Cursor, page.More = found.Calls, appevent.Cursor{Origin: origin, Number: found.To}.String(), found.To < kept.Last
+	if found.From > kept.Floor {
+		page.Older = appevent.Cursor{Origin: origin, Number: found.From}.String()
+	}
+	if asCSV {
+		return page.csv(q), nil
+	}
+	return page, nil
+}
+
+func wantsCSV(p *parameters, h http.Header) bool {
+	format, ok := p.one("format")
+	if !ok {
+		return strings.HasPrefix(h.Get("Accept"), "text/csv")
+	}
+	if format != "csv" && format != "json" {
+		p.reject("format must be json or csv")
+	}
+	return format == "csv"
+}
+
+// csv returns the page's calls. Its cursors become links (RFC 8288).
+func (page *endedPage) csv(q *request) document {
+	link := func(parameter, cursor, relation string) string {
+		query := q.URL.Query()
+		query.Del("after")
+		query.Del("before")
+		query.Set(parameter, cursor)
+		return fmt.Sprintf("<%s?%s>; rel=%q", q.URL.Path, query.Encode(), relation)
+	}
+	links := []string{link("after", page.Cursor, "next")}
+	if page.Older != "" {
+		links = append(links, link("before", page.Older, "prev"))
+	}
+	rows := [][]string{{
+		"id", "began", "answered", "ended", "direction", "outcome", "calling", "calling_name", "calling_withheld", "called", "queue",
+		"answered_by", "agent", "hung_up_by", "cause", "wait_ms", "talk_ms", "hold_ms", "into", "gap", "visits", "switch_call_ids",
+	}}
+	for _, c := range page.Calls {
+		var visits []string
+		for _, x := range c.Visits {
+			visits = append(visits, x.Queue+" "+x.Result)
+		}
+		ms := func(n int64) string { return strconv.FormatInt(n, 10) }
+		rows = append(rows, []string{
+			c.ID, c.Began, c.Answered, c.Ended, c.Direction, c.Outcome, c.Calling, c.CallingName, strconv.FormatBool(c.CallingWithheld), c.Called, c.Queue,
+			c.AnsweredBy, c.Agent, c.HungUpBy, c.Cause, ms(c.WaitMS), ms(c.TalkMS), ms(c.HoldMS), c.Into, strconv.FormatBool(c.Gap),
+			strings.Join(visits, "|"), strings.Join(c.SwitchCallIDs, "|"),
+		})
+	}
+	return document{contentType: "text/csv; charset=utf-8", links: strings.Join(links, ", "), body: textfile.CSV(rows)}
+}

@@ -1,0 +1,158 @@
+package erasure
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/phone"
+	"google.golang.org/protobuf/proto"
+)
+
+// commandBytes is the size at which a command takes no further feed record. It suits the least entry_bytes.
+const commandBytes = 2 << 10
+
+// Plan is the erasure of a number on one switch.
+type Plan struct {
+	Calls     int      // ended ones
+	Events    int      // their journal entries
+	Spellings []string // of the number, sorted
+	Active    []uint64 // calls that have the number and are left, by ID
+	Commands  []*fsmpb.Erase
+}
+
+// finder collects the calls that have a number.
+type finder struct {
+	v          *fsm.State
+	sw, number string
+	tail       []byte // that every spelling has
+	spellings  map[string]bool
+	calls      map[uint64]bool
+}
+
+// Find returns the plan for a number, which may have any dialling prefix.
+func Find(v *fsm.State, sw, number string) Plan {
+	f := &finder{v: v, sw: sw, number: number, tail: []byte(phone.Tail(number)), spellings: make(map[string]bool), calls: make(map[uint64]bool)}
+	f.findCalls()
+	var p Plan
+	for _, id := range slices.Sorted(maps.Keys(f.calls)) {
+		if f.active(id) {
+			p.Active = append(p.Active, id)
+			delete(f.calls, id)
+		}
+	}
+	p.Calls, p.Spellings = len(f.calls), slices.Sorted(maps.Keys(f.spellings))
+	var entries []uint64
+	for x := range v.JournalAfter(sw, 0) {
+		if f.calls[fsm.EventOf(x).Call.GetId()] {
+			entries = append(entries, x.Number)
+		}
+	}
+	p.Events = len(entries)
+	// Later commands hold what finds the calls again, in case the erasure is interrupted.
+	for some := range slices.Chunk(entries, fsm.MaxErased) {
+		p.Commands = append(p.Commands, &fsmpb.Erase{Switch: sw, Entries: some})
+	}
+	p.Commands = append(p.Commands, f.feedCommands()...)
+	for some := range slices.Chunk(slices.Sorted(maps.Keys(f.calls)), fsm.MaxErased) {
+		p.Commands = append(p.Commands, &fsmpb.Erase{Switch: sw, Calls: some})
+	}
+	return p
+}
+
+func (f *finder) findCalls() {
+	note := func(c *fsmpb.CallRecord) {
+		if c.GetSwitch() == f.sw && f.hasNumber(c) {
+			f.calls[c.Id] = true
+		}
+	}
+	for c := range f.v.CallRecords() {
+		note(c)
+	}
+	j, _ := f.v.Journal(f.sw)
+	for n := j.GetEnded().GetFloor() + 1; n <= j.GetEnded().GetLast(); n++ {
+		c, _ := f.v.EndedCall(f.sw, n)
+		note(c)
+	}
+	for x := range f.v.JournalAfter(f.sw, 0) {
+		if bytes.Contains(x.Event, f.tail) {
+			note(fsm.EventOf(x).Call)
+		}
+	}
+	f.eachFeedRecord(func(x *fsm.Record) {
+		if x.GetCall() != nil && f.hasNumber(x) {
+			for _, id := range callsOf(x) {
+				f.calls[id] = true
+			}
+		}
+	})
+}
+
+func (f *finder) active(id uint64) bool {
+	_, inModel := f.v.Call(id)
+	c, ok := f.v.CallRecord(f.sw, id)
+	return inModel || ok && !c.Ended
+}
+
+// eachFeedRecord visits the switch's records that are not erased yet.
+func (f *finder) eachFeedRecord(visit func(*fsm.Record)) {
+	feed := f.v.Feed()
+	_ = feed.Scan(feed.Floor(), func(i fsm.FeedItem) bool { // the floor is always valid
+		if i.Of(f.sw) {
+			if x := i.Record(); x.Switch == f.sw && !x.Erased {
+				visit(x)
+			}
+		}
+		return true
+	})
+}
+
+// hasNumber reports whether the number is one of a message's values, and notes its spellings.
+func (f *finder) hasNumber(m interface {
+	proto.Message
+	MarshalVT() ([]byte, error)
+}) (found bool) {
+	if encoded, _ := m.MarshalVT(); !bytes.Contains(encoded, f.tail) {
+		return false
+	}
+	rewrite(m.ProtoReflect(), func(text string) string {
+		if phone.Same(strings.TrimSpace(text), f.number) {
+			f.spellings[strings.TrimSpace(text)], found = true, true
+		}
+		return text
+	})
+	return found
+}
+
+// feedCommands replace the records of the calls, and the requests and routing dialogues that have the number.
+func (f *finder) feedCommands() (all []*fsmpb.Erase) {
+	f.eachFeedRecord(func(x *fsm.Record) {
+		ids := callsOf(x)
+		ofCall := slices.ContainsFunc(ids, func(id uint64) bool { return f.calls[id] })
+		isDialogue := x.GetReply() != nil || x.GetRoute() != nil || x.GetRouteOver() != nil
+		if !ofCall && (!isDialogue || slices.ContainsFunc(ids, f.active) || !f.hasNumber(x)) {
+			return
+		}
+		x = f.scrub(x)
+		if n := len(all); n == 0 || len(all[n-1].Records) == fsm.MaxErased || all[n-1].SizeVT()+x.SizeVT() > commandBytes {
+			all = append(all, &fsmpb.Erase{Switch: f.sw})
+		}
+		last := all[len(all)-1]
+		last.Records = append(last.Records, x)
+	})
+	return all
+}
+
+// callsOf returns the calls that a feed record is about.
+func callsOf(x *fsm.Record) []uint64 {
+	ch, relayed := x.GetCall(), x.GetRelayed()
+	ids := []uint64{
+		ch.GetCall(), ch.GetSecondaryCall(), ch.GetResultCall(), relayed.GetRebuilt().GetCall(), x.GetUnsynced().GetCall(),
+		x.GetRoute().GetRoute().GetCall(), x.GetReply().GetDone().GetConnection().GetCall(), x.GetReply().GetDone().GetRequest().GetFirst().GetCall(),
+	}
+	ids = slices.Concat(ids, relayed.GetVerbatim().GetIds(), x.GetFromSwitch().GetVerbatim().GetIds())
+	return slices.DeleteFunc(ids, func(id uint64) bool { return id == 0 })
+}

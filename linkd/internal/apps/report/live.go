@@ -1,0 +1,99 @@
+package report
+
+import (
+	"iter"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+)
+
+// Backlog is the callers who wait now.
+type Backlog struct {
+	Waiting       int    `json:"waiting"`
+	LongestWaitMS int64  `json:"longest_wait_ms"`
+	WaitingSince  string `json:"waiting_since,omitempty"`
+}
+
+// add counts a visit of a live call if it waits.
+func (b *Backlog) add(c *fsmpb.CallRecord, x *fsmpb.Visit, nowMS int64) {
+	if x.Result != fsmpb.Visit_WAITING {
+		return
+	}
+	if waitMS := x.WaitMs + max(nowMS-c.ChangedMs, 0); b.Waiting == 0 || waitMS > b.LongestWaitMS {
+		b.LongestWaitMS, b.WaitingSince = waitMS, appevent.Time(x.EnteredMs)
+	}
+	b.Waiting++
+}
+
+// Staff counts a queue's agents by their states in it.
+type Staff struct {
+	Ready    int `json:"ready"`
+	Busy     int `json:"busy"`
+	WrapUp   int `json:"wrap_up"`
+	NotReady int `json:"not_ready"`
+	LoggedOn int `json:"logged_on"` // the switch has reported no state
+}
+
+func (s *Staff) add(state fsmpb.AgentState, paused bool) {
+	switch {
+	case state == fsmpb.AgentState_AGENT_BUSY:
+		s.Busy++
+	case state == fsmpb.AgentState_AGENT_WORKING_AFTER_CALL:
+		s.WrapUp++
+	case state == fsmpb.AgentState_AGENT_NOT_READY, paused:
+		s.NotReady++
+	case state == fsmpb.AgentState_AGENT_READY:
+		s.Ready++
+	default:
+		s.LoggedOn++
+	}
+}
+
+// liveVisits yields the visits of a switch's live calls.
+func liveVisits(v *fsm.State, sw string) iter.Seq2[*fsmpb.CallRecord, *fsmpb.Visit] {
+	return func(yield func(*fsmpb.CallRecord, *fsmpb.Visit) bool) {
+		for c := range v.CallRecords() {
+			for _, x := range c.Visits {
+				if c.Switch == sw && !yield(c, x) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// board has the queues that a report lists, by name.
+type board map[string]*Queue
+
+// provisioned returns a board with a switch's queues.
+func provisioned(v *fsm.State, sw string) board {
+	b := make(board)
+	for _, d := range v.Queues() {
+		if d.Switch == sw {
+			b.queue(d.Id)
+		}
+	}
+	return b
+}
+
+// queue returns a queue, and adds it if it is new.
+func (b board) queue(name string) *Queue {
+	if b[name] == nil {
+		b[name] = &Queue{Name: name}
+	}
+	return b[name]
+}
+
+// countAgents counts the agents of the board's queues.
+func (b board) countAgents(v *fsm.State, sw string) {
+	for d := range v.Devices(sw) {
+		for _, a := range d.JournalAgents {
+			for _, m := range a.Queues {
+				if q := b[m.Queue]; q != nil {
+					q.Agents.add(a.State, m.Paused)
+				}
+			}
+		}
+	}
+}

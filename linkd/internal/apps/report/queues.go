@@ -1,0 +1,163 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+)
+
+// MaxBuckets bounds a series: a day in minutes, and the hour of a change of the clocks.
+const MaxBuckets = 1500
+
+// Period is a span of wall time. It includes FromMS and excludes ToMS, and 0 leaves an end open.
+type Period struct{ FromMS, ToMS int64 }
+
+func (p Period) has(ms int64) bool { return p.FromMS <= ms && ms < cmp.Or(p.ToMS, math.MaxInt64) }
+
+// Question selects the queues and the visits of a report.
+type Question struct {
+	Rights []string // as in appevent.Viewer
+	Queues []string // by device ID, within Rights; empty: all that are
+	Period
+	ThresholdMS int64
+	IntervalMS  int64 // of the series; 0: there is none. It needs FromMS
+}
+
+// Queues is the response of /v1/queues. openapi.json describes its fields.
+type Queues struct {
+	Time        string   `json:"time"`
+	SwitchUp    bool     `json:"switch_up"`
+	From        string   `json:"from,omitempty"`
+	To          string   `json:"to,omitempty"`
+	CountedFrom string   `json:"counted_from"`
+	Complete    bool     `json:"complete"`
+	ThresholdMS int64    `json:"threshold_ms"`
+	Queues      []*Queue `json:"queues"`
+	Total       Total    `json:"total"`
+	Series      []Bucket `json:"series,omitempty"`
+}
+
+// Queue has the figures of one queue.
+type Queue struct {
+	Name string `json:"queue"`
+	Backlog
+	Agents Staff `json:"agents"`
+	Figures
+}
+
+// Total has the figures of all listed queues.
+type Total struct {
+	Backlog
+	Figures
+}
+
+// Bucket has the figures of all listed queues in one interval.
+type Bucket struct {
+	From string `json:"from"`
+	Figures
+}
+
+// Queues answers a question at a wall time. An error names the part of the question that is wrong.
+func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
+	j, _ := v.Journal(x.sw)
+	r := &Queues{
+		Time: appevent.Time(nowMS), SwitchUp: appevent.Viewer{Switch: x.sw}.SwitchUp(v), ThresholdMS: q.ThresholdMS, Queues: []*Queue{},
+		From: appevent.Time(q.FromMS), To: appevent.Time(q.ToMS), Complete: q.FromMS == 0 || q.FromMS >= j.GetCoveredMs(),
+	}
+	// An earlier visit may be kept while others of its time are gone.
+	counted := Period{max(q.FromMS, j.GetCoveredMs()), q.ToMS}
+	r.CountedFrom = appevent.Time(counted.FromMS)
+	var err error
+	if r.Series, err = q.buckets(nowMS); err != nil {
+		return nil, err
+	}
+	count := func(queue *Queue, x *visit) {
+		if queue == nil || !counted.has(x.enteredMS) {
+			return
+		}
+		queue.Figures.add(x, q.ThresholdMS)
+		r.Total.Figures.add(x, q.ThresholdMS)
+		if len(r.Series) > 0 { // the leader's clock may be ahead of this node's
+			r.Series[min((x.enteredMS-q.FromMS)/q.IntervalMS, int64(len(r.Series)-1))].add(x, q.ThresholdMS)
+		}
+	}
+
+	ended := x.at(v)
+	b, err := q.board(v, x.sw, ended.queues)
+	if err != nil {
+		return nil, err
+	}
+	byID := make([]*Queue, len(ended.queues))
+	for id, name := range ended.queues {
+		byID[id] = b[name]
+	}
+	for i := range ended.calls {
+		if c := &ended.calls[i]; c.endedMS >= counted.FromMS {
+			for n := range c.visits {
+				count(byID[c.visits[n].queue], &c.visits[n])
+			}
+		}
+	}
+	for c, live := range liveVisits(v, x.sw) {
+		if queue := b[live.Queue]; queue != nil {
+			queue.Backlog.add(c, live, nowMS)
+			r.Total.Backlog.add(c, live, nowMS)
+			count(queue, new(visitOf(live)))
+		}
+	}
+	b.countAgents(v, x.sw)
+
+	for _, name := range slices.Sorted(maps.Keys(b)) {
+		d, _ := v.Device(x.sw, name)
+		if queue := b[name]; d.GetProvisioned() || len(q.Queues) > 0 || queue.Offered+queue.Waiting > 0 {
+			queue.finish()
+			r.Queues = append(r.Queues, queue)
+		}
+	}
+	r.Total.finish()
+	for i := range r.Series {
+		r.Series[i].finish()
+	}
+	return r, nil
+}
+
+// board returns the queues that a question selects: provisioned ones, and others that calls have visited.
+func (q Question) board(v *fsm.State, sw string, visited []string) (board, error) {
+	b := provisioned(v, sw)
+	for _, name := range visited {
+		b.queue(name)
+	}
+	for _, x := range liveVisits(v, sw) {
+		b.queue(x.Queue)
+	}
+	for _, name := range q.Queues {
+		if b[name] == nil {
+			return nil, fmt.Errorf("queue %q is unknown: provision it as a DN of kind acd", name)
+		}
+	}
+	maps.DeleteFunc(b, func(name string, _ *Queue) bool {
+		return len(q.Queues) > 0 && !slices.Contains(q.Queues, name) || len(q.Rights) > 0 && !clients.Covers(v, sw, q.Rights, name)
+	})
+	return b, nil
+}
+
+// buckets returns the empty series of a question. An open period has them up to now.
+func (q Question) buckets(nowMS int64) (series []Bucket, err error) {
+	if q.IntervalMS == 0 {
+		return nil, nil
+	}
+	endMS := cmp.Or(q.ToMS, nowMS+1)
+	if (endMS-q.FromMS+q.IntervalMS-1)/q.IntervalMS > MaxBuckets {
+		return nil, fmt.Errorf("interval gives more than %d buckets: choose a longer one, or a later from", MaxBuckets)
+	}
+	for ms := q.FromMS; ms < endMS; ms += q.IntervalMS {
+		series = append(series, Bucket{From: appevent.Time(ms)})
+	}
+	return series, nil
+}

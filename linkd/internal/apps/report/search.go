@@ -1,0 +1,150 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/linkd/internal/phone"
+)
+
+// A summary only rules calls out. Numbers are matched against the record as its reader sees it, so a
+// search never shows that a call has a hidden one.
+
+// Filter selects ended calls. A call must match each field that is set, and one item of each list.
+type Filter struct {
+	Viewer     appevent.Viewer
+	Period     // in which it began
+	Numbers    []string
+	Queues     []string // by device ID
+	SwitchIDs  []string
+	Outcomes   []fsmpb.CallRecord_Outcome
+	Directions []fsmpb.CallRecord_Direction
+	CalledBack *bool
+}
+
+// Found is a page of a search.
+type Found struct {
+	Calls []*appevent.Call // oldest first
+	// The page has all matches with numbers above From, up to To. At the end towards which the search
+	// went, that is the journal's end unless another match lies beyond.
+	From, To uint64
+}
+
+// Search finds the limit calls next to a number of the journal: those after it, or else those up to it.
+func (x *Index) Search(v *fsm.State, f Filter, at uint64, forward bool, limit int) Found {
+	j, _ := v.Journal(x.sw)
+	calls := x.at(v).calls
+	s := &search{Filter: f, v: v, all: calls, visible: make(map[seat]bool)}
+	for _, names := range [][]string{f.Numbers, f.Queues, f.SwitchIDs} {
+		s.keys = append(s.keys, keysOf(names))
+	}
+	found := Found{Calls: []*appevent.Call{}, From: at, To: max(at, j.GetEnded().GetLast())}
+	i, step := above(calls, at), 1
+	if !forward {
+		found.From, found.To, i, step = j.GetEnded().GetFloor(), at, i-1, -1
+	}
+	for ; 0 <= i && i < len(calls); i += step {
+		call := s.match(&calls[i])
+		if call == nil {
+			continue
+		}
+		if len(found.Calls) == limit {
+			if forward {
+				found.To = calls[i].number - 1
+			} else {
+				found.From = calls[i].number
+			}
+			break
+		}
+		found.Calls = append(found.Calls, call)
+	}
+	if !forward {
+		slices.Reverse(found.Calls)
+	}
+	return found
+}
+
+// search is one request.
+type search struct {
+	Filter
+	v       *fsm.State
+	all     []summary
+	keys    [][]uint32        // of each list of names
+	visible map[seat]bool     // caches Viewer.Has
+	talks   map[uint32][]talk // by phone.Key; nil until it is needed
+}
+
+func keysOf(names []string) (keys []uint32) {
+	for _, name := range names {
+		keys = append(keys, phone.Key(name))
+	}
+	return keys
+}
+
+// match returns a call if it matches, or else nil.
+func (s *search) match(c *summary) *appevent.Call {
+	if !s.mayMatch(c) {
+		return nil
+	}
+	record, ok := s.v.EndedCall(s.Viewer.Switch, c.number)
+	if !ok {
+		return nil
+	}
+	if call := s.Viewer.Call(s.v, record); call != nil && s.showsNames(call) && (s.CalledBack == nil || *s.CalledBack == s.calledBack(c, call)) {
+		return call
+	}
+	return nil
+}
+
+func (s *search) mayMatch(c *summary) bool {
+	if !s.has(c.beganMS) || !allows(s.Outcomes, c.outcome) || !allows(s.Directions, c.direction) {
+		return false
+	}
+	for _, wanted := range s.keys {
+		if !allows(wanted, c.keys...) {
+			return false
+		}
+	}
+	if s.CalledBack != nil && *s.CalledBack && !slices.ContainsFunc(s.talksWith(c), func(t talk) bool { return t.beganMS > c.beganMS }) {
+		return false
+	}
+	return s.Viewer.Unrestricted() || slices.ContainsFunc(c.dns, s.sees)
+}
+
+// allows reports whether a filter is empty or has one of some values.
+func allows[T comparable](filter []T, values ...T) bool {
+	for _, value := range values {
+		if slices.Contains(filter, value) {
+			return true
+		}
+	}
+	return len(filter) == 0
+}
+
+func (s *search) sees(dn seat) bool {
+	visible, known := s.visible[dn]
+	if !known {
+		visible = s.Viewer.Has(s.v, dn.device, dn.agent)
+		s.visible[dn] = visible
+	}
+	return visible
+}
+
+// showsNames reports whether a call shows the numbers, DNs, agents, queues and IDs that the filter asks for.
+func (s *search) showsNames(c *appevent.Call) bool {
+	w := s.Viewer
+	numbers, queues, hasSeat := []string{c.Calling, c.Called}, []string{c.Queue}, len(w.Devices)+len(w.Agents) == 0
+	for _, p := range c.Parties {
+		numbers = append(numbers, p.Device)
+		hasSeat = hasSeat || slices.Contains(w.Devices, p.Device) || slices.Contains(w.Agents, p.Agent)
+	}
+	for _, x := range c.Visits {
+		queues = append(queues, x.Queue)
+	}
+	hasNumber := len(s.Numbers) == 0 || slices.ContainsFunc(s.Numbers, func(wanted string) bool {
+		return slices.ContainsFunc(numbers, func(n string) bool { return phone.Same(n, wanted) })
+	})
+	return hasSeat && hasNumber && allows(s.Queues, queues...) && allows(s.SwitchIDs, slices.Concat(c.SwitchCallIDs, c.LinkageIDs)...)
+}

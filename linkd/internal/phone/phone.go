@@ -1,0 +1,88 @@
+package phone
+
+import (
+	"hash/fnv"
+	"strings"
+)
+
+const (
+	// minSignificant is the number of digits from which a number is public. Shorter ones are extensions.
+	minSignificant = 7
+	// maxPrefix is the most that precedes a national number: an outside line, 011 and a country code.
+	maxPrefix = 8
+	// minInternational is the length from which a number without + may begin with its country code.
+	minInternational = 11
+)
+
+// twoDigitCodes are E.164's country codes of two digits. 1 and 7 have one, and all others three.
+const twoDigitCodes = " 20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98 "
+
+// Same reports whether two numbers are equal but for punctuation and a dialling prefix, as +49 30 1234567,
+// 030 1234567 and 90301234567 are. Extensions and names must be equal.
+func Same(a, b string) bool {
+	x, y := digits(a), digits(b)
+	switch {
+	case x == "" || y == "":
+		return a == b && a != ""
+	case x == y:
+		return true
+	case x[0] == '+' && y[0] == '+':
+		return false
+	}
+	return dials(x, y) || dials(y, x)
+}
+
+// Tail returns the end that numbers share if they are the Same, without punctuation.
+func Tail(number string) string {
+	if d := digits(number); d != "" {
+		return d[max(len(d)-minSignificant, 0):]
+	}
+	return number
+}
+
+// Key is a hash of the Tail.
+func Key(number string) uint32 {
+	h := fnv.New32a()
+	h.Write([]byte(Tail(number)))
+	return h.Sum32()
+}
+
+// digits returns a number without punctuation, or "" if it has anything else.
+func digits(number string) string {
+	d := strings.Map(func(r rune) rune {
+		if strings.ContainsRune(" -./()", r) {
+			return -1
+		}
+		return r
+	}, number)
+	if rest := strings.TrimPrefix(d, "+"); rest == "" || strings.Trim(rest, "0123456789") != "" {
+		return ""
+	}
+	return d
+}
+
+// dials reports whether dialled is number behind a prefix.
+func dials(dialled, number string) bool {
+	endsWith := func(significant string) bool {
+		prefix, ok := strings.CutSuffix(dialled, significant)
+		return ok && len(significant) >= minSignificant && len(prefix) <= maxPrefix
+	}
+	if international, ok := strings.CutPrefix(number, "+"); ok {
+		return endsWith(national(international))
+	}
+	mayHaveCode := len(number) >= minInternational && number[0] != '0' && number[0] != '9' && dialled[0] != '+'
+	return endsWith(strings.TrimLeft(number, "0")) || mayHaveCode && endsWith(national(number))
+}
+
+// national returns an international number without its country code.
+func national(number string) string {
+	switch {
+	case len(number) < 3:
+		return ""
+	case number[0] == '1' || number[0] == '7':
+		return number[1:]
+	case strings.Contains(twoDigitCodes, " "+number[:2]+" "):
+		return number[2:]
+	}
+	return number[3:]
+}

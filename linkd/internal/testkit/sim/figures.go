@@ -1,0 +1,87 @@
+package sim
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/apps/report"
+)
+
+// checkFigures requires the same queue figures from all nodes while traffic is paused, and those of the
+// control node since the last episode that allowed a difference.
+func (a *appClient) checkFigures(want *expectation) {
+	w := a.w
+	if leader := w.leader().running(); leader == nil || leader.Replica().View().Level() < fsm.LevelVisits {
+		return
+	}
+	var skew time.Duration
+	compared := want != nil && a.observed.comparison != nil && !a.figuresFrom.IsZero()
+	if compared {
+		t := w.control.tolerance(&a.observed, want)
+		skew, compared = t.Skew, t.GapFrom.IsZero() && t.Skew != math.MaxInt64 && !w.control.reordered
+	}
+	if !compared {
+		a.figuresFrom = time.Now()
+	}
+	var first *report.Queues
+	for _, m := range w.machines {
+		got := a.figuresOf(a.sockets, m.ip, time.Time{})
+		switch {
+		case got == nil: // it does not serve
+		case first == nil:
+			first = got
+			if compared {
+				a.compareWithControl(a.figuresOf(a.sockets, m.ip, a.figuresFrom), skew)
+			}
+		default:
+			if d := figuresDiff(first, got, 0); d != "" {
+				w.fail("node %s has other queue figures than the first:\n%s", m.id, d)
+			}
+		}
+	}
+}
+
+func (a *appClient) compareWithControl(got *report.Queues, skew time.Duration) {
+	control := a.figuresOf(&stack{network: a.w.net, ip: controlClientIP}, controlIP, a.figuresFrom)
+	if got == nil || control == nil {
+		a.w.fail("a node that had served gives no queue figures")
+	} else if d := figuresDiff(control, got, skew); d != "" {
+		a.w.fail("the queue figures differ (-control node, +cluster):\n%s", d)
+	} else {
+		a.w.count(func(r *Result) { r.Visits += got.Total.Offered })
+	}
+}
+
+// figuresOf returns a node's figures, or nil. No wait is near the threshold, where a skew would change a count.
+func (a *appClient) figuresOf(sockets *stack, ip string, from time.Time) *report.Queues {
+	client := clientOn(sockets)
+	defer client.CloseIdleConnections()
+	client.Timeout = 2 * time.Second
+	url := fmt.Sprintf("http://%s%s/v1/queues?threshold=24h", ip, appPort)
+	if !from.IsZero() {
+		url += "&from=" + from.UTC().Format(time.RFC3339Nano)
+	}
+	res, err := client.Get(url)
+	if err != nil {
+		return nil
+	}
+	defer res.Body.Close()
+	figures := new(report.Queues)
+	if res.StatusCode != http.StatusOK || json.NewDecoder(res.Body).Decode(figures) != nil {
+		return nil
+	}
+	return figures
+}
+
+// figuresDiff compares the queues of two reports. Averages may differ by skew, and the longest wait grows
+// between two requests.
+func figuresDiff(a, b *report.Queues, skew time.Duration) string {
+	return cmp.Diff(a.Queues, b.Queues, cmpopts.IgnoreUnexported(report.Figures{}), cmpopts.IgnoreFields(report.Backlog{}, "LongestWaitMS", "WaitingSince"),
+		cmp.Comparer(func(x, y int64) bool { return max(x-y, y-x) <= skew.Milliseconds() }))
+}
