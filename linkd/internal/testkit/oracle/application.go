@@ -28,7 +28,7 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	delete(event, "id")
 	if agent, ok := event["agent"].(map[string]any); ok {
 		m.Stream.Name = fmt.Sprint("agent at ", agent["dn"])
-		agent["since"] = agent["since"] == event["time"] // an earlier one may be when each cluster started
+		delete(agent, "since") // it may be when each cluster started; the client checks it against the events' times
 	}
 	m.takeTimes(event, "time")
 	if call, ok := event["call"].(map[string]any); ok {

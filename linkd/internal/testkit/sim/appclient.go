@@ -37,7 +37,8 @@ type appClient struct {
 	address  string // of the stream's node
 	streams  int    // that it has requested
 	cursor   appevent.Cursor
-	calls    map[string]*appevent.Call // live, by the stream
+	calls    map[string]*appevent.Call     // live, by the stream
+	agents   map[[3]string]*appevent.Agent // by DN, agent and group
 	ended    map[string]bool
 	streamed map[string]string // body by ID, until the webhook has brought the same
 	hooked   map[string]string
@@ -174,6 +175,7 @@ func (a *appClient) streamEvent(body string) {
 	if a.cursor = at; a.observed.comparison != nil {
 		a.observed.AddApplicationEvent(body)
 	}
+	a.checkSince(&e)
 	switch c := e.Call; {
 	case err != nil:
 		a.w.fail("the stream sent %s: %v", body, err)

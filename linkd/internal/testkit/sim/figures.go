@@ -10,8 +10,32 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
 )
+
+// checkSince requires an agent's since to be the time of the last event that changed its state.
+func (a *appClient) checkSince(e *appevent.Event) {
+	key := func(x *appevent.Agent) [3]string { return [3]string{x.DN, x.Agent, x.Group} }
+	if e.State != nil {
+		a.agents = make(map[[3]string]*appevent.Agent)
+		for _, x := range e.State.Agents {
+			a.agents[key(x)] = x
+		}
+	}
+	x := e.Agent
+	if x == nil || a.agents == nil {
+		return
+	}
+	want, old := e.Time, a.agents[key(x)]
+	if old != nil && old.State == x.State && old.Reason == x.Reason && old.Unavailable == x.Unavailable {
+		want = old.Since
+	}
+	upgraded := x.Since == "" || old != nil && old.Since == ""
+	if a.agents[key(x)] = x; x.Since != want && !upgraded {
+		a.w.fail("the agent at %s has its state since %s, not %s", x.DN, x.Since, want)
+	}
+}
 
 // checkFigures requires the same queue figures from all nodes while traffic is paused, and those of the
 // control node since the last episode that allowed a difference.
