@@ -102,12 +102,27 @@ func hears(t *testing.T, who string, p *asterisk.Phone, tones map[float64]bool) 
 	var wrong string
 	for range 6 { // the audio follows the signalling
 		p.Heard()
-		time.Sleep(600 * time.Millisecond)
+		time.Sleep(600 * time.Millisecond) // the sample's length: silence has no packets to wait for
 		if wrong = wrongTones(p.Heard(), tones); wrong == "" {
 			return
 		}
 	}
 	t.Errorf("%s hears%s", who, wrong)
+}
+
+// audioLimit is how long audio may take to arrive on a busy machine.
+const audioLimit = 20 * time.Second
+
+// awaitTone waits until a phone has heard so much of a tone since the last call of Heard.
+func awaitTone(t *testing.T, p *asterisk.Phone, hz float64, length time.Duration) {
+	t.Helper()
+	var samples []int16
+	for limit := time.Now().Add(audioLimit); asterisk.ToneTime(samples, hz) < length; samples = append(samples, p.Heard()...) {
+		if time.Now().After(limit) {
+			t.Fatalf("phone %s has heard %v of %v Hz, want %v", p.Number, asterisk.ToneTime(samples, hz), hz, length)
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
 func wrongTones(samples []int16, tones map[float64]bool) (wrong string) {
@@ -184,10 +199,10 @@ func TestRealAsteriskControl(t *testing.T) {
 		hears(t, "the caller", caller, map[float64]bool{asterisk.MusicTone: false})
 		d.play("ringback", call, "6000", "<duration>300</duration>")
 		d.next("<StopEvent", "messageDurationExceeded")
+		caller.Heard()
 		d.play("welcome", call, "6000", private("collect", "", "2"))
-		time.Sleep(300 * time.Millisecond)
+		awaitTone(t, caller, asterisk.PromptTone, 100*time.Millisecond) // Read is playing the prompt
 		leg.Press('4')
-		time.Sleep(300 * time.Millisecond)
 		leg.Press('2')
 		d.next("<StopEvent", "dTMFDigitDetected", ">42</digits>")
 		d.routeSelect(request, "4999", "")
@@ -309,13 +324,19 @@ func TestRealAsteriskControl(t *testing.T) {
 	run("recording", func(t *testing.T) {
 		at := connection("connection", talk(), "1004")
 		name := first(d.do("RecordMessage", strings.ReplaceAll(at, "connection>", "callToBeRecorded>")), "resultingMessage")
+		converse := func(length time.Duration) {
+			caller.Heard()
+			agent.Heard()
+			awaitTone(t, caller, agentTone, length)
+			awaitTone(t, agent, callerTone, length)
+		}
 		d.next("<RecordEvent", name)
-		time.Sleep(time.Second)
+		converse(time.Second)
 		d.do("Suspend", at)
 		d.next("<SuspendRecordEvent", name)
-		time.Sleep(2 * time.Second)
+		converse(2 * time.Second)
 		d.do("Resume", at)
-		time.Sleep(time.Second)
+		converse(time.Second)
 		d.do("Stop", at)
 		d.next("<StopEvent", name)
 		d.refused("invalidConnectionState", "Stop", at)

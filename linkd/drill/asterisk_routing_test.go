@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -66,13 +65,7 @@ func (r *exampleRouter) said() string {
 // KILLS (20) times and the router after every fourth. Then all nodes are killed.
 func TestRealAsteriskRouting(t *testing.T) {
 	c := newCentre(t)
-	setting := func(name string, otherwise int) int {
-		if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
-			return n
-		}
-		return otherwise
-	}
-	callers, kills := setting("CALLERS", 500), setting("KILLS", 20)
+	callers, kills := fromEnvironment("CALLERS", 500), fromEnvironment("KILLS", 20)
 	agents := []string{"2004", "2005", "2006", "2007"}
 	router := newExampleRouter(t, "-nodes", strings.Join(c.nodes, ","), "-agents", strings.Join(agents, ","))
 

@@ -52,14 +52,7 @@ func TestRealAsterisk(t *testing.T) {
 		t.Skip("ASTERISK names no Asterisk")
 	}
 	s := newSwitchboard(t, program)
-	kills, err := strconv.Atoi(os.Getenv("KILLS"))
-	if err != nil {
-		kills = 20
-	}
-	rate, err := strconv.Atoi(os.Getenv("CALLS_PER_SECOND"))
-	if err != nil || rate < 1 {
-		rate = 5
-	}
+	kills, rate := fromEnvironment("KILLS", 20), max(1, fromEnvironment("CALLS_PER_SECOND", 5))
 	control := startControlNode(s.ctx, t, s.cluster, s.options, []string{s.pbx.AMI}, slices.Concat(s.site.Stations, []string{"7000"}))
 	s.traffic(rate)
 	s.judge("before anything is killed")
@@ -164,11 +157,10 @@ func newSwitchboard(t *testing.T, program string) *switchboard {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.options = SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own + aliases}
+	s.options = SceneOptions{Linkd: linkd, Dir: dir, Agents: len(stations), Serve: "any", Listeners: []string{"tservers"}, Settings: own + aliases, Apps: true}
 	if s.cluster, err = newCluster(s.options, []string{s.pbx.AMI}); err != nil {
 		t.Fatal(err)
 	}
-	addAppListeners(t, s.cluster)
 	t.Cleanup(func() {
 		s.cluster.Stop()
 		if t.Failed() {

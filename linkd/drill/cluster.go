@@ -208,6 +208,12 @@ func newCluster(o SceneOptions, links []string) (*Cluster, error) {
 		for j, name := range o.Listeners {
 			n.CSTA[name] = addresses[5+j]
 		}
+		if o.Apps && id != edgeID {
+			var err error
+			if n.App, err = c.Platform.Reserve(); err != nil {
+				return nil, err
+			}
+		}
 		if o.Ports != 0 && id != edgeID {
 			n.CSTA[o.Listeners[0]], n.Cisco = fmt.Sprintf("127.0.0.1:%d", o.Ports+i), fmt.Sprintf("127.0.0.1:%d", o.Ports+3+i)
 			n.App = fmt.Sprintf("127.0.0.1:%d", o.Ports+6+i)

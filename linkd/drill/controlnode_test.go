@@ -3,9 +3,7 @@ package drill
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -17,23 +15,6 @@ import (
 
 // observers are a T-Server and a reader of /v1/events on one cluster.
 type observers struct{ tserver, stream oracle.Transcript }
-
-// addAppListeners gives each node of a cluster that has not started an app_listener.
-func addAppListeners(t *testing.T, c *Cluster) {
-	t.Helper()
-	for _, n := range c.Nodes {
-		file, err := os.ReadFile(n.Config)
-		if err == nil {
-			n.App, err = c.Platform.Reserve()
-		}
-		if err == nil {
-			err = os.WriteFile(n.Config, fmt.Appendf(file, "app_listener \"apps\" {\naddress = %q\nswitch = \"pbx\"\nstrangers = \"serve\"\n}\n", n.App), 0o600)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 // observe connects the observers to any node of a cluster, until the test ends.
 func observe(ctx context.Context, t *testing.T, c *Cluster, devices []string) *observers {
@@ -99,6 +80,7 @@ func (o *observers) readStream(ctx context.Context, c *Cluster, received func())
 type controlNode struct {
 	t               *testing.T
 	tested, control *observers
+	node            *Process
 }
 
 // startControlNode starts that node with the options and links of the cluster under test.
@@ -110,11 +92,10 @@ func startControlNode(ctx context.Context, t *testing.T, tested *Cluster, o Scen
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Stop)
-	addAppListeners(t, c)
 	if err := c.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	return &controlNode{t, observe(ctx, t, tested, devices), observe(ctx, t, c, devices)}
+	return &controlNode{t, observe(ctx, t, tested, devices), observe(ctx, t, c, devices), c.Nodes[0]}
 }
 
 // compare waits until both sides have received the same since the start. The switch must be idle.

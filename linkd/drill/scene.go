@@ -48,6 +48,7 @@ type SceneOptions struct {
 	Listeners     []string      // names; the T-Servers connect to the first
 	Patience      time.Duration // of the T-Servers with a link that says nothing; 0: without end
 	Ports         int           // of the nodes' first listeners, of those for Cisco's applications and of the app_listeners: these and the next ones; 0: any that are free
+	Apps          bool          // each voter has an app_listener, as it has with Ports
 	Rename        host.Rename
 	Listener      string                      // added to each CSTA listener's block
 	Settings      string                      // added to the switch's block

@@ -345,6 +345,22 @@ func (l *Leg) Becomes(state string) {
 	l.phone.Await("a call is "+state, func([]*Leg) bool { return l.state == state })
 }
 
+// Reaches waits for a state, and reports whether the leg reached it in time.
+func (l *Leg) Reaches(state string, limit time.Duration) bool {
+	for timeout := time.After(limit); ; {
+		var reached bool
+		var news chan struct{}
+		if l.do(func() { reached, news = l.state == state, l.phone.news }); reached {
+			return true
+		}
+		select {
+		case <-news:
+		case <-timeout:
+			return false
+		}
+	}
+}
+
 func in(legs []*Leg, state string) *Leg {
 	for _, l := range legs {
 		if l.state == state {

@@ -1,0 +1,195 @@
+package drill
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdline/holdline/linkd/drill/asterisk"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+)
+
+// logJudge compares a node's records and figures with Asterisk's logs.
+type logJudge struct {
+	t        *testing.T
+	flowOf   map[string]string
+	reported map[string]int // differences, by flow and kind
+
+	visits, beyondSecond int
+	largestMS            int64 // difference of a wait
+}
+
+// call is a record without into, the records that lead into it, and their callers in the CEL.
+type call struct {
+	records []*appevent.Call // the one without into comes first
+	callers []*asterisk.Caller
+}
+
+var visitResults = map[string]string{"CONNECT": "answered", "ABANDON": "abandoned", "EXITWITHTIMEOUT": "timed_out", "EXITWITHKEY": "exited", "EXITEMPTY": "diverted"}
+
+func asJSON(value any) string {
+	b, _ := json.Marshal(value) // the API's types cannot fail
+	return string(b)
+}
+
+func isExternal(c *asterisk.Caller) bool { return len(c.Number) > len("1000") }
+
+// joinsAnother reports whether a caller has only dialled a feature code to join another's call.
+func joinsAnother(c *asterisk.Caller) bool {
+	return strings.HasPrefix(c.Dialed, "*8") || c.Dialed == parkingSlot
+}
+
+// differs reports a difference. Only the first of a kind in a flow has its evidence.
+func (j *logJudge) differs(c *call, kind, format string, args ...any) {
+	j.t.Helper()
+	flow, evidence := "no caller", ""
+	for _, caller := range slices.Backward(c.callers) {
+		flow = cmp.Or(j.flowOf[caller.Number], "a DN dials "+caller.Dialed)
+		evidence = "\n" + strings.Join(caller.Lines, "\n") + evidence
+	}
+	for _, r := range c.records {
+		evidence += "\n" + asJSON(r)
+	}
+	if j.reported[flow+kind]++; j.reported[flow+kind] > 1 {
+		evidence = ""
+	}
+	j.t.Errorf("%s: %s: %s%s", flow, kind, fmt.Sprintf(format, args...), evidence)
+}
+
+// link groups records into calls, and returns each record's call.
+func (j *logJudge) link(records []*appevent.Call) (calls []*call, of map[string]*call) {
+	of = make(map[string]*call)
+	for _, r := range records {
+		if r.Into == "" {
+			of[r.ID] = &call{records: []*appevent.Call{r}}
+			calls = append(calls, of[r.ID])
+		}
+	}
+	for before := 0; len(of) > before; {
+		before = len(of)
+		for _, r := range records {
+			if c := of[r.Into]; c != nil && of[r.ID] == nil {
+				of[r.ID], c.records = c, append(c.records, r)
+			}
+		}
+	}
+	for _, r := range records {
+		if of[r.ID] == nil {
+			j.differs(&call{records: []*appevent.Call{r}}, "into", "it leads to no record")
+		}
+	}
+	return calls, of
+}
+
+// records checks that each caller has one call, that each call has a caller, and what the calls say.
+func (j *logJudge) records(callers []*asterisk.Caller, records []*appevent.Call) {
+	calls, callOf := j.link(records)
+	for _, caller := range callers {
+		var own []*call
+		all := &call{callers: []*asterisk.Caller{caller}}
+		for _, r := range records {
+			if c := callOf[r.ID]; c != nil && (slices.Contains(r.SwitchCallIDs, caller.ID) || isExternal(caller) && r.Calling == caller.Number) {
+				if all.records = append(all.records, r); !slices.Contains(own, c) {
+					own, c.callers = append(own, c), append(c.callers, caller)
+				}
+			}
+		}
+		if len(own) > 1 || len(own) == 0 && !joinsAnother(caller) {
+			j.differs(all, "records", "the caller has %d unlinked records", len(own))
+		}
+	}
+	for _, c := range calls {
+		if len(c.callers) == 0 || joinsAnother(c.callers[0]) || slices.ContainsFunc(c.callers[1:], isExternal) {
+			j.differs(c, "callers", "the record is not that of one caller")
+			continue
+		}
+		j.outcome(c)
+		j.visitsOf(c)
+	}
+	j.t.Logf("%d records of %d calls; of %d waits, %d differ from queue_log's whole seconds by over 1 s, the most by %d ms", len(records), len(calls), j.visits, j.beyondSecond, j.largestMS)
+}
+
+// outcome checks a record against its first caller. Any other only consulted.
+func (j *logJudge) outcome(c *call) {
+	caller, r := c.callers[0], c.records[0]
+	if !slices.Contains(r.SwitchCallIDs, caller.ID) || r.Calling != caller.Number || r.Gap {
+		j.differs(c, "identity", "want the caller %s, the ID %s and no gap", caller.Number, caller.ID)
+	}
+	if r.AnsweredBy != caller.AnsweredBy || (r.Outcome == "answered") != (caller.AnsweredBy != "") {
+		j.differs(c, "answer", "the record is %s by %q, and the CDR has %q", r.Outcome, r.AnsweredBy, caller.AnsweredBy)
+	}
+	if caller.AnsweredBy != "" || !isExternal(caller) || caller.LastApp == "WaitExten" { // the logs call no hang-up in a menu abandoned, nor anything else
+		return
+	}
+	abandoned := caller.LastApp == "Dial" && caller.DialStatus == "CANCEL" || len(caller.Visits) > 0 && caller.Visits[len(caller.Visits)-1].Result == "ABANDON"
+	if (r.Outcome == "abandoned") != abandoned || (r.Outcome == "voicemail") != (caller.LastApp == "VoiceMail") {
+		j.differs(c, "outcome", "the record is %s; abandoned in the logs: %t, after %s", r.Outcome, abandoned, caller.LastApp)
+	}
+}
+
+// visitsOf checks a call's visits to queues. queue_log has whole seconds, so the records' are rounded.
+func (j *logJudge) visitsOf(c *call) {
+	var logged []asterisk.Visit
+	for _, caller := range c.callers {
+		logged = append(logged, caller.Visits...)
+	}
+	slices.SortFunc(logged, func(a, b asterisk.Visit) int { return a.Order - b.Order })
+	var got, want []string
+	for _, v := range logged {
+		want = append(want, v.Queue+" "+visitResults[v.Result]+" "+v.Member)
+	}
+	for _, r := range c.records {
+		for _, v := range r.Visits {
+			got = append(got, v.Queue+" "+v.Result+" "+v.AnsweredBy)
+		}
+	}
+	if !slices.Equal(got, want) {
+		j.differs(c, "visits", "the records have %q, and queue_log %q", got, want)
+		return
+	}
+	for i, v := range c.records[0].Visits {
+		off := v.WaitMS - 1000*int64(logged[i].WaitSeconds)
+		off = max(off, -off)
+		if j.visits, j.largestMS = j.visits+1, max(j.largestMS, off); off > 1000 {
+			j.beyondSecond++
+		}
+		if (off+500)/1000 > 1 {
+			j.differs(c, "wait", "%d ms in queue %s, and queue_log has %d s", v.WaitMS, v.Queue, logged[i].WaitSeconds)
+		}
+	}
+}
+
+// figures checks the counts of each queue.
+func (j *logJudge) figures(callers []*asterisk.Caller, figures map[string]queueFigures) {
+	logged, queued := make(map[string]map[string]int), 0
+	for _, c := range callers {
+		if len(c.Visits) > 0 && isExternal(c) {
+			queued++
+		}
+		for _, v := range c.Visits {
+			if logged[v.Queue] == nil {
+				logged[v.Queue] = make(map[string]int)
+			}
+			logged[v.Queue]["ENTERQUEUE"]++
+			logged[v.Queue][v.Result]++
+		}
+	}
+	j.t.Logf("%d external callers entered a queue: %v", queued, logged)
+	for queue, n := range logged {
+		want := queueCounts{Offered: n["ENTERQUEUE"], Answered: n["CONNECT"], Abandoned: n["ABANDON"], Exited: n["EXITWITHKEY"], TimedOut: n["EXITWITHTIMEOUT"]}
+		if got := figures[queue].queueCounts; got != want {
+			j.t.Errorf("queue %s has %+v, and queue_log %+v", queue, got, want)
+		}
+	}
+	for queue, got := range figures {
+		if logged[queue] == nil && got.Offered > 0 || got.Waiting > 0 {
+			j.t.Errorf("queue %s has %+v, and queue_log %v", queue, got, logged[queue])
+		}
+	}
+	if queued == 0 {
+		j.t.Error("no caller entered a queue")
+	}
+}
