@@ -22,6 +22,8 @@ type Demo struct {
 	out   io.Writer
 	work  sync.WaitGroup
 
+	wallboardToken string
+
 	mu     sync.Mutex
 	away   map[string]string // nodes that don't answer, and why
 	leader string
@@ -48,6 +50,13 @@ func Calm(o *drill.SceneOptions) {
 // Show serves the page on a listener, and keeps the scene alive, until ctx ends.
 func Show(ctx context.Context, s *drill.Scene, l net.Listener, out io.Writer) error {
 	d := &Demo{scene: s, out: out, away: map[string]string{}}
+	token, err := d.createWallboardToken(ctx)
+	if ctx.Err() != nil {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	d.wallboardToken = token
 	defer d.work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -86,7 +95,8 @@ func (d *Demo) introduce(page net.Addr) {
 	fmt.Fprintf(d.out, `
   http://localhost:%s
 
-is the web UI, where you can inject faults. Connect your own T-Server to this machine's
+is the web UI, where you can inject faults, and http://localhost:%[1]s/wallboard
+shows the queues. Connect your own T-Server to this machine's
 ports %s, with one CSTA link per node. A Cisco CTI Server client
 uses two of the ports %s as sides A and B. In another terminal:
 

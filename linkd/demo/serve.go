@@ -18,6 +18,7 @@ func (d *Demo) handler(ctx context.Context) http.Handler {
 	mux, none := http.NewServeMux(), func() []string { return nil } // this leads to every node
 	mux.Handle("/", page.Handler("demo.html", none))
 	mux.Handle("GET /cluster", page.Handler("cluster.html", none))
+	mux.HandleFunc("GET /wallboard", d.openWallboard)
 	mux.Handle("/holdline.api.v1.Operator/", d.operators())
 	mux.Handle("/switch/", http.StripPrefix("/switch", d.scene.Switch.Handler()))
 	mux.HandleFunc("GET /demo/look", func(w http.ResponseWriter, _ *http.Request) {

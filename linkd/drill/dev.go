@@ -48,6 +48,9 @@ func (o DevOptions) Check() error {
 // AgentsDN is one for whoever tries an agent's channel.
 const AgentsDN = "8000"
 
+// WallboardToken is the name of the token with which the demo's wallboard may read.
+const WallboardToken = "wallboard"
+
 // underWayTime is how long an event may take from the switch to a client on a busy machine.
 const underWayTime = 3 * time.Second
 
@@ -74,7 +77,8 @@ func Dev(ctx context.Context, o DevOptions) (err error) {
 	o.Settings += fmt.Sprintf("dn %q { service_from = \"client\" }\n", AgentsDN)
 	if !o.Drill { // which has people who see names, and nodes that stand still
 		o.Patience, o.Named = 500*time.Millisecond, runtime.GOOS == "linux"
-		o.Edge = !o.Sites
+		o.Edge, o.Apps = !o.Sites, true
+		o.Extra += fmt.Sprintf("client \"wallboard\" {\n  tokens = [%q]\n  may    = [\"monitor\"]\n}\n", WallboardToken)
 		tune := o.Tune
 		o.Tune = func(s *switchsim.Options) {
 			s.IVRPort, _ = strconv.Atoi(AgentsDN) // or the switch would refuse its monitor

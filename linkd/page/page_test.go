@@ -33,7 +33,7 @@ func TestPagesLoadTheirOwnFiles(t *testing.T) {
 		}
 		for _, m := range named.FindAllStringSubmatch(string(text), -1) {
 			path := strings.Replace(m[1]+m[2], "./", "/page/", 1)
-			if path == "/" || path == "/cluster" || strings.HasPrefix(path, "#") {
+			if path == "/" || path == "/cluster" || path == "/wallboard" || strings.HasPrefix(path, "#") {
 				continue
 			}
 			found++

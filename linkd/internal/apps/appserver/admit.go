@@ -41,7 +41,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	credential := credentialOf(r)
 	if credential != "" {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
-		w.Header().Set("Access-Control-Expose-Headers", "Retry-After")
+		w.Header().Set("Access-Control-Expose-Headers", "Retry-After, "+cursorHeader)
 	}
 	if p := s.serving(q.v); p != nil { // an old state may not know the client
 		return nil, p

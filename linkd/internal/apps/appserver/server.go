@@ -22,6 +22,7 @@ import (
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
+	"github.com/holdline/holdline/linkd/internal/apps/wallboard"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/crowd"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -233,7 +234,7 @@ func (s *Server) routes() http.Handler {
 			case r.Method == http.MethodOptions: // any page may try with a token, which it cannot get from the visitor
 				w.Header().Set("Access-Control-Allow-Origin", "*")
 				w.Header().Set("Access-Control-Allow-Methods", allowed)
-				w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Cache-Control")
+				w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Cache-Control, "+cursorHeader)
 				w.Header().Set("Access-Control-Max-Age", "600")
 				w.WriteHeader(http.StatusNoContent)
 			default:
@@ -242,6 +243,7 @@ func (s *Server) routes() http.Handler {
 			}
 		})
 	}
+	mux.Handle(wallboard.Path, wallboard.Handler())
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.reject(w, fail(http.StatusNotFound, "not_found", "unknown path %.80q: see /v1/openapi.json", r.URL.Path))
 	})
@@ -253,6 +255,9 @@ func (s *Server) handle(h handler) http.HandlerFunc {
 		q, p := s.admit(w, r)
 		if p == nil {
 			p = s.limitRate(q, requests)
+		}
+		if p == nil && r.Method == http.MethodGet {
+			p = s.awaitSeen(w, q)
 		}
 		var body any
 		if p == nil {

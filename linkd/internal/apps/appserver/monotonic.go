@@ -1,0 +1,43 @@
+package appserver
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/internal/apps/appevent"
+	"github.com/holdline/holdline/linkd/replica"
+)
+
+const (
+	// cursorHeader has a response's place in the journal. A client that sends it back never reads an
+	// older state, on whichever node.
+	cursorHeader = "Holdline-Cursor"
+	lagWait      = 2 * time.Second // for a node that is behind that place
+)
+
+// awaitSeen advances a request's view to the cursor in its header, and reports the view's place in
+// the response. A cursor from another epoch, such as an island's, does not compare and is ignored.
+func (s *Server) awaitSeen(w http.ResponseWriter, q *request) *problem {
+	if text := q.Header.Get(cursorHeader); text != "" {
+		seen, ok := appevent.ParseCursor(text)
+		if !ok {
+			return invalid("the %s header must have a value that a response or an event's ID had", cursorHeader)
+		}
+		ctx, cancel := context.WithTimeout(q.Context(), lagWait)
+		defer cancel()
+		_, err := replica.WaitFor(ctx, s.d.Replica, func(v *fsm.State) bool {
+			j, ok := v.Journal(q.sw)
+			if ok {
+				q.v, q.journal = v, j
+			}
+			return seen.Origin != q.cursor(0).Origin || seen.Number <= q.journal.Events.Last
+		})
+		if err != nil {
+			return unavailable("node %s is behind the %s header: try another node", s.d.Node, cursorHeader)
+		}
+	}
+	w.Header().Set(cursorHeader, q.cursor(q.journal.Events.Last).String())
+	return nil
+}

@@ -1,0 +1,151 @@
+// The wallboard's data. Agents and waiting callers come from the event stream, and all that is
+// counted over the day from requests. The page counts nothing itself, so a failover changes no figure.
+import {sleep} from "./cluster.js";
+
+const minute = 60000, hour = 60 * minute;
+// Together these stay below one request per second, so that 100 screens can share a token.
+const figuresMS = 2000, missedMS = 6000, plotMS = 15000;
+const staleMS = 10000; // longer than the move from a frozen node takes
+const maxMissed = 100, maxBars = 48;
+
+const names = new Intl.Collator(undefined, {numeric: true});
+const iso = ms => new Date(ms).toISOString();
+const agentKey = a => JSON.stringify([a.dn, a.agent, a.group]);
+
+/** every returns a function that runs a task if it has not succeeded for some time. */
+function every(ms, task) {
+  let last = -Infinity;
+  return async get => {
+    if (performance.now() - last < ms) return;
+    await task(get);
+    last = performance.now();
+  };
+}
+
+export class Board {
+  /** filter has the parameters queue and threshold of /v1/queues, or empty strings. */
+  constructor(filter) {
+    this.filter = filter;
+    this.switch = "";
+    this.calls = new Map(); // live ones, by ID
+    this.memberships = new Map(); // the API's agents; CSTA has one per group
+    this.figures = null; // the last response of /v1/queues
+    this.missed = {calls: [], more: false};
+    this.plot = null;
+    this.offset = null; // the cluster's time minus performance.now()
+    this.updated = 0; // the cluster's time of the last figures
+    this.lastEvent = 0; // and of the last event
+    this.tasks = [every(missedMS, get => this.loadMissed(get)), every(plotMS, get => this.loadPlot(get))];
+  }
+
+  /** now is the cluster's time, because a TV's own clock may be wrong. */
+  now() {
+    return performance.now() + this.offset;
+  }
+
+  /** setClock ignores a reading that only the network has delayed, which would turn timers back. */
+  setClock(time) {
+    const offset = Date.parse(time) - performance.now();
+    if (this.offset === null || offset > this.offset || offset < this.offset - staleMS) this.offset = offset;
+  }
+
+  midnight() {
+    return new Date(this.now()).setHours(0, 0, 0, 0);
+  }
+
+  stale() {
+    return this.now() - this.updated > staleMS;
+  }
+
+  /** shownTime is the time from which the page's timers count. It stands still while the data is stale. */
+  shownTime() {
+    return this.stale() ? Math.max(this.updated, this.lastEvent) : this.now();
+  }
+
+  apply(event) {
+    this.lastEvent = Date.parse(event.time);
+    if (event.type == "reset") {
+      this.switch = event.switch;
+      this.calls = new Map(event.state.calls.map(c => [c.id, c]));
+      this.memberships = new Map(event.state.agents.map(a => [agentKey(a), a]));
+    } else if (event.type == "call.ended") {
+      this.calls.delete(event.call.id);
+    } else if (event.call) {
+      this.calls.set(event.call.id, event.call);
+    } else if (event.agent && event.agent.state == "logged_off") {
+      this.memberships.delete(agentKey(event.agent));
+    } else if (event.agent) {
+      this.memberships.set(agentKey(event.agent), event.agent);
+    }
+  }
+
+  /** poll refreshes the figures until a request fails. */
+  async poll(get) {
+    if (this.offset === null) this.setClock((await get("/v1/agents")).time);
+    for (;;) {
+      this.figures = await get("/v1/queues", {...this.filter, from: iso(this.midnight())});
+      this.setClock(this.figures.time);
+      this.updated = this.now();
+      const pause = sleep(figuresMS);
+      for (const task of this.tasks) await task(get);
+      await pause;
+    }
+  }
+
+  async loadMissed(get) {
+    const {calls} = await get("/v1/ended-calls", {
+      from: iso(this.midnight()), direction: "inbound", outcome: "abandoned", called_back: "false", queue: this.filter.queue, limit: maxMissed,
+    });
+    this.missed = {calls, more: calls.length == maxMissed};
+  }
+
+  /** loadPlot covers the day from its first call, in the finest steps that fit. */
+  async loadPlot(get) {
+    const series = async (from, step) => (await get("/v1/queues", {queue: this.filter.queue, from: iso(from), interval: step / minute + "m"})).series || [];
+    const firstBusy = async (from, step) => {
+      const bucket = (await series(from, step)).find(b => b.offered > 0);
+      return bucket && Date.parse(bucket.from);
+    };
+    const midnight = this.midnight();
+    const began = this.plot && this.plot.began >= midnight ? this.plot.began : await firstBusy(midnight, 5 * minute);
+    if (!began) {
+      this.plot = null;
+      return;
+    }
+    const step = [1, 2, 5, 10, 15, 30].map(n => n * minute).find(ms => this.now() - began < (maxBars - 1) * ms) || hour;
+    const buckets = await series(began - (began - midnight) % step, step), first = buckets.findIndex(b => b.offered > 0);
+    this.plot = first < 0 ? null : {began, step, buckets: buckets.slice(first)};
+  }
+
+  /** waiting lists the callers in the shown queues, the longest wait first. */
+  waiting() {
+    const shown = new Set(this.figures.queues.map(q => q.queue));
+    return [...this.calls.values()]
+      .flatMap(call => (call.visits || []).filter(v => v.result == "waiting" && shown.has(v.queue)).map(v => ({call, queue: v.queue, since: Date.parse(v.entered)})))
+      .sort((a, b) => a.since - b.since);
+  }
+
+  /** agents lists each agent of the shown queues once, with its most engaged state. Those who take no calls come first. */
+  agents() {
+    const rank = a => ["not_ready", "logged_on", "ready", "wrap_up", "busy"].indexOf(a.state);
+    const wanted = new Set(this.figures.queues.map(q => q.queue)), agents = new Map();
+    for (const a of this.memberships.values()) {
+      const key = JSON.stringify([a.dn, a.agent]), other = agents.get(key);
+      if (this.filter.queue && !a.queues.some(q => wanted.has(q.queue))) continue;
+      agents.set(key, {...(other && rank(other) >= rank(a) ? other : a), queues: [...(other ? other.queues : []), ...a.queues]});
+    }
+    const away = a => a.state == "not_ready";
+    return [...agents.values()].sort((a, b) => away(b) - away(a) || names.compare(a.agent || a.dn, b.agent || b.dn));
+  }
+
+  /** missedCallers lists each abandoned number once, the latest first. Withheld numbers share an entry. */
+  missedCallers() {
+    const callers = new Map();
+    for (const call of [...this.missed.calls].reverse().filter(c => !c.into)) {
+      const caller = callers.get(call.calling) || {call, attempts: 0};
+      caller.attempts++;
+      callers.set(call.calling, caller);
+    }
+    return [...callers.values()];
+  }
+}

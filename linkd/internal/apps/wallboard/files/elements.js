@@ -1,0 +1,46 @@
+// Elements and formats. Strings become text nodes, never markup.
+
+export const $ = id => document.getElementById(id);
+
+/** el makes an element with classes. Empty children are left out. */
+export function el(tag, classes, ...children) {
+  const e = document.createElement(tag);
+  if (classes) e.className = classes;
+  e.append(...children.flat().filter(c => c || c === 0));
+  return e;
+}
+
+/** fill replaces only the children that differ, so that a selection and the scroll position stay. */
+export function fill(parent, children) {
+  children.forEach((child, i) => {
+    const old = parent.children[i];
+    if (!old) parent.append(child);
+    else if (!old.isEqualNode(child)) old.replaceWith(child);
+  });
+  while (parent.children.length > children.length) parent.lastElementChild.remove();
+}
+
+export function setText(e, text) {
+  if (e.textContent != text) e.textContent = text;
+}
+
+/** duration writes milliseconds as 0:07, 12:30 or 1:02:03, and none as a dash. */
+export function duration(ms) {
+  if (typeof ms != "number" || isNaN(ms)) return "–";
+  const s = Math.max(0, Math.floor(ms / 1000)), two = n => String(n).padStart(2, "0");
+  const minutes = Math.floor(s / 60);
+  return (minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${two(minutes % 60)}`) + ":" + two(s % 60);
+}
+
+export const percent = share => (typeof share == "number" ? Math.round(100 * share) + "%" : "–");
+
+const minutes = new Intl.DateTimeFormat(undefined, {hour: "2-digit", minute: "2-digit"});
+export const timeOfDay = time => minutes.format(new Date(time));
+
+/** turnPage scrolls a list that does not fit by one page, because a TV has no mouse. */
+export function turnPage(list) {
+  if (list.contains(getSelection().anchorNode) && !getSelection().isCollapsed) return; // a user is copying from it
+  const rows = [...list.querySelectorAll("li, tbody tr")], head = list.querySelector("thead"), box = list.getBoundingClientRect();
+  const next = rows.find(row => row.getBoundingClientRect().bottom > box.bottom + 1);
+  list.scrollTop = next ? list.scrollTop + next.getBoundingClientRect().top - box.top - (head ? head.offsetHeight : 0) : 0;
+}

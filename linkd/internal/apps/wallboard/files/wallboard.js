@@ -1,0 +1,94 @@
+// The wallboard's start: its options, its token, and the line that says whether its data is current.
+import {Board} from "./board.js";
+import {Cluster, Problem} from "./cluster.js";
+import {$, duration, setText, turnPage} from "./elements.js";
+import {draw} from "./view.js";
+
+const drawMS = 1000, pageMS = 8000;
+const storageKey = "holdline-wallboard-token";
+
+/** readOptions reads ?queue=7000:Sales,7001&threshold=30s&target=90&title=Support. */
+function readOptions() {
+  const query = new URLSearchParams(location.search), known = ["queue", "threshold", "target", "title"];
+  const unknown = [...query.keys()].find(name => !known.includes(name)), target = Number(query.get("target") || 80);
+  if (unknown) throw new Error(`Unknown option "${unknown}": the options are ${known.join(", ")}`);
+  if (!(target >= 0 && target <= 100)) throw new Error("The option target must be a percentage, such as 80");
+  const names = new Map(query.getAll("queue").flatMap(list => list.split(",")).filter(Boolean).map(entry => {
+    const [queue, ...name] = entry.split(":");
+    return [queue, name.join(":")];
+  }));
+  return {names, target, title: query.get("title"), filter: {queue: [...names.keys()].join(","), threshold: query.get("threshold")}};
+}
+
+/** readToken moves a token from the URL's fragment, which no server receives, to the browser's storage. */
+function readToken() {
+  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  try {
+    if (!token) return localStorage.getItem(storageKey);
+    localStorage.setItem(storageKey, token);
+    history.replaceState(null, "", location.pathname + location.search);
+  } catch {
+    // The browser has no storage, so the token stays in the URL.
+  }
+  return token;
+}
+
+function setStatus(level, text) {
+  document.body.dataset.status = level;
+  setText($("status"), text);
+}
+
+/** statusOf returns the level and the text of the status line. error is the last one. */
+function statusOf(board, cluster, error) {
+  const cause = error instanceof Problem ? error.message : "no node responds";
+  if (!board.figures) return error ? ["stale", "Not connected: " + cause] : ["starting", "Connecting"];
+  if (board.stale()) return ["stale", `Data is stale for ${duration(board.now() - board.updated)}: ${cause}`];
+  if (!board.figures.switch_up) return ["down", "The switch is disconnected: calls and agents may be out of date"];
+  return ["live", "Live from " + cluster.node];
+}
+
+function start(token, options) {
+  const board = new Board(options.filter), cluster = new Cluster(location.origin, token);
+  let error = null, failedAt = 0;
+  cluster.run({
+    onEvent: event => board.apply(event),
+    poll: get => board.poll(get),
+    onError(e) {
+      error = e;
+      failedAt = board.updated;
+    },
+  });
+  setInterval(() => {
+    if (board.updated != failedAt) error = null;
+    const [level, text] = statusOf(board, cluster, error);
+    const rejected = error instanceof Problem && [401, 403].includes(error.status);
+    setStatus(level, text);
+    if (level != "stale" || rejected) $("login").hidden = !(level == "stale" && rejected);
+    $("board").hidden = $("footer").hidden = !board.figures || !$("login").hidden;
+    if (!board.figures) return;
+    setText($("title"), options.title || board.switch);
+    setText($("clock"), new Date(board.now()).toLocaleTimeString());
+    draw(board, options);
+  }, drawMS);
+  setInterval(() => document.querySelectorAll(".paged").forEach(turnPage), pageMS);
+}
+
+addEventListener("hashchange", () => location.reload());
+$("login").addEventListener("submit", event => {
+  event.preventDefault();
+  location.replace("#" + new URLSearchParams({token: $("token").value.trim()}));
+});
+$("logout").addEventListener("click", () => {
+  try {
+    localStorage.removeItem(storageKey);
+  } finally {
+    location.replace(location.pathname + location.search);
+  }
+});
+try {
+  const options = readOptions(), token = readToken();
+  $("login").hidden = /^[!-~]+$/.test(token || "");
+  if ($("login").hidden) start(token, options);
+} catch (error) {
+  setStatus("stale", error.message);
+}

@@ -1,0 +1,36 @@
+package wallboard
+
+import (
+	"embed"
+	"io/fs"
+	"net/http"
+)
+
+// Path is where an application listener serves the page.
+const Path = "/wallboard/"
+
+//go:embed files
+var embedded embed.FS
+
+// policy runs only the page's own files, and forbids every way in which text could become markup.
+// The page may connect to any host, because it outlives changes of the cluster's nodes.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src http: https:; " +
+	"base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+// Handler serves the files under Path. They contain no data, so it needs no authentication.
+func Handler() http.Handler {
+	files, _ := fs.Sub(embedded, "files") // the directory is embedded
+	serve := http.StripPrefix(Path, http.FileServerFS(files))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet && r.Method != http.MethodHead {
+			w.Header().Set("Allow", "GET, HEAD")
+			http.Error(w, "only GET and HEAD are allowed", http.StatusMethodNotAllowed)
+			return
+		}
+		w.Header().Set("Content-Security-Policy", policy)
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header().Set("Referrer-Policy", "no-referrer")
+		w.Header().Set("Cache-Control", "no-cache")
+		serve.ServeHTTP(w, r)
+	})
+}
