@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"google.golang.org/protobuf/proto"
 )
 
 // Only applications see an agent's queues, so a change of them has no record in the feed.
@@ -26,9 +25,14 @@ func (r *resync) queues(reported *fsmpb.Memberships) {
 		return
 	}
 	d, want := r.current(), r.storedQueues(reported)
-	if !slices.EqualFunc(d.Queues, want, func(a, b *fsmpb.Membership) bool { return proto.Equal(a, b) }) {
+	if !slices.EqualFunc(d.Queues, want, SameMembership) {
 		r.editFeatures(d, func(d *fsmpb.Device) { d.Queues = want })
 	}
+}
+
+// SameMembership is proto.Equal without its cost, because each call event of an agent compares its queues.
+func SameMembership(a, b *fsmpb.Membership) bool {
+	return a.Queue == b.Queue && a.Paused == b.Paused && a.Reason == b.Reason
 }
 
 // storedQueues returns one membership for each queue, by its ID. An agent who is a member twice is

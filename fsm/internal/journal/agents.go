@@ -7,7 +7,6 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
-	"google.golang.org/protobuf/proto"
 )
 
 // A switch's agent state is about its queues' calls alone. Applications want to know whether the agent
@@ -110,7 +109,7 @@ func (t *Journals) deriveAgents(d *fsmpb.Device) (all []*fsmpb.Agent) {
 		}
 		old := findAgent(d.JournalAgents, a)
 		if old != nil && old.State == x.State && old.Reason == x.Reason && old.Unavailable == x.Unavailable {
-			if x.SinceMs = old.SinceMs; proto.Equal(old, x) {
+			if x.SinceMs = old.SinceMs; old.Pending == x.Pending && slices.EqualFunc(old.Queues, x.Queues, callmodel.SameMembership) {
 				x = old
 			}
 		}

@@ -20,10 +20,13 @@ const twoDigitCodes = " 20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51
 // Same reports whether two numbers are equal but for punctuation and a dialling prefix, as +49 30 1234567,
 // 030 1234567 and 90301234567 are. Extensions and names must be equal.
 func Same(a, b string) bool {
+	if a == b {
+		return a != ""
+	}
 	x, y := digits(a), digits(b)
 	switch {
 	case x == "" || y == "":
-		return a == b && a != ""
+		return false
 	case x == y:
 		return true
 	case x[0] == '+' && y[0] == '+':

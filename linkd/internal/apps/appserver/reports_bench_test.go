@@ -17,7 +17,7 @@ import (
 )
 
 // fullCentre returns a listener with 100 queues, 1,000 agents in five queues each, and 50,000 ended calls,
-// of which a tenth were abandoned. since is the parameter for a period with all of them.
+// of which a tenth were abandoned and mostly called back. since is the parameter for a period with all of them.
 func fullCentre(b *testing.B) (r *rig, since string) {
 	const queues, agents, calls = 100, 1000, 50_000
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -45,7 +45,7 @@ func fullCentre(b *testing.B) (r *rig, since string) {
 		if i%10 == 3 {
 			agent = ""
 		}
-		r.visit(fmt.Sprint("+4930", 1_000_000+i%30_011), queue(i), 0, agent)
+		r.visit(fmt.Sprint("+4930", 1_000_000+i%997*1000+i/5000), queue(i), 0, agent)
 	}
 	return r, since
 }
@@ -70,7 +70,7 @@ func BenchmarkReports(b *testing.B) {
 	board := []string{"/v1/queues?" + since, "/v1/queues?interval=1m&" + since, "/v1/ended-calls?outcome=abandoned&called_back=false&" + since}
 	for _, c := range []struct{ name, path string }{
 		{"queues", board[0]}, {"series", board[1]}, {"not called back", board[2]},
-		{"number", "/v1/ended-calls?number=0301000017"}, {"agent", "/v1/ended-calls?agent=20007"}, {"full page", "/v1/ended-calls?outcome=answered&limit=1000"},
+		{"number", "/v1/ended-calls?number=0301017000"}, {"agent", "/v1/ended-calls?agent=20007"}, {"full page", "/v1/ended-calls?outcome=answered&limit=1000"},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			var times []time.Duration

@@ -11,19 +11,10 @@ import (
 // A call has been called back once a later call has reached its customer, whoever made it. Only calls
 // and numbers that the reader may see count.
 
-// talk is a call in which a person has answered.
+// talk is an ended call that has reached a person.
 type talk struct {
+	number  uint64
 	beganMS int64
-	number  uint64            // of an ended call
-	live    *fsmpb.CallRecord // or else its record
-}
-
-// customerOf returns the party that a missed call should be returned to.
-func customerOf(outbound bool, calling, called string) string {
-	if outbound {
-		return called
-	}
-	return calling
 }
 
 // reached reports whether a call was answered, and its caller did not give up in a queue afterwards.
@@ -31,60 +22,76 @@ func reached(c *fsmpb.CallRecord) bool {
 	return c.AnsweredBy != "" && (!c.Ended || c.Outcome != fsmpb.CallRecord_ABANDONED)
 }
 
-// talksWith returns the conversations that may have a call's customer, in the order of their ends.
-func (s *search) talksWith(c *summary) []talk {
-	if s.talks == nil {
-		s.indexTalks()
+// ends are a call's calling and called parties.
+type ends struct{ calling, called string }
+
+// endsOf returns the ends that a reader sees of a call, which may be nil.
+func endsOf(c *appevent.Call) ends {
+	if c == nil {
+		return ends{}
 	}
-	return s.talks[c.customer]
+	return ends{c.Calling, c.Called}
 }
 
-func (s *search) indexTalks() {
-	wanted := make(map[uint32][]talk)
-	for i := range s.all {
-		if c := &s.all[i]; s.has(c.beganMS) && allows(s.Outcomes, c.outcome) {
-			wanted[c.customer] = nil
+// endsArePublic reports whether every reader of a call sees its ends: no number is withheld, and neither
+// end has joined after a DN had left.
+func endsArePublic(c *fsmpb.CallRecord) bool {
+	var joined uint32
+	for _, p := range c.Parties {
+		if p.Device == c.Calling || p.Device == c.Called {
+			joined = max(joined, p.Joined)
 		}
 	}
-	add := func(t talk, keys []uint32) {
-		for _, key := range keys {
-			if talks, ok := wanted[key]; ok {
-				wanted[key] = append(talks, t)
-			}
-		}
-	}
-	for i := range s.all {
-		if c := &s.all[i]; c.reached && c.beganMS > s.FromMS {
-			add(talk{beganMS: c.beganMS, number: c.number}, c.keys)
-		}
-	}
-	for c := range s.v.CallRecords() {
-		if c.Switch == s.Viewer.Switch && reached(c) {
-			add(talk{beganMS: c.BeganMs, live: c}, keysOf([]string{c.Calling, c.Called}))
-		}
-	}
-	s.talks = wanted
+	missedThem := func(p *fsmpb.CallParty) bool { return p.Dn && p.Left < joined }
+	return !c.CallingWithheld && len(c.Withheld) == 0 && !slices.ContainsFunc(c.Parties, missedThem)
 }
 
-// calledBack reports whether a later conversation has a call's customer. A colleague's own calls return nothing.
-func (s *search) calledBack(c *summary, call *appevent.Call) bool {
-	customer := customerOf(c.direction == fsmpb.CallRecord_OUTBOUND, call.Calling, call.Called)
-	reader := appevent.Viewer{Switch: s.Viewer.Switch, Rights: s.Viewer.Rights}
-	for _, t := range slices.Backward(s.talksWith(c)) {
+// visibleEnds returns the ends of an ended call that the reader may see.
+func (s *search) visibleEnds(c *summary) ends {
+	switch {
+	case !s.permitted.sees(c):
+		return ends{}
+	case c.public:
+		return c.ends
+	}
+	return endsOf(s.permitted.show(c))
+}
+
+// calledBack reports whether a later conversation has a call's customer.
+func (s *search) calledBack(c *summary) bool {
+	own := s.visibleEnds(c)
+	customer := own.calling
+	if c.direction == fsmpb.CallRecord_OUTBOUND {
+		customer = own.called
+	}
+	returns := func(later ends) bool { // a colleague's own calls return nothing
+		return phone.Same(later.called, customer) || c.direction != fsmpb.CallRecord_INTERNAL && phone.Same(later.calling, customer)
+	}
+	key := phone.Key(customer)
+	for _, t := range slices.Backward(s.index.talksWith(key)) {
 		if t.beganMS <= c.beganMS {
 			continue
 		}
-		record := t.live
-		if record == nil {
-			record, _ = s.v.EndedCall(reader.Switch, t.number)
-		}
-		if record == nil {
-			continue
-		}
-		later := reader.Call(s.v, record)
-		if later != nil && (phone.Same(later.Called, customer) || c.direction != fsmpb.CallRecord_INTERNAL && phone.Same(later.Calling, customer)) {
+		if i := above(s.calls, t.number-1); i < len(s.calls) && s.calls[i].number == t.number && returns(s.visibleEnds(&s.calls[i])) {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(s.liveTalks(key), func(later *fsmpb.CallRecord) bool {
+		return later.BeganMs > c.beganMS && returns(endsOf(s.permitted.Call(s.v, later)))
+	})
+}
+
+// liveTalks returns the live conversations that may have a number.
+func (s *search) liveTalks(key uint32) []*fsmpb.CallRecord {
+	if s.live == nil {
+		s.live = make(map[uint32][]*fsmpb.CallRecord)
+		for c := range s.v.CallRecords() {
+			if c.Switch == s.Viewer.Switch && reached(c) {
+				for _, key := range keysOf([]string{c.Calling, c.Called}) {
+					s.live[key] = append(s.live[key], c)
+				}
+			}
+		}
+	}
+	return s.live[key]
 }

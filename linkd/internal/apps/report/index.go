@@ -1,9 +1,9 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -26,26 +26,29 @@ type Index struct {
 	erased uint64 // Journal.Erased
 	last   uint64 // the number of the last call that was looked at
 	contents
-	queueIDs map[string]int
+	queueIDs map[string]int32
+	seatIDs  map[seat]int32
+	talks    map[uint32][]talk // by phone.Key of the calling and the called party
 }
 
 // contents are only appended to, so a copy needs no lock.
 type contents struct {
 	calls  []summary // by number
+	visits []visit   // by number; apart from calls, because the figures read nothing else
 	queues []string  // by visit.queue
+	seats  []seat    // by summary.seats
 }
 
-// summary is what reports select an ended call by.
+// summary is what a search selects an ended call by.
 type summary struct {
-	number           uint64
-	beganMS, endedMS int64
-	outcome          fsmpb.CallRecord_Outcome
-	direction        fsmpb.CallRecord_Direction
-	customer         uint32   // phone.Key of customerOf
-	reached          bool     // see reached
-	keys             []uint32 // phone.Key of each number, queue and switch's ID
-	dns              []seat
-	visits           []visit
+	number    uint64
+	beganMS   int64
+	outcome   fsmpb.CallRecord_Outcome
+	direction fsmpb.CallRecord_Direction
+	keys      []uint32 // phone.Key of each number, queue and switch's ID
+	seats     []int32
+	ends
+	public bool // see endsArePublic
 }
 
 // seat is a DN with the agent at it.
@@ -53,8 +56,9 @@ type seat struct{ device, agent string }
 
 // visit is a fsmpb.Visit without names.
 type visit struct {
+	number                    uint64 // of its call
 	enteredMS, waitMS, talkMS int64
-	queue                     int
+	queue                     int32
 	result                    fsmpb.Visit_Result
 	talking                   bool
 }
@@ -64,7 +68,7 @@ func visitOf(x *fsmpb.Visit) visit {
 }
 
 // NewIndex returns an empty index, which fills itself when it is used.
-func NewIndex(sw string) *Index { return &Index{sw: sw, queueIDs: make(map[string]int)} }
+func NewIndex(sw string) *Index { return &Index{sw: sw} }
 
 // Run follows the journal until ctx ends.
 func (x *Index) Run(ctx context.Context, view func() *fsm.State) {
@@ -88,36 +92,66 @@ func (x *Index) at(v *fsm.State) contents {
 	j, _ := v.Journal(x.sw)
 	kept := j.GetEnded()
 	if origin := appevent.Origin(v, x.sw, j.GetEpoch()); origin != x.origin {
-		x.origin, x.erased, x.last, x.contents, x.queueIDs = origin, j.GetErased(), 0, contents{}, make(map[string]int)
+		x.origin, x.erased, x.last, x.contents = origin, j.GetErased(), 0, contents{}
+		x.queueIDs, x.seatIDs, x.talks = make(map[string]int32), make(map[seat]int32), make(map[uint32][]talk)
 	}
 	if j.GetErased() > x.erased {
-		x.erased, x.calls = j.Erased, slices.DeleteFunc(slices.Clone(x.calls), func(s summary) bool {
-			return s.number <= kept.Last && !v.HasEndedCall(x.sw, s.number)
-		})
+		x.erased = j.Erased
+		x.drop(func(n uint64) bool { return n <= kept.Last && !v.HasEndedCall(x.sw, n) })
 	}
 	for x.last = max(x.last, kept.GetFloor()); x.last < kept.GetLast(); x.last++ {
 		if c, ok := v.EndedCall(x.sw, x.last+1); ok {
-			x.calls = append(x.calls, x.summarise(x.last+1, c))
+			x.add(x.last+1, c)
 		}
 	}
-	first := above(x.calls, kept.GetFloor())
-	if first > len(x.calls)/8 {
-		x.calls, first = slices.Clone(x.calls[first:]), 0
+	if above(x.calls, kept.GetFloor()) > len(x.calls)/8 {
+		x.drop(func(n uint64) bool { return n <= kept.GetFloor() })
 	}
-	return contents{x.calls[first:above(x.calls, kept.GetLast())], x.queues}
+	return contents{within(x.calls, kept), within(x.visits, kept), x.queues, x.seats}
 }
 
-// above returns the place of the first call with a higher number.
-func above(calls []summary, number uint64) int {
-	i, _ := slices.BinarySearchFunc(calls, number+1, func(s summary, n uint64) int { return cmp.Compare(s.number, n) })
-	return i
+// drop replaces the contents by a copy without some calls.
+func (x *Index) drop(gone func(number uint64) bool) {
+	x.calls, x.visits = without(x.calls, gone), without(x.visits, gone)
+	for key, talks := range x.talks {
+		if x.talks[key] = without(talks, gone); len(x.talks[key]) == 0 {
+			delete(x.talks, key)
+		}
+	}
 }
 
-func (x *Index) summarise(number uint64, c *fsmpb.CallRecord) summary {
-	s := summary{
-		number: number, beganMS: c.BeganMs, endedMS: c.ChangedMs, outcome: c.Outcome, direction: c.Direction,
-		customer: phone.Key(customerOf(c.Direction == fsmpb.CallRecord_OUTBOUND, c.Calling, c.Called)), reached: reached(c),
+// ofCall is an item of a list in the order of the journal's ended calls.
+type ofCall interface{ call() uint64 }
+
+func (s summary) call() uint64 { return s.number }
+func (v visit) call() uint64   { return v.number }
+func (t talk) call() uint64    { return t.number }
+
+func without[T ofCall](list []T, gone func(number uint64) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(item T) bool { return gone(item.call()) })
+}
+
+// above returns the place of the first item with a higher number.
+func above[T ofCall](list []T, number uint64) int {
+	return sort.Search(len(list), func(i int) bool { return list[i].call() > number })
+}
+
+func within[T ofCall](list []T, s *fsmpb.Span) []T {
+	return list[above(list, s.GetFloor()):above(list, s.GetLast())]
+}
+
+// intern returns a value's place in a list, to which it adds a new one.
+func intern[T comparable](ids map[T]int32, list *[]T, value T) int32 {
+	id, known := ids[value]
+	if !known {
+		id = int32(len(*list))
+		ids[value], *list = id, append(*list, value)
 	}
+	return id
+}
+
+func (x *Index) add(number uint64, c *fsmpb.CallRecord) {
+	s := summary{number: number, beganMS: c.BeganMs, outcome: c.Outcome, direction: c.Direction, ends: ends{c.Calling, c.Called}, public: endsArePublic(c)}
 	note := func(names ...string) {
 		for _, name := range names {
 			if key := phone.Key(name); name != "" && !slices.Contains(s.keys, key) {
@@ -125,23 +159,31 @@ func (x *Index) summarise(number uint64, c *fsmpb.CallRecord) summary {
 			}
 		}
 	}
-	note(c.Calling, c.Called, c.Queue)
+	if note(c.Calling, c.Called); reached(c) {
+		for _, key := range s.keys {
+			x.talks[key] = append(x.talks[key], talk{number: number, beganMS: c.BeganMs})
+		}
+	}
+	note(c.Queue)
 	note(c.SwitchCallIds...)
 	note(c.LinkageIds...)
 	for _, p := range c.Parties {
 		if note(p.Device); p.Dn {
-			s.dns = append(s.dns, seat{p.Device, p.Agent})
+			s.seats = append(s.seats, intern(x.seatIDs, &x.seats, seat{p.Device, p.Agent}))
 		}
 	}
-	for _, v := range c.Visits {
-		id, known := x.queueIDs[v.Queue]
-		if !known {
-			id = len(x.queues)
-			x.queueIDs[v.Queue], x.queues = id, append(x.queues, v.Queue)
-		}
-		note(v.Queue)
-		s.visits = append(s.visits, visitOf(v))
-		s.visits[len(s.visits)-1].queue = id
+	for _, stay := range c.Visits {
+		note(stay.Queue)
+		v := visitOf(stay)
+		v.number, v.queue = number, intern(x.queueIDs, &x.queues, stay.Queue)
+		x.visits = append(x.visits, v)
 	}
-	return s
+	x.calls = append(x.calls, s)
+}
+
+// talksWith returns the ended conversations that may have a number.
+func (x *Index) talksWith(key uint32) []talk {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.talks[key]
 }

@@ -97,12 +97,8 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 	for id, name := range ended.queues {
 		byID[id] = b[name]
 	}
-	for i := range ended.calls {
-		if c := &ended.calls[i]; c.endedMS >= counted.FromMS {
-			for n := range c.visits {
-				count(byID[c.visits[n].queue], &c.visits[n])
-			}
-		}
+	for i := range ended.visits {
+		count(byID[ended.visits[i].queue], &ended.visits[i])
 	}
 	for c, live := range liveVisits(v, x.sw) {
 		if queue := b[live.Queue]; queue != nil {

@@ -35,10 +35,14 @@ type Found struct {
 // Search finds the limit calls next to a number of the journal: those after it, or else those up to it.
 func (x *Index) Search(v *fsm.State, f Filter, at uint64, forward bool, limit int) Found {
 	j, _ := v.Journal(x.sw)
-	calls := x.at(v).calls
-	s := &search{Filter: f, v: v, all: calls, visible: make(map[seat]bool)}
+	all := x.at(v)
+	calls := all.calls
+	s := &search{Filter: f, index: x, v: v, contents: all, selected: newScope(v, f.Viewer, all.seats)}
+	s.permitted = newScope(v, appevent.Viewer{Switch: f.Viewer.Switch, Rights: f.Viewer.Rights}, all.seats)
 	for _, names := range [][]string{f.Numbers, f.Queues, f.SwitchIDs} {
-		s.keys = append(s.keys, keysOf(names))
+		if len(names) > 0 {
+			s.keys = append(s.keys, keysOf(names))
+		}
 	}
 	found := Found{Calls: []*appevent.Call{}, From: at, To: max(at, j.GetEnded().GetLast())}
 	i, step := above(calls, at), 1
@@ -69,11 +73,43 @@ func (x *Index) Search(v *fsm.State, f Filter, at uint64, forward bool, limit in
 // search is one request.
 type search struct {
 	Filter
-	v       *fsm.State
-	all     []summary
-	keys    [][]uint32        // of each list of names
-	visible map[seat]bool     // caches Viewer.Has
-	talks   map[uint32][]talk // by phone.Key; nil until it is needed
+	contents
+	index     *Index
+	v         *fsm.State
+	keys      [][]uint32                     // of each list of names
+	selected  scope                          // Filter.Viewer
+	permitted scope                          // the same without its DNs and agents
+	live      map[uint32][]*fsmpb.CallRecord // see liveTalks
+}
+
+// scope is a viewer that judges each seat once.
+type scope struct {
+	appevent.Viewer
+	v          *fsm.State
+	seats      []seat
+	known, has []bool
+}
+
+func newScope(v *fsm.State, w appevent.Viewer, seats []seat) scope {
+	return scope{w, v, seats, make([]bool, len(seats)), make([]bool, len(seats))}
+}
+
+// sees reports whether a call has one of the viewer's DNs.
+func (s *scope) sees(c *summary) bool {
+	return s.Unrestricted() || slices.ContainsFunc(c.seats, func(id int32) bool {
+		if !s.known[id] {
+			s.known[id], s.has[id] = true, s.Has(s.v, s.seats[id].device, s.seats[id].agent)
+		}
+		return s.has[id]
+	})
+}
+
+// show returns an ended call as the viewer sees it, or nil.
+func (s *scope) show(c *summary) *appevent.Call {
+	if record, ok := s.v.EndedCall(s.Switch, c.number); ok {
+		return s.Call(s.v, record)
+	}
+	return nil
 }
 
 func keysOf(names []string) (keys []uint32) {
@@ -88,11 +124,7 @@ func (s *search) match(c *summary) *appevent.Call {
 	if !s.mayMatch(c) {
 		return nil
 	}
-	record, ok := s.v.EndedCall(s.Viewer.Switch, c.number)
-	if !ok {
-		return nil
-	}
-	if call := s.Viewer.Call(s.v, record); call != nil && s.showsNames(call) && (s.CalledBack == nil || *s.CalledBack == s.calledBack(c, call)) {
+	if call := s.selected.show(c); call != nil && s.showsNames(call) {
 		return call
 	}
 	return nil
@@ -107,10 +139,7 @@ func (s *search) mayMatch(c *summary) bool {
 			return false
 		}
 	}
-	if s.CalledBack != nil && *s.CalledBack && !slices.ContainsFunc(s.talksWith(c), func(t talk) bool { return t.beganMS > c.beganMS }) {
-		return false
-	}
-	return s.Viewer.Unrestricted() || slices.ContainsFunc(c.dns, s.sees)
+	return s.selected.sees(c) && (s.CalledBack == nil || *s.CalledBack == s.calledBack(c))
 }
 
 // allows reports whether a filter is empty or has one of some values.
@@ -121,15 +150,6 @@ func allows[T comparable](filter []T, values ...T) bool {
 		}
 	}
 	return len(filter) == 0
-}
-
-func (s *search) sees(dn seat) bool {
-	visible, known := s.visible[dn]
-	if !known {
-		visible = s.Viewer.Has(s.v, dn.device, dn.agent)
-		s.visible[dn] = visible
-	}
-	return visible
 }
 
 // showsNames reports whether a call shows the numbers, DNs, agents, queues and IDs that the filter asks for.
