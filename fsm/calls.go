@@ -10,15 +10,24 @@ import (
 	"github.com/holdline/holdline/fsm/internal/streams"
 )
 
-// Call finds a live call.
-func (s *State) Call(id uint64) (*Call, bool) { return dataOf(s).Calls.Get(id) }
+// Call finds a live call. Like Calls and CallsAfter, it omits the unmonitored ones.
+func (s *State) Call(id uint64) (*Call, bool) { return dataOf(s).MonitoredCall(id) }
+
+// IsUnmonitored reports whether a call is live, but at no monitored device. Only its record shows it.
+func (s *State) IsUnmonitored(id uint64) bool { return state.IsUnmonitored(dataOf(s).Calls.At(id)) }
+
+func monitored(calls iter.Seq[*Call]) iter.Seq[*Call] {
+	return func(yield func(*Call) bool) {
+		calls(func(c *Call) bool { return state.IsUnmonitored(c) || yield(c) })
+	}
+}
 
 // Calls yields the live calls by ID.
-func (s *State) Calls() iter.Seq[*Call] { return dataOf(s).Calls.Values() }
+func (s *State) Calls() iter.Seq[*Call] { return monitored(dataOf(s).Calls.Values()) }
 
 // CallsAfter yields the live calls with IDs above id, by ID.
 func (s *State) CallsAfter(id uint64) iter.Seq[*Call] {
-	return state.Values(dataOf(s).Calls.From(id + 1))
+	return monitored(state.Values(dataOf(s).Calls.From(id + 1)))
 }
 
 // CallCount is the number of live calls.

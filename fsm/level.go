@@ -29,6 +29,7 @@ const (
 	LevelUserViews    = state.LevelUserViews    // the BroadWorks driver replicates each user's calls and event order
 	LevelRevisions    = state.LevelRevisions    // the Asterisk driver notes when the switch's lists have corrected its channels
 
+	LevelFollowedCalls = state.LevelFollowedCalls // a softswitch's driver begins and ends its calls
 	LevelOneReplayRule = state.LevelOneReplayRule // a CSTA client resumes from its confirmed position even if its node was lost
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
@@ -90,6 +91,8 @@ func Needs(c *fsmpb.Command) uint32 {
 	}
 	f := c.GetFact()
 	switch {
+	case f.GetFollowed() != nil, f.GetCall().GetCourse() != nil:
+		return state.LevelFollowedCalls
 	case f.GetReceivedMs() != 0:
 		return state.LevelWallTime
 	case f.GetCall().GetQueueExit() != 0:

@@ -465,6 +465,55 @@ func (Party_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_fact_proto_rawDescGZIP(), []int{6, 0}
 }
 
+type Course_Direction int32
+
+const (
+	Course_BY_PARTIES Course_Direction = 0
+	Course_OUTBOUND   Course_Direction = 1
+	Course_INTERNAL   Course_Direction = 2
+)
+
+// Enum value maps for Course_Direction.
+var (
+	Course_Direction_name = map[int32]string{
+		0: "BY_PARTIES",
+		1: "OUTBOUND",
+		2: "INTERNAL",
+	}
+	Course_Direction_value = map[string]int32{
+		"BY_PARTIES": 0,
+		"OUTBOUND":   1,
+		"INTERNAL":   2,
+	}
+)
+
+func (x Course_Direction) Enum() *Course_Direction {
+	p := new(Course_Direction)
+	*p = x
+	return p
+}
+
+func (x Course_Direction) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Course_Direction) Descriptor() protoreflect.EnumDescriptor {
+	return file_fact_proto_enumTypes[6].Descriptor()
+}
+
+func (Course_Direction) Type() protoreflect.EnumType {
+	return &file_fact_proto_enumTypes[6]
+}
+
+func (x Course_Direction) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Course_Direction.Descriptor instead.
+func (Course_Direction) EnumDescriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{12, 0}
+}
+
 // Fact is something that a link said. Ordinals count the facts of one link
 // epoch from 1; Apply takes exactly the next one.
 type Fact struct {
@@ -493,6 +542,7 @@ type Fact struct {
 	//	*Fact_FromSwitch
 	//	*Fact_Inheritance
 	//	*Fact_Probe
+	//	*Fact_Followed
 	Body isFact_Body `protobuf_oneof:"body"`
 	// Level 2. A switch that delivers an event again until it is answered gives it
 	// an ID, whatever link it comes on. Part counts the facts of one event from 1.
@@ -722,6 +772,15 @@ func (x *Fact) GetProbe() *Probe {
 	return nil
 }
 
+func (x *Fact) GetFollowed() *FollowedCalls {
+	if x != nil {
+		if x, ok := x.Body.(*Fact_Followed); ok {
+			return x.Followed
+		}
+	}
+	return nil
+}
+
 func (x *Fact) GetEvent() string {
 	if x != nil {
 		return x.Event
@@ -867,6 +926,10 @@ type Fact_Probe struct {
 	Probe *Probe `protobuf:"bytes,26,opt,name=probe,proto3,oneof"` // level 12
 }
 
+type Fact_Followed struct {
+	Followed *FollowedCalls `protobuf:"bytes,66,opt,name=followed,proto3,oneof"` // level 13
+}
+
 func (*Fact_Call) isFact_Body() {}
 
 func (*Fact_Agent) isFact_Body() {}
@@ -898,6 +961,8 @@ func (*Fact_FromSwitch) isFact_Body() {}
 func (*Fact_Inheritance) isFact_Body() {}
 
 func (*Fact_Probe) isFact_Body() {}
+
+func (*Fact_Followed) isFact_Body() {}
 
 // Note is an entry that a link driver stores for its successors. The state machine does not read it.
 // In a fact, the switch is omitted and an empty value deletes the entry. Level 12.
@@ -1545,6 +1610,7 @@ type CallEvent struct {
 	Collected       *SecretRef       `protobuf:"bytes,32,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
 	Withheld        []string         `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: parties that the switch identifies although they withhold their numbers
 	Voicemail       bool             `protobuf:"varint,45,opt,name=voicemail,proto3" json:"voicemail,omitempty"`                                                 // level 12, CallInformation: a mailbox or an announcement has answered the call
+	Course          *Course          `protobuf:"bytes,66,opt,name=course,proto3" json:"course,omitempty"`                                                        // level 13: the driver follows the call. Without via, only applications receive the event
 	QueueExit       QueueExit        `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13, Diverted and ConnectionCleared of a queue
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1804,11 +1870,210 @@ func (x *CallEvent) GetVoicemail() bool {
 	return false
 }
 
+func (x *CallEvent) GetCourse() *Course {
+	if x != nil {
+		return x.Course
+	}
+	return nil
+}
+
 func (x *CallEvent) GetQueueExit() QueueExit {
 	if x != nil {
 		return x.QueueExit
 	}
 	return QueueExit_EXIT_UNSPECIFIED
+}
+
+// Course accompanies each event of a call that its driver follows from its first channel to its last
+// hang-up, whether or not a monitored device is in it. CallCleared without via is its end. Level 13.
+type Course struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Parties       []*Hearer              `protobuf:"bytes,1,rep,name=parties,proto3" json:"parties,omitempty"` // all connections after the event, as applications see them
+	Silent        bool                   `protobuf:"varint,2,opt,name=silent,proto3" json:"silent,omitempty"`  // applications do not receive the event; another may follow in its place
+	Direction     Course_Direction       `protobuf:"varint,3,opt,name=direction,proto3,enum=holdline.fsm.v1.Course_Direction" json:"direction,omitempty"`
+	AgeMs         int64                  `protobuf:"varint,4,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`                     // in the first event for applications: the time since the call began
+	FormerCaller  string                 `protobuf:"bytes,5,opt,name=former_caller,json=formerCaller,proto3" json:"former_caller,omitempty"` // the calling number before the dialplan rewrote it
+	Into          string                 `protobuf:"bytes,6,opt,name=into,proto3" json:"into,omitempty"`                                     // in the end: the switch's ID of the call that its last party has joined
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Course) Reset() {
+	*x = Course{}
+	mi := &file_fact_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Course) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Course) ProtoMessage() {}
+
+func (x *Course) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Course.ProtoReflect.Descriptor instead.
+func (*Course) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Course) GetParties() []*Hearer {
+	if x != nil {
+		return x.Parties
+	}
+	return nil
+}
+
+func (x *Course) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
+func (x *Course) GetDirection() Course_Direction {
+	if x != nil {
+		return x.Direction
+	}
+	return Course_BY_PARTIES
+}
+
+func (x *Course) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *Course) GetFormerCaller() string {
+	if x != nil {
+		return x.FormerCaller
+	}
+	return ""
+}
+
+func (x *Course) GetInto() string {
+	if x != nil {
+		return x.Into
+	}
+	return ""
+}
+
+// Hearer is a device and its connection state.
+type Hearer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
+	State         ConnectionState        `protobuf:"varint,2,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Hearer) Reset() {
+	*x = Hearer{}
+	mi := &file_fact_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Hearer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Hearer) ProtoMessage() {}
+
+func (x *Hearer) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
+func (*Hearer) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Hearer) GetDevice() string {
+	if x != nil {
+		return x.Device
+	}
+	return ""
+}
+
+func (x *Hearer) GetState() ConnectionState {
+	if x != nil {
+		return x.State
+	}
+	return ConnectionState_NULL
+}
+
+// FollowedCalls lists all calls that a driver follows. Any other has ended unseen. Level 13.
+type FollowedCalls struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Monitored     []string               `protobuf:"bytes,1,rep,name=monitored,proto3" json:"monitored,omitempty"`     // the switch's IDs of those that device snapshots describe
+	Unmonitored   []*CallEvent           `protobuf:"bytes,2,rep,name=unmonitored,proto3" json:"unmonitored,omitempty"` // the others, as events without a type
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowedCalls) Reset() {
+	*x = FollowedCalls{}
+	mi := &file_fact_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowedCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowedCalls) ProtoMessage() {}
+
+func (x *FollowedCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_fact_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowedCalls.ProtoReflect.Descriptor instead.
+func (*FollowedCalls) Descriptor() ([]byte, []int) {
+	return file_fact_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *FollowedCalls) GetMonitored() []string {
+	if x != nil {
+		return x.Monitored
+	}
+	return nil
+}
+
+func (x *FollowedCalls) GetUnmonitored() []*CallEvent {
+	if x != nil {
+		return x.Unmonitored
+	}
+	return nil
 }
 
 // Characteristics of a call: bits in the order of ECMA-323's CallCharacteristics.
@@ -1822,7 +2087,7 @@ type Characteristics struct {
 
 func (x *Characteristics) Reset() {
 	*x = Characteristics{}
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +2099,7 @@ func (x *Characteristics) String() string {
 func (*Characteristics) ProtoMessage() {}
 
 func (x *Characteristics) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[12]
+	mi := &file_fact_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +2112,7 @@ func (x *Characteristics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Characteristics.ProtoReflect.Descriptor instead.
 func (*Characteristics) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{12}
+	return file_fact_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Characteristics) GetPresent() uint32 {
@@ -1878,7 +2143,7 @@ type ListItem struct {
 
 func (x *ListItem) Reset() {
 	*x = ListItem{}
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +2155,7 @@ func (x *ListItem) String() string {
 func (*ListItem) ProtoMessage() {}
 
 func (x *ListItem) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[13]
+	mi := &file_fact_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +2168,7 @@ func (x *ListItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListItem.ProtoReflect.Descriptor instead.
 func (*ListItem) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{13}
+	return file_fact_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListItem) GetNewConnection() *SwitchConn {
@@ -1959,7 +2224,7 @@ type AgentEvent struct {
 
 func (x *AgentEvent) Reset() {
 	*x = AgentEvent{}
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2236,7 @@ func (x *AgentEvent) String() string {
 func (*AgentEvent) ProtoMessage() {}
 
 func (x *AgentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[14]
+	mi := &file_fact_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2249,7 @@ func (x *AgentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentEvent.ProtoReflect.Descriptor instead.
 func (*AgentEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{14}
+	return file_fact_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AgentEvent) GetType() EventType {
@@ -2068,7 +2333,7 @@ type Memberships struct {
 
 func (x *Memberships) Reset() {
 	*x = Memberships{}
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2345,7 @@ func (x *Memberships) String() string {
 func (*Memberships) ProtoMessage() {}
 
 func (x *Memberships) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[15]
+	mi := &file_fact_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2358,7 @@ func (x *Memberships) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Memberships.ProtoReflect.Descriptor instead.
 func (*Memberships) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{15}
+	return file_fact_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Memberships) GetItems() []*Membership {
@@ -2114,7 +2379,7 @@ type Membership struct {
 
 func (x *Membership) Reset() {
 	*x = Membership{}
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2391,7 @@ func (x *Membership) String() string {
 func (*Membership) ProtoMessage() {}
 
 func (x *Membership) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[16]
+	mi := &file_fact_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2404,7 @@ func (x *Membership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Membership.ProtoReflect.Descriptor instead.
 func (*Membership) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{16}
+	return file_fact_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Membership) GetQueue() string {
@@ -2178,7 +2443,7 @@ type FeatureEvent struct {
 
 func (x *FeatureEvent) Reset() {
 	*x = FeatureEvent{}
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2190,7 +2455,7 @@ func (x *FeatureEvent) String() string {
 func (*FeatureEvent) ProtoMessage() {}
 
 func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[17]
+	mi := &file_fact_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2203,7 +2468,7 @@ func (x *FeatureEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureEvent.ProtoReflect.Descriptor instead.
 func (*FeatureEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{17}
+	return file_fact_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FeatureEvent) GetType() EventType {
@@ -2259,7 +2524,7 @@ type Forward struct {
 
 func (x *Forward) Reset() {
 	*x = Forward{}
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2271,7 +2536,7 @@ func (x *Forward) String() string {
 func (*Forward) ProtoMessage() {}
 
 func (x *Forward) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[18]
+	mi := &file_fact_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2549,7 @@ func (x *Forward) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forward.ProtoReflect.Descriptor instead.
 func (*Forward) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{18}
+	return file_fact_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Forward) GetType() string {
@@ -2319,7 +2584,7 @@ type PrivateEvent struct {
 
 func (x *PrivateEvent) Reset() {
 	*x = PrivateEvent{}
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2596,7 @@ func (x *PrivateEvent) String() string {
 func (*PrivateEvent) ProtoMessage() {}
 
 func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[19]
+	mi := &file_fact_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2609,7 @@ func (x *PrivateEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrivateEvent.ProtoReflect.Descriptor instead.
 func (*PrivateEvent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{19}
+	return file_fact_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PrivateEvent) GetVia() string {
@@ -2391,7 +2656,7 @@ type DeviceSnapshot struct {
 
 func (x *DeviceSnapshot) Reset() {
 	*x = DeviceSnapshot{}
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2403,7 +2668,7 @@ func (x *DeviceSnapshot) String() string {
 func (*DeviceSnapshot) ProtoMessage() {}
 
 func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[20]
+	mi := &file_fact_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2416,7 +2681,7 @@ func (x *DeviceSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSnapshot.ProtoReflect.Descriptor instead.
 func (*DeviceSnapshot) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{20}
+	return file_fact_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeviceSnapshot) GetDevice() string {
@@ -2533,7 +2798,7 @@ type SnapshotCall struct {
 
 func (x *SnapshotCall) Reset() {
 	*x = SnapshotCall{}
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2810,7 @@ func (x *SnapshotCall) String() string {
 func (*SnapshotCall) ProtoMessage() {}
 
 func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[21]
+	mi := &file_fact_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2823,7 @@ func (x *SnapshotCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotCall.ProtoReflect.Descriptor instead.
 func (*SnapshotCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{21}
+	return file_fact_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SnapshotCall) GetCall() string {
@@ -2678,7 +2943,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2955,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[22]
+	mi := &file_fact_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2968,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{22}
+	return file_fact_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Recording) GetDevice() string {
@@ -2738,7 +3003,7 @@ type SnapshotParty struct {
 
 func (x *SnapshotParty) Reset() {
 	*x = SnapshotParty{}
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +3015,7 @@ func (x *SnapshotParty) String() string {
 func (*SnapshotParty) ProtoMessage() {}
 
 func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[23]
+	mi := &file_fact_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +3028,7 @@ func (x *SnapshotParty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotParty.ProtoReflect.Descriptor instead.
 func (*SnapshotParty) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{23}
+	return file_fact_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SnapshotParty) GetDevice() string {
@@ -2809,7 +3074,7 @@ type UpstreamMonitor struct {
 
 func (x *UpstreamMonitor) Reset() {
 	*x = UpstreamMonitor{}
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2821,7 +3086,7 @@ func (x *UpstreamMonitor) String() string {
 func (*UpstreamMonitor) ProtoMessage() {}
 
 func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[24]
+	mi := &file_fact_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2834,7 +3099,7 @@ func (x *UpstreamMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpstreamMonitor.ProtoReflect.Descriptor instead.
 func (*UpstreamMonitor) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{24}
+	return file_fact_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UpstreamMonitor) GetDevice() string {
@@ -2931,7 +3196,7 @@ type KnownCall struct {
 
 func (x *KnownCall) Reset() {
 	*x = KnownCall{}
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3208,7 @@ func (x *KnownCall) String() string {
 func (*KnownCall) ProtoMessage() {}
 
 func (x *KnownCall) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[25]
+	mi := &file_fact_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3221,7 @@ func (x *KnownCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownCall.ProtoReflect.Descriptor instead.
 func (*KnownCall) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{25}
+	return file_fact_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *KnownCall) GetCall() uint64 {
@@ -2989,7 +3254,7 @@ type Inheritance struct {
 
 func (x *Inheritance) Reset() {
 	*x = Inheritance{}
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3266,7 @@ func (x *Inheritance) String() string {
 func (*Inheritance) ProtoMessage() {}
 
 func (x *Inheritance) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[26]
+	mi := &file_fact_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3279,7 @@ func (x *Inheritance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inheritance.ProtoReflect.Descriptor instead.
 func (*Inheritance) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{26}
+	return file_fact_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Inheritance) GetMonitorEpoch() uint64 {
@@ -3061,7 +3326,7 @@ type LinkStatus struct {
 
 func (x *LinkStatus) Reset() {
 	*x = LinkStatus{}
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3338,7 @@ func (x *LinkStatus) String() string {
 func (*LinkStatus) ProtoMessage() {}
 
 func (x *LinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[27]
+	mi := &file_fact_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3351,7 @@ func (x *LinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkStatus.ProtoReflect.Descriptor instead.
 func (*LinkStatus) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{27}
+	return file_fact_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LinkStatus) GetStatus() string {
@@ -3109,7 +3374,7 @@ type EventsLost struct {
 
 func (x *EventsLost) Reset() {
 	*x = EventsLost{}
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +3386,7 @@ func (x *EventsLost) String() string {
 func (*EventsLost) ProtoMessage() {}
 
 func (x *EventsLost) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[28]
+	mi := &file_fact_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +3399,7 @@ func (x *EventsLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsLost.ProtoReflect.Descriptor instead.
 func (*EventsLost) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{28}
+	return file_fact_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EventsLost) GetReason() string {
@@ -3176,7 +3441,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3453,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[29]
+	mi := &file_fact_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3466,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{29}
+	return file_fact_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Probe) GetRound() uint64 {
@@ -3230,7 +3495,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3242,7 +3507,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[30]
+	mi := &file_fact_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3255,7 +3520,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{30}
+	return file_fact_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Outcome) GetIntent() uint64 {
@@ -3345,7 +3610,7 @@ type RouteRequested struct {
 
 func (x *RouteRequested) Reset() {
 	*x = RouteRequested{}
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3622,7 @@ func (x *RouteRequested) String() string {
 func (*RouteRequested) ProtoMessage() {}
 
 func (x *RouteRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[31]
+	mi := &file_fact_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3635,7 @@ func (x *RouteRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRequested.ProtoReflect.Descriptor instead.
 func (*RouteRequested) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{31}
+	return file_fact_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RouteRequested) GetSwitchRoute() string {
@@ -3446,7 +3711,7 @@ type RouteEnded struct {
 
 func (x *RouteEnded) Reset() {
 	*x = RouteEnded{}
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3723,7 @@ func (x *RouteEnded) String() string {
 func (*RouteEnded) ProtoMessage() {}
 
 func (x *RouteEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[32]
+	mi := &file_fact_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3736,7 @@ func (x *RouteEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteEnded.ProtoReflect.Descriptor instead.
 func (*RouteEnded) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{32}
+	return file_fact_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RouteEnded) GetSwitchRoute() string {
@@ -3536,7 +3801,7 @@ type RouterUp struct {
 
 func (x *RouterUp) Reset() {
 	*x = RouterUp{}
-	mi := &file_fact_proto_msgTypes[33]
+	mi := &file_fact_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3813,7 @@ func (x *RouterUp) String() string {
 func (*RouterUp) ProtoMessage() {}
 
 func (x *RouterUp) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[33]
+	mi := &file_fact_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +3826,7 @@ func (x *RouterUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterUp.ProtoReflect.Descriptor instead.
 func (*RouterUp) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{33}
+	return file_fact_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RouterUp) GetDevice() string {
@@ -3620,7 +3885,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_fact_proto_msgTypes[34]
+	mi := &file_fact_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3632,7 +3897,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_fact_proto_msgTypes[34]
+	mi := &file_fact_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3645,7 +3910,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_fact_proto_rawDescGZIP(), []int{34}
+	return file_fact_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Agent) GetAgentId() string {
@@ -3730,8 +3995,7 @@ var File_fact_proto protoreflect.FileDescriptor
 const file_fact_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"fact.proto\x12\x0fholdline.fsm.v1\"\xfd\n" +
-	"\n" +
+	"fact.proto\x12\x0fholdline.fsm.v1\"\xbb\v\n" +
 	"\x04Fact\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -3755,7 +4019,8 @@ const file_fact_proto_rawDesc = "" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageH\x00R\n" +
 	"fromSwitch\x12@\n" +
 	"\vinheritance\x18\x19 \x01(\v2\x1c.holdline.fsm.v1.InheritanceH\x00R\vinheritance\x12.\n" +
-	"\x05probe\x18\x1a \x01(\v2\x16.holdline.fsm.v1.ProbeH\x00R\x05probe\x12\x14\n" +
+	"\x05probe\x18\x1a \x01(\v2\x16.holdline.fsm.v1.ProbeH\x00R\x05probe\x12<\n" +
+	"\bfollowed\x18B \x01(\v2\x1e.holdline.fsm.v1.FollowedCallsH\x00R\bfollowed\x12\x14\n" +
 	"\x05event\x18\x1e \x01(\tR\x05event\x12\x12\n" +
 	"\x04part\x18\x1f \x01(\rR\x04part\x12\x16\n" +
 	"\x06target\x18  \x01(\tR\x06target\x12\"\n" +
@@ -3822,7 +4087,7 @@ const file_fact_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
 	"\aelement\x18\x03 \x01(\rR\aelement\"F\n" +
 	"\vVariableSet\x127\n" +
-	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\x8b\f\n" +
+	"\tvariables\x18\x01 \x03(\v2\x19.holdline.fsm.v1.VariableR\tvariables\"\xbc\f\n" +
 	"\tCallEvent\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x10\n" +
 	"\x03via\x18\x02 \x01(\tR\x03via\x125\n" +
@@ -3856,11 +4121,30 @@ const file_fact_proto_rawDesc = "" +
 	"\x06attach\x18\x1f \x01(\v2\x19.holdline.fsm.v1.CallDataR\x06attach\x128\n" +
 	"\tcollected\x18  \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x12\x1c\n" +
-	"\tvoicemail\x18- \x01(\bR\tvoicemail\x129\n" +
+	"\tvoicemail\x18- \x01(\bR\tvoicemail\x12/\n" +
+	"\x06course\x18B \x01(\v2\x17.holdline.fsm.v1.CourseR\x06course\x129\n" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
 	"\x0e_number_queuedB\x11\n" +
-	"\x0f_calls_in_front\"=\n" +
+	"\x0f_calls_in_front\"\x9d\x02\n" +
+	"\x06Course\x121\n" +
+	"\aparties\x18\x01 \x03(\v2\x17.holdline.fsm.v1.HearerR\aparties\x12\x16\n" +
+	"\x06silent\x18\x02 \x01(\bR\x06silent\x12?\n" +
+	"\tdirection\x18\x03 \x01(\x0e2!.holdline.fsm.v1.Course.DirectionR\tdirection\x12\x15\n" +
+	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12#\n" +
+	"\rformer_caller\x18\x05 \x01(\tR\fformerCaller\x12\x12\n" +
+	"\x04into\x18\x06 \x01(\tR\x04into\"7\n" +
+	"\tDirection\x12\x0e\n" +
+	"\n" +
+	"BY_PARTIES\x10\x00\x12\f\n" +
+	"\bOUTBOUND\x10\x01\x12\f\n" +
+	"\bINTERNAL\x10\x02\"X\n" +
+	"\x06Hearer\x12\x16\n" +
+	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
+	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"k\n" +
+	"\rFollowedCalls\x12\x1c\n" +
+	"\tmonitored\x18\x01 \x03(\tR\tmonitored\x12<\n" +
+	"\vunmonitored\x18\x02 \x03(\v2\x1a.holdline.fsm.v1.CallEventR\vunmonitored\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +
 	"\apresent\x18\x01 \x01(\rR\apresent\x12\x10\n" +
 	"\x03set\x18\x02 \x01(\rR\x03set\"\x9b\x02\n" +
@@ -4133,8 +4417,8 @@ func file_fact_proto_rawDescGZIP() []byte {
 	return file_fact_proto_rawDescData
 }
 
-var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_fact_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_fact_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_fact_proto_goTypes = []any{
 	(EventType)(0),          // 0: holdline.fsm.v1.EventType
 	(ConnectionState)(0),    // 1: holdline.fsm.v1.ConnectionState
@@ -4142,128 +4426,138 @@ var file_fact_proto_goTypes = []any{
 	(AgentState)(0),         // 3: holdline.fsm.v1.AgentState
 	(OutcomeResult)(0),      // 4: holdline.fsm.v1.OutcomeResult
 	(Party_Kind)(0),         // 5: holdline.fsm.v1.Party.Kind
-	(*Fact)(nil),            // 6: holdline.fsm.v1.Fact
-	(*Note)(nil),            // 7: holdline.fsm.v1.Note
-	(*Verbatim)(nil),        // 8: holdline.fsm.v1.Verbatim
-	(*SecretRef)(nil),       // 9: holdline.fsm.v1.SecretRef
-	(*OtherEvent)(nil),      // 10: holdline.fsm.v1.OtherEvent
-	(*SwitchMessage)(nil),   // 11: holdline.fsm.v1.SwitchMessage
-	(*Party)(nil),           // 12: holdline.fsm.v1.Party
-	(*SwitchConn)(nil),      // 13: holdline.fsm.v1.SwitchConn
-	(*CallData)(nil),        // 14: holdline.fsm.v1.CallData
-	(*Variable)(nil),        // 15: holdline.fsm.v1.Variable
-	(*VariableSet)(nil),     // 16: holdline.fsm.v1.VariableSet
-	(*CallEvent)(nil),       // 17: holdline.fsm.v1.CallEvent
-	(*Characteristics)(nil), // 18: holdline.fsm.v1.Characteristics
-	(*ListItem)(nil),        // 19: holdline.fsm.v1.ListItem
-	(*AgentEvent)(nil),      // 20: holdline.fsm.v1.AgentEvent
-	(*Memberships)(nil),     // 21: holdline.fsm.v1.Memberships
-	(*Membership)(nil),      // 22: holdline.fsm.v1.Membership
-	(*FeatureEvent)(nil),    // 23: holdline.fsm.v1.FeatureEvent
-	(*Forward)(nil),         // 24: holdline.fsm.v1.Forward
-	(*PrivateEvent)(nil),    // 25: holdline.fsm.v1.PrivateEvent
-	(*DeviceSnapshot)(nil),  // 26: holdline.fsm.v1.DeviceSnapshot
-	(*SnapshotCall)(nil),    // 27: holdline.fsm.v1.SnapshotCall
-	(*Recording)(nil),       // 28: holdline.fsm.v1.Recording
-	(*SnapshotParty)(nil),   // 29: holdline.fsm.v1.SnapshotParty
-	(*UpstreamMonitor)(nil), // 30: holdline.fsm.v1.UpstreamMonitor
-	(*KnownCall)(nil),       // 31: holdline.fsm.v1.KnownCall
-	(*Inheritance)(nil),     // 32: holdline.fsm.v1.Inheritance
-	(*LinkStatus)(nil),      // 33: holdline.fsm.v1.LinkStatus
-	(*EventsLost)(nil),      // 34: holdline.fsm.v1.EventsLost
-	(*Probe)(nil),           // 35: holdline.fsm.v1.Probe
-	(*Outcome)(nil),         // 36: holdline.fsm.v1.Outcome
-	(*RouteRequested)(nil),  // 37: holdline.fsm.v1.RouteRequested
-	(*RouteEnded)(nil),      // 38: holdline.fsm.v1.RouteEnded
-	(*RouterUp)(nil),        // 39: holdline.fsm.v1.RouterUp
-	(*Agent)(nil),           // 40: holdline.fsm.v1.Agent
+	(Course_Direction)(0),   // 6: holdline.fsm.v1.Course.Direction
+	(*Fact)(nil),            // 7: holdline.fsm.v1.Fact
+	(*Note)(nil),            // 8: holdline.fsm.v1.Note
+	(*Verbatim)(nil),        // 9: holdline.fsm.v1.Verbatim
+	(*SecretRef)(nil),       // 10: holdline.fsm.v1.SecretRef
+	(*OtherEvent)(nil),      // 11: holdline.fsm.v1.OtherEvent
+	(*SwitchMessage)(nil),   // 12: holdline.fsm.v1.SwitchMessage
+	(*Party)(nil),           // 13: holdline.fsm.v1.Party
+	(*SwitchConn)(nil),      // 14: holdline.fsm.v1.SwitchConn
+	(*CallData)(nil),        // 15: holdline.fsm.v1.CallData
+	(*Variable)(nil),        // 16: holdline.fsm.v1.Variable
+	(*VariableSet)(nil),     // 17: holdline.fsm.v1.VariableSet
+	(*CallEvent)(nil),       // 18: holdline.fsm.v1.CallEvent
+	(*Course)(nil),          // 19: holdline.fsm.v1.Course
+	(*Hearer)(nil),          // 20: holdline.fsm.v1.Hearer
+	(*FollowedCalls)(nil),   // 21: holdline.fsm.v1.FollowedCalls
+	(*Characteristics)(nil), // 22: holdline.fsm.v1.Characteristics
+	(*ListItem)(nil),        // 23: holdline.fsm.v1.ListItem
+	(*AgentEvent)(nil),      // 24: holdline.fsm.v1.AgentEvent
+	(*Memberships)(nil),     // 25: holdline.fsm.v1.Memberships
+	(*Membership)(nil),      // 26: holdline.fsm.v1.Membership
+	(*FeatureEvent)(nil),    // 27: holdline.fsm.v1.FeatureEvent
+	(*Forward)(nil),         // 28: holdline.fsm.v1.Forward
+	(*PrivateEvent)(nil),    // 29: holdline.fsm.v1.PrivateEvent
+	(*DeviceSnapshot)(nil),  // 30: holdline.fsm.v1.DeviceSnapshot
+	(*SnapshotCall)(nil),    // 31: holdline.fsm.v1.SnapshotCall
+	(*Recording)(nil),       // 32: holdline.fsm.v1.Recording
+	(*SnapshotParty)(nil),   // 33: holdline.fsm.v1.SnapshotParty
+	(*UpstreamMonitor)(nil), // 34: holdline.fsm.v1.UpstreamMonitor
+	(*KnownCall)(nil),       // 35: holdline.fsm.v1.KnownCall
+	(*Inheritance)(nil),     // 36: holdline.fsm.v1.Inheritance
+	(*LinkStatus)(nil),      // 37: holdline.fsm.v1.LinkStatus
+	(*EventsLost)(nil),      // 38: holdline.fsm.v1.EventsLost
+	(*Probe)(nil),           // 39: holdline.fsm.v1.Probe
+	(*Outcome)(nil),         // 40: holdline.fsm.v1.Outcome
+	(*RouteRequested)(nil),  // 41: holdline.fsm.v1.RouteRequested
+	(*RouteEnded)(nil),      // 42: holdline.fsm.v1.RouteEnded
+	(*RouterUp)(nil),        // 43: holdline.fsm.v1.RouterUp
+	(*Agent)(nil),           // 44: holdline.fsm.v1.Agent
 }
 var file_fact_proto_depIdxs = []int32{
-	17, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
-	20, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
-	23, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
-	25, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
-	26, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
-	30, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
-	33, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
-	36, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
-	37, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
-	38, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
-	39, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
-	34, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
-	10, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
-	11, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
-	32, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
-	35, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
-	8,  // 16: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,  // 17: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
-	9,  // 18: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
-	5,  // 19: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
-	15, // 20: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
-	12, // 21: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
-	16, // 22: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
-	15, // 23: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
-	0,  // 24: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
-	13, // 25: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
-	12, // 26: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
-	1,  // 27: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
-	12, // 28: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
-	12, // 29: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
-	12, // 30: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
-	12, // 31: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
-	13, // 32: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
-	12, // 33: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
-	19, // 34: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
-	14, // 35: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
-	12, // 36: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
-	12, // 37: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
-	12, // 38: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
-	18, // 39: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	14, // 40: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
-	9,  // 41: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
-	2,  // 42: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	13, // 43: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 44: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	12, // 45: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 46: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 47: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	3,  // 48: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	21, // 49: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	22, // 50: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	0,  // 51: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	24, // 52: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	27, // 53: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	40, // 54: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	24, // 55: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	21, // 56: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	1,  // 57: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	12, // 58: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	29, // 59: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	12, // 60: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	12, // 61: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	14, // 62: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	28, // 63: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 64: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	31, // 65: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	31, // 66: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	31, // 67: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 68: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	13, // 69: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	19, // 70: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	26, // 71: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	13, // 72: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	12, // 73: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	12, // 74: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	14, // 75: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	12, // 76: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 77: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 78: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	22, // 79: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	18, // 0: holdline.fsm.v1.Fact.call:type_name -> holdline.fsm.v1.CallEvent
+	24, // 1: holdline.fsm.v1.Fact.agent:type_name -> holdline.fsm.v1.AgentEvent
+	27, // 2: holdline.fsm.v1.Fact.feature:type_name -> holdline.fsm.v1.FeatureEvent
+	29, // 3: holdline.fsm.v1.Fact.private:type_name -> holdline.fsm.v1.PrivateEvent
+	30, // 4: holdline.fsm.v1.Fact.device_snapshot:type_name -> holdline.fsm.v1.DeviceSnapshot
+	34, // 5: holdline.fsm.v1.Fact.monitor:type_name -> holdline.fsm.v1.UpstreamMonitor
+	37, // 6: holdline.fsm.v1.Fact.status:type_name -> holdline.fsm.v1.LinkStatus
+	40, // 7: holdline.fsm.v1.Fact.outcome:type_name -> holdline.fsm.v1.Outcome
+	41, // 8: holdline.fsm.v1.Fact.route_requested:type_name -> holdline.fsm.v1.RouteRequested
+	42, // 9: holdline.fsm.v1.Fact.route_ended:type_name -> holdline.fsm.v1.RouteEnded
+	43, // 10: holdline.fsm.v1.Fact.router_up:type_name -> holdline.fsm.v1.RouterUp
+	38, // 11: holdline.fsm.v1.Fact.lost:type_name -> holdline.fsm.v1.EventsLost
+	11, // 12: holdline.fsm.v1.Fact.other:type_name -> holdline.fsm.v1.OtherEvent
+	12, // 13: holdline.fsm.v1.Fact.from_switch:type_name -> holdline.fsm.v1.SwitchMessage
+	36, // 14: holdline.fsm.v1.Fact.inheritance:type_name -> holdline.fsm.v1.Inheritance
+	39, // 15: holdline.fsm.v1.Fact.probe:type_name -> holdline.fsm.v1.Probe
+	21, // 16: holdline.fsm.v1.Fact.followed:type_name -> holdline.fsm.v1.FollowedCalls
+	9,  // 17: holdline.fsm.v1.Fact.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	8,  // 18: holdline.fsm.v1.Fact.notes:type_name -> holdline.fsm.v1.Note
+	10, // 19: holdline.fsm.v1.Verbatim.secret:type_name -> holdline.fsm.v1.SecretRef
+	5,  // 20: holdline.fsm.v1.Party.kind:type_name -> holdline.fsm.v1.Party.Kind
+	16, // 21: holdline.fsm.v1.CallData.variables:type_name -> holdline.fsm.v1.Variable
+	13, // 22: holdline.fsm.v1.CallData.original_called:type_name -> holdline.fsm.v1.Party
+	17, // 23: holdline.fsm.v1.CallData.named:type_name -> holdline.fsm.v1.VariableSet
+	16, // 24: holdline.fsm.v1.VariableSet.variables:type_name -> holdline.fsm.v1.Variable
+	0,  // 25: holdline.fsm.v1.CallEvent.type:type_name -> holdline.fsm.v1.EventType
+	14, // 26: holdline.fsm.v1.CallEvent.subject:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 27: holdline.fsm.v1.CallEvent.device:type_name -> holdline.fsm.v1.Party
+	1,  // 28: holdline.fsm.v1.CallEvent.local:type_name -> holdline.fsm.v1.ConnectionState
+	13, // 29: holdline.fsm.v1.CallEvent.calling:type_name -> holdline.fsm.v1.Party
+	13, // 30: holdline.fsm.v1.CallEvent.called:type_name -> holdline.fsm.v1.Party
+	13, // 31: holdline.fsm.v1.CallEvent.last_redirection:type_name -> holdline.fsm.v1.Party
+	13, // 32: holdline.fsm.v1.CallEvent.new_destination:type_name -> holdline.fsm.v1.Party
+	14, // 33: holdline.fsm.v1.CallEvent.secondary_old:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 34: holdline.fsm.v1.CallEvent.other:type_name -> holdline.fsm.v1.Party
+	23, // 35: holdline.fsm.v1.CallEvent.connections:type_name -> holdline.fsm.v1.ListItem
+	15, // 36: holdline.fsm.v1.CallEvent.data:type_name -> holdline.fsm.v1.CallData
+	13, // 37: holdline.fsm.v1.CallEvent.network_calling:type_name -> holdline.fsm.v1.Party
+	13, // 38: holdline.fsm.v1.CallEvent.network_called:type_name -> holdline.fsm.v1.Party
+	13, // 39: holdline.fsm.v1.CallEvent.originating:type_name -> holdline.fsm.v1.Party
+	22, // 40: holdline.fsm.v1.CallEvent.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	15, // 41: holdline.fsm.v1.CallEvent.attach:type_name -> holdline.fsm.v1.CallData
+	10, // 42: holdline.fsm.v1.CallEvent.collected:type_name -> holdline.fsm.v1.SecretRef
+	19, // 43: holdline.fsm.v1.CallEvent.course:type_name -> holdline.fsm.v1.Course
+	2,  // 44: holdline.fsm.v1.CallEvent.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	20, // 45: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
+	6,  // 46: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
+	1,  // 47: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
+	18, // 48: holdline.fsm.v1.FollowedCalls.unmonitored:type_name -> holdline.fsm.v1.CallEvent
+	14, // 49: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 50: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 51: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 52: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 53: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 54: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	25, // 55: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	26, // 56: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	0,  // 57: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	28, // 58: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	31, // 59: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	44, // 60: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	28, // 61: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	25, // 62: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	1,  // 63: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	13, // 64: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	33, // 65: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	13, // 66: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	13, // 67: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	15, // 68: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	32, // 69: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 70: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	35, // 71: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	35, // 72: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	35, // 73: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 74: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	14, // 75: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	23, // 76: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	30, // 77: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	14, // 78: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 79: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	13, // 80: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	15, // 81: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	13, // 82: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 83: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 84: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	26, // 85: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }
@@ -4288,6 +4582,7 @@ func file_fact_proto_init() {
 		(*Fact_FromSwitch)(nil),
 		(*Fact_Inheritance)(nil),
 		(*Fact_Probe)(nil),
+		(*Fact_Followed)(nil),
 	}
 	file_fact_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
@@ -4295,8 +4590,8 @@ func file_fact_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fact_proto_rawDesc), len(file_fact_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   35,
+			NumEnums:      7,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -565,7 +565,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63, 0}
+	return file_state_proto_rawDescGZIP(), []int{62, 0}
 }
 
 // Position is a place in the feed.
@@ -2795,6 +2795,7 @@ type Call struct {
 	WithheldParties []string               `protobuf:"bytes,40,rep,name=withheld_parties,json=withheldParties,proto3" json:"withheld_parties,omitempty"` // level 12: identified parties that withhold their numbers
 	Deferred        []*CallChange          `protobuf:"bytes,41,rep,name=deferred,proto3" json:"deferred,omitempty"`                                      // level 12: records of the caller's copies that wait for the called party's copy
 	Recordings      []*Recording           `protobuf:"bytes,60,rep,name=recordings,proto3" json:"recordings,omitempty"`                                  // level 12: on a switch whose snapshots report them
+	Followed        bool                   `protobuf:"varint,66,opt,name=followed,proto3" json:"followed,omitempty"`                                     // level 13: its driver ends it. Without connections, present or gone, only applications know it
 	Merged          bool                   `protobuf:"varint,31,opt,name=merged,proto3" json:"merged,omitempty"`                                         // level 4: it came out of a transfer or conference, so that switches name one caller or another
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -3024,6 +3025,13 @@ func (x *Call) GetRecordings() []*Recording {
 		return x.Recordings
 	}
 	return nil
+}
+
+func (x *Call) GetFollowed() bool {
+	if x != nil {
+		return x.Followed
+	}
+	return false
 }
 
 func (x *Call) GetMerged() bool {
@@ -6928,6 +6936,7 @@ type Record struct {
 	//	*Record_Relayed
 	//	*Record_FromSwitch
 	//	*Record_Voicemail
+	//	*Record_Unmonitored
 	//	*Record_UnseenMerger
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -7164,6 +7173,15 @@ func (x *Record) GetVoicemail() *Voicemail {
 	return nil
 }
 
+func (x *Record) GetUnmonitored() *CallChange {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Unmonitored); ok {
+			return x.Unmonitored
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetUnseenMerger() *UnseenMerger {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_UnseenMerger); ok {
@@ -7241,6 +7259,10 @@ type Record_Voicemail struct {
 	Voicemail *Voicemail `protobuf:"bytes,30,opt,name=voicemail,proto3,oneof"` // level 12
 }
 
+type Record_Unmonitored struct {
+	Unmonitored *CallChange `protobuf:"bytes,66,opt,name=unmonitored,proto3,oneof"` // level 13: of a followed call, only for applications
+}
+
 type Record_UnseenMerger struct {
 	UnseenMerger *UnseenMerger `protobuf:"bytes,50,opt,name=unseen_merger,json=unseenMerger,proto3,oneof"` // level 13
 }
@@ -7276,6 +7298,8 @@ func (*Record_Relayed) isRecord_Kind() {}
 func (*Record_FromSwitch) isRecord_Kind() {}
 
 func (*Record_Voicemail) isRecord_Kind() {}
+
+func (*Record_Unmonitored) isRecord_Kind() {}
 
 func (*Record_UnseenMerger) isRecord_Kind() {}
 
@@ -7474,6 +7498,7 @@ type CallChange struct {
 	Attached        bool                   `protobuf:"varint,35,opt,name=attached,proto3" json:"attached,omitempty"`                                                   // level 11: data has all that is attached to the call, named variables included
 	Withheld        []string               `protobuf:"bytes,40,rep,name=withheld,proto3" json:"withheld,omitempty"`                                                    // level 12: Call.withheld_parties
 	Collected       *SecretRef             `protobuf:"bytes,36,opt,name=collected,proto3" json:"collected,omitempty"`                                                  // level 11, Stop: the digits that the caller entered
+	Course          *Course                `protobuf:"bytes,66,opt,name=course,proto3" json:"course,omitempty"`                                                        // level 13: of a followed call; without parties if the change is reconstructed
 	Context         *CallContext           `protobuf:"bytes,45,opt,name=context,proto3" json:"context,omitempty"`                                                      // level 13: of the call that goes on, if a device joined or calls became one
 	QueueExit       QueueExit              `protobuf:"varint,60,opt,name=queue_exit,json=queueExit,proto3,enum=holdline.fsm.v1.QueueExit" json:"queue_exit,omitempty"` // level 13
 	unknownFields   protoimpl.UnknownFields
@@ -7769,6 +7794,13 @@ func (x *CallChange) GetCollected() *SecretRef {
 	return nil
 }
 
+func (x *CallChange) GetCourse() *Course {
+	if x != nil {
+		return x.Course
+	}
+	return nil
+}
+
 func (x *CallChange) GetContext() *CallContext {
 	if x != nil {
 		return x.Context
@@ -7852,58 +7884,6 @@ func (x *CallContext) GetUserData() []byte {
 	return nil
 }
 
-type Hearer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Device        string                 `protobuf:"bytes,1,opt,name=device,proto3" json:"device,omitempty"`
-	State         ConnectionState        `protobuf:"varint,2,opt,name=state,proto3,enum=holdline.fsm.v1.ConnectionState" json:"state,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Hearer) Reset() {
-	*x = Hearer{}
-	mi := &file_state_proto_msgTypes[51]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Hearer) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Hearer) ProtoMessage() {}
-
-func (x *Hearer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Hearer.ProtoReflect.Descriptor instead.
-func (*Hearer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
-}
-
-func (x *Hearer) GetDevice() string {
-	if x != nil {
-		return x.Device
-	}
-	return ""
-}
-
-func (x *Hearer) GetState() ConnectionState {
-	if x != nil {
-		return x.State
-	}
-	return ConnectionState_NULL
-}
-
 type NewConnection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          uint64                 `protobuf:"varint,1,opt,name=call,proto3" json:"call,omitempty"`
@@ -7918,7 +7898,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7930,7 +7910,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7943,7 +7923,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -8006,7 +7986,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8018,7 +7998,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8031,7 +8011,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8120,7 +8100,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8132,7 +8112,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8145,7 +8125,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8218,7 +8198,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8230,7 +8210,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8243,7 +8223,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8296,7 +8276,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8308,7 +8288,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8321,7 +8301,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8388,7 +8368,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8400,7 +8380,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8413,7 +8393,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8547,7 +8527,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8559,7 +8539,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8572,7 +8552,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8656,7 +8636,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8668,7 +8648,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8681,7 +8661,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8721,7 +8701,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8733,7 +8713,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8746,7 +8726,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8814,7 +8794,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8826,7 +8806,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8839,7 +8819,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8861,7 +8841,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8873,7 +8853,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8886,7 +8866,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8931,7 +8911,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8943,7 +8923,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8956,7 +8936,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -9011,7 +8991,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9023,7 +9003,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9036,7 +9016,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9070,7 +9050,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9082,7 +9062,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9095,7 +9075,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9177,7 +9157,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9189,7 +9169,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9202,7 +9182,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9267,7 +9247,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9279,7 +9259,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9292,7 +9272,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9335,7 +9315,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9347,7 +9327,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[68]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9360,7 +9340,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{68}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9633,7 +9613,7 @@ const file_state_proto_rawDesc = "" +
 	"\asaid_ms\x18\a \x01(\x03R\x06saidMs\"3\n" +
 	"\aTypical\x12\x0e\n" +
 	"\x02ms\x18\x01 \x01(\x03R\x02ms\x12\x18\n" +
-	"\asamples\x18\x02 \x01(\rR\asamples\"\xb7\b\n" +
+	"\asamples\x18\x02 \x01(\rR\asamples\"\xd3\b\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06switch\x18\x02 \x01(\tR\x06switch\x12/\n" +
@@ -9667,7 +9647,8 @@ const file_state_proto_rawDesc = "" +
 	"\bdeferred\x18) \x03(\v2\x1b.holdline.fsm.v1.CallChangeR\bdeferred\x12:\n" +
 	"\n" +
 	"recordings\x18< \x03(\v2\x1a.holdline.fsm.v1.RecordingR\n" +
-	"recordings\x12\x16\n" +
+	"recordings\x12\x1a\n" +
+	"\bfollowed\x18B \x01(\bR\bfollowed\x12\x16\n" +
 	"\x06merged\x18\x1f \x01(\bR\x06merged\"\xc6\x02\n" +
 	"\vRelayedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
@@ -10059,7 +10040,8 @@ const file_state_proto_rawDesc = "" +
 	"\x04kind\"1\n" +
 	"\aTrailer\x12\x14\n" +
 	"\x05items\x18\x01 \x01(\x04R\x05items\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xdf\t\n" +
+	"\x03sum\x18\x02 \x01(\x04R\x03sum\"\xa0\n" +
+	"\n" +
 	"\x06Record\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.holdline.fsm.v1.PositionR\bposition\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
@@ -10088,7 +10070,8 @@ const file_state_proto_rawDesc = "" +
 	"\arelayed\x18\x17 \x01(\v2\x1d.holdline.fsm.v1.RelayedEventH\x00R\arelayed\x12B\n" +
 	"\vfrom_switch\x18\x18 \x01(\v2\x1f.holdline.fsm.v1.RelayedMessageH\x00R\n" +
 	"fromSwitch\x12:\n" +
-	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemail\x12D\n" +
+	"\tvoicemail\x18\x1e \x01(\v2\x1a.holdline.fsm.v1.VoicemailH\x00R\tvoicemail\x12?\n" +
+	"\vunmonitored\x18B \x01(\v2\x1b.holdline.fsm.v1.CallChangeH\x00R\vunmonitored\x12D\n" +
 	"\runseen_merger\x182 \x01(\v2\x1d.holdline.fsm.v1.UnseenMergerH\x00R\funseenMergerB\x06\n" +
 	"\x04kindJ\x04\b(\x10)\"\xa2\x02\n" +
 	"\fRelayedEvent\x12\x16\n" +
@@ -10102,7 +10085,7 @@ const file_state_proto_rawDesc = "" +
 	"\x0eRelayedMessage\x128\n" +
 	"\amessage\x18\x01 \x01(\v2\x1e.holdline.fsm.v1.SwitchMessageR\amessage\x125\n" +
 	"\bverbatim\x18\x02 \x01(\v2\x19.holdline.fsm.v1.VerbatimR\bverbatim\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xc5\r\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\"\xf6\r\n" +
 	"\n" +
 	"CallChange\x12.\n" +
 	"\x04type\x18\x01 \x01(\x0e2\x1a.holdline.fsm.v1.EventTypeR\x04type\x12\x12\n" +
@@ -10144,7 +10127,8 @@ const file_state_proto_rawDesc = "" +
 	"\x05sites\x18\" \x03(\tR\x05sites\x12\x1a\n" +
 	"\battached\x18# \x01(\bR\battached\x12\x1a\n" +
 	"\bwithheld\x18( \x03(\tR\bwithheld\x128\n" +
-	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x126\n" +
+	"\tcollected\x18$ \x01(\v2\x1a.holdline.fsm.v1.SecretRefR\tcollected\x12/\n" +
+	"\x06course\x18B \x01(\v2\x17.holdline.fsm.v1.CourseR\x06course\x126\n" +
 	"\acontext\x18- \x01(\v2\x1c.holdline.fsm.v1.CallContextR\acontext\x129\n" +
 	"\n" +
 	"queue_exit\x18< \x01(\x0e2\x1a.holdline.fsm.v1.QueueExitR\tqueueExitB\x10\n" +
@@ -10154,10 +10138,7 @@ const file_state_proto_rawDesc = "" +
 	"\acalling\x18\x01 \x01(\v2\x16.holdline.fsm.v1.PartyR\acalling\x12.\n" +
 	"\x06called\x18\x02 \x01(\v2\x16.holdline.fsm.v1.PartyR\x06called\x12\"\n" +
 	"\fconsultation\x18\x03 \x01(\bR\fconsultation\x12\x1b\n" +
-	"\tuser_data\x18\x04 \x01(\fR\buserData\"X\n" +
-	"\x06Hearer\x12\x16\n" +
-	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
-	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"\xe1\x01\n" +
+	"\tuser_data\x18\x04 \x01(\fR\buserData\"\xe1\x01\n" +
 	"\rNewConnection\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x19\n" +
@@ -10406,7 +10387,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10467,33 +10448,33 @@ var file_state_proto_goTypes = []any{
 	(*RelayedMessage)(nil),    // 56: holdline.fsm.v1.RelayedMessage
 	(*CallChange)(nil),        // 57: holdline.fsm.v1.CallChange
 	(*CallContext)(nil),       // 58: holdline.fsm.v1.CallContext
-	(*Hearer)(nil),            // 59: holdline.fsm.v1.Hearer
-	(*NewConnection)(nil),     // 60: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 61: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 62: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 63: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 64: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 65: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 66: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 67: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 68: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 69: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 70: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 71: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 72: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 73: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 74: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 75: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 76: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 77: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 78: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 79: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 80: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 81: holdline.fsm.v1.Membership
-	(*Party)(nil),             // 82: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 83: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 84: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 85: holdline.fsm.v1.ConnectionState
+	(*NewConnection)(nil),     // 59: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 60: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 61: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 62: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 63: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 64: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 65: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 66: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 67: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 68: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 69: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 70: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 71: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 72: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 73: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 74: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 75: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 76: holdline.fsm.v1.KeyedOutcome
+	(*Agent)(nil),             // 77: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 78: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 79: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 80: holdline.fsm.v1.Membership
+	(*Party)(nil),             // 81: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 82: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 83: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 84: holdline.fsm.v1.ConnectionState
+	(*Hearer)(nil),            // 85: holdline.fsm.v1.Hearer
 	(EventType)(0),            // 86: holdline.fsm.v1.EventType
 	(*Verbatim)(nil),          // 87: holdline.fsm.v1.Verbatim
 	(*Note)(nil),              // 88: holdline.fsm.v1.Note
@@ -10508,9 +10489,10 @@ var file_state_proto_goTypes = []any{
 	(*SwitchMessage)(nil),     // 97: holdline.fsm.v1.SwitchMessage
 	(*Characteristics)(nil),   // 98: holdline.fsm.v1.Characteristics
 	(*SecretRef)(nil),         // 99: holdline.fsm.v1.SecretRef
-	(QueueExit)(0),            // 100: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 101: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 102: holdline.fsm.v1.OutcomeResult
+	(*Course)(nil),            // 100: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 101: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 102: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 103: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
@@ -10522,44 +10504,44 @@ var file_state_proto_depIdxs = []int32{
 	24,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
 	37,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
 	22,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	77,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	76,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
 	30,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
 	0,   // 11: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
 	1,   // 12: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
 	2,   // 13: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	78,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	79,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	77,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	78,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
 	25,  // 16: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
 	25,  // 17: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
 	25,  // 18: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
 	25,  // 19: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	80,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	61,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	79,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	60,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
 	23,  // 22: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	81,  // 23: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	78,  // 24: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	80,  // 23: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	77,  // 24: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
 	31,  // 25: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
 	32,  // 26: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	82,  // 27: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	82,  // 28: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	82,  // 29: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	83,  // 30: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	81,  // 27: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 28: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	81,  // 29: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	82,  // 30: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
 	33,  // 31: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
 	32,  // 32: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
 	57,  // 33: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	84,  // 34: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	83,  // 34: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
 	31,  // 35: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
 	28,  // 36: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
 	57,  // 37: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	85,  // 38: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	59,  // 39: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	84,  // 38: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	85,  // 39: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
 	86,  // 40: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	80,  // 41: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	85,  // 42: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	79,  // 41: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	84,  // 42: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
 	86,  // 43: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
 	31,  // 44: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
 	32,  // 45: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	83,  // 46: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	82,  // 46: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
 	8,   // 47: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
 	8,   // 48: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
 	8,   // 49: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
@@ -10570,12 +10552,12 @@ var file_state_proto_depIdxs = []int32{
 	6,   // 54: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
 	38,  // 55: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
 	38,  // 56: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	83,  // 57: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	82,  // 57: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
 	40,  // 58: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
 	39,  // 59: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	82,  // 60: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	82,  // 61: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	83,  // 62: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	81,  // 60: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 61: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	82,  // 62: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
 	87,  // 63: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
 	39,  // 64: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
 	4,   // 65: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
@@ -10620,81 +10602,82 @@ var file_state_proto_depIdxs = []int32{
 	92,  // 104: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
 	93,  // 105: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
 	94,  // 106: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	77,  // 107: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	76,  // 107: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
 	8,   // 108: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
 	57,  // 109: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	61,  // 110: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	62,  // 111: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	60,  // 110: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	61,  // 111: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
 	95,  // 112: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	63,  // 113: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	65,  // 114: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	70,  // 115: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	71,  // 116: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	72,  // 117: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	73,  // 118: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	74,  // 119: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	76,  // 120: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	64,  // 121: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	62,  // 113: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	64,  // 114: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	69,  // 115: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	70,  // 116: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	71,  // 117: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	72,  // 118: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	73,  // 119: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	75,  // 120: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	63,  // 121: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
 	55,  // 122: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
 	56,  // 123: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
 	96,  // 124: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	75,  // 125: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	86,  // 126: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	87,  // 127: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	57,  // 128: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	61,  // 129: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	97,  // 130: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	87,  // 131: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	86,  // 132: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	85,  // 133: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	59,  // 134: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	82,  // 135: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	82,  // 136: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	82,  // 137: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	82,  // 138: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	82,  // 139: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	82,  // 140: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	60,  // 141: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	83,  // 142: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	82,  // 143: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	82,  // 144: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	82,  // 145: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	98,  // 146: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	31,  // 147: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	99,  // 148: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	58,  // 149: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	100, // 150: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	82,  // 151: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	82,  // 152: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	85,  // 153: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	82,  // 154: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	85,  // 155: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	86,  // 156: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	101, // 157: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	86,  // 158: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 159: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	66,  // 160: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	68,  // 161: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	69,  // 162: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	67,  // 163: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 164: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	36,  // 165: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 166: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	102, // 167: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	38,  // 168: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	60,  // 169: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	87,  // 170: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 171: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	43,  // 172: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	82,  // 173: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	87,  // 174: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	85,  // 175: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	85,  // 176: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	177, // [177:177] is the sub-list for method output_type
-	177, // [177:177] is the sub-list for method input_type
-	177, // [177:177] is the sub-list for extension type_name
-	177, // [177:177] is the sub-list for extension extendee
-	0,   // [0:177] is the sub-list for field type_name
+	57,  // 125: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	74,  // 126: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	86,  // 127: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	87,  // 128: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	57,  // 129: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	60,  // 130: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	97,  // 131: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	87,  // 132: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	86,  // 133: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	84,  // 134: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	85,  // 135: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	81,  // 136: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	81,  // 137: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 138: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	81,  // 139: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	81,  // 140: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	81,  // 141: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	59,  // 142: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	82,  // 143: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	81,  // 144: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	81,  // 145: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	81,  // 146: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	98,  // 147: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	31,  // 148: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	99,  // 149: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	100, // 150: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	58,  // 151: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	101, // 152: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	81,  // 153: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	81,  // 154: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	81,  // 155: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	84,  // 156: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	86,  // 157: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	102, // 158: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	86,  // 159: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	78,  // 160: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	65,  // 161: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	67,  // 162: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	68,  // 163: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	66,  // 164: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 165: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	36,  // 166: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	39,  // 167: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	103, // 168: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	38,  // 169: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	59,  // 170: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	87,  // 171: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 172: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	43,  // 173: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	81,  // 174: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	87,  // 175: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	84,  // 176: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	84,  // 177: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	178, // [178:178] is the sub-list for method output_type
+	178, // [178:178] is the sub-list for method input_type
+	178, // [178:178] is the sub-list for extension type_name
+	178, // [178:178] is the sub-list for extension extendee
+	0,   // [0:178] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10758,10 +10741,11 @@ func file_state_proto_init() {
 		(*Record_Relayed)(nil),
 		(*Record_FromSwitch)(nil),
 		(*Record_Voicemail)(nil),
+		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
 	file_state_proto_msgTypes[49].OneofWrappers = []any{}
-	file_state_proto_msgTypes[57].OneofWrappers = []any{
+	file_state_proto_msgTypes[56].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10773,7 +10757,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   69,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

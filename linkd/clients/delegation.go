@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // A client with the right MayDelegate hands a part of its rights to the user of one DN.
@@ -67,9 +68,9 @@ func (c Client) HasDestination(v *fsm.State, sw, numbers string) bool {
 	}
 	return slices.ContainsFunc(own, func(outer string) bool {
 		if prefix, ok := strings.CutSuffix(numbers, "*"); ok {
-			return strings.HasSuffix(outer, "*") && hasNumber(outer, prefix)
+			return strings.HasSuffix(outer, "*") && setting.HasNumber(outer, prefix)
 		}
 		from, to, _ := strings.Cut(numbers, "-")
-		return hasNumber(outer, from) && hasNumber(outer, to)
+		return setting.HasNumber(outer, from) && setting.HasNumber(outer, to)
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // MayCall returns the refusal if a destination is not among the client's, or nil. An empty one is none.
@@ -38,7 +39,7 @@ func (c Client) MayDial(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal 
 func (c Client) isDN(v *fsm.State, sw, device string) bool {
 	d, _ := v.Device(sw, device)
 	return d.GetProvisioned() || slices.ContainsFunc(c.Setup.GetDns(), func(numbers string) bool {
-		return !strings.HasSuffix(numbers, "*") && hasNumber(numbers, device) && !IsPattern(device)
+		return !strings.HasSuffix(numbers, "*") && setting.HasNumber(numbers, device) && !IsPattern(device)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/csta"
 )
 
@@ -75,7 +76,9 @@ func sharesAsterisk(v *fsm.State, sw string) bool {
 
 func namesQueue(dns []string, queues []*fsm.Device) bool {
 	return slices.ContainsFunc(queues, func(q *fsm.Device) bool {
-		return slices.ContainsFunc(dns, func(numbers string) bool { return hasNumber(numbers, q.Id) || slices.Contains(q.Aliases, numbers) })
+		return slices.ContainsFunc(dns, func(numbers string) bool {
+			return setting.HasNumber(numbers, q.Id) || slices.Contains(q.Aliases, numbers)
+		})
 	})
 }
 

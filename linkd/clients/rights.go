@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // Right is what a client may do, in the words of Known.May.
@@ -264,17 +264,9 @@ func (c Client) reaches(v *fsm.State, sw string, o Object) *fsm.Refusal {
 
 // Covers reports whether a device is among some DNs, which are written as in a client block.
 func Covers(v *fsm.State, sw string, dns []string, device string) bool {
-	return slices.ContainsFunc(dns, func(numbers string) bool { return hasNumber(numbers, device) || v.DeviceID(sw, numbers) == device })
-}
-
-// hasNumber tells whether a number is one of those that a text says: 1000, 1000-1999 or 70*.
-func hasNumber(numbers, number string) bool {
-	if prefix, ok := strings.CutSuffix(numbers, "*"); ok {
-		return strings.HasPrefix(number, prefix)
-	}
-	from, to, isRange := strings.Cut(numbers, "-")
-	isRange = isRange && strings.Trim(number, "0123456789") == "" && len(from) == len(number) && len(to) == len(number)
-	return numbers == number || isRange && from <= number && number <= to
+	return slices.ContainsFunc(dns, func(numbers string) bool {
+		return setting.HasNumber(numbers, device) || v.DeviceID(sw, numbers) == device
+	})
 }
 
 // judge says why the client may not ask for something; nil: it may.

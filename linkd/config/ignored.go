@@ -79,6 +79,8 @@ func (s *Switch) unmetInSwitch(name string) *unmet {
 	switch {
 	case name == "failback_after" && s.Failback != "auto":
 		return needs(`failback = "auto"`)
+	case name == "public_numbers" && s.Protocol != "asterisk":
+		return s.otherProtocol()
 	case s.Protocol == "csta":
 		if (name == "session" || name == "application") && own.Association != "explicit" {
 			return needs(`association = "explicit"`)

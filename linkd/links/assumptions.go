@@ -1,9 +1,11 @@
 package links
 
+import "github.com/holdline/holdline/linkd/links/driver"
+
 // BrokenAssumption is a recent measurement on a link that contradicts an assumption of the guarantees
-// about the switch.
+// about the switch, or a driver's advice.
 type BrokenAssumption struct {
-	Name   string // event_order, response_order or monitor_lag
+	Name   string // event_order, response_order or monitor_lag, or the name of a driver.Advice
 	Text   string // completes "the switch ..."
 	Remedy string
 }
@@ -16,9 +18,15 @@ func (m *Manager) BrokenAssumptions(link string) (all []BrokenAssumption) {
 	}
 	l.mu.Lock()
 	v, open := l.vitals, l.conn != nil
+	adviser, advises := l.conn.(driver.Adviser)
 	l.mu.Unlock()
 	if open {
 		for _, x := range v.proof.Violations(m.o.Replica.View()) {
+			all = append(all, BrokenAssumption(x))
+		}
+	}
+	if advises {
+		for _, x := range adviser.Advice() {
 			all = append(all, BrokenAssumption(x))
 		}
 	}

@@ -1,9 +1,12 @@
 package links
 
 import (
+	"strings"
+
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 // driverState is the state as a link's driver may ask for it.
@@ -33,6 +36,39 @@ func (s driverState) Routes() bool { return s.view().Emulates(s.sw) }
 
 // Level is for driver.Level.
 func (s driverState) Level() uint32 { return s.view().Level() }
+
+// HasJournal implements driver.Scope.
+func (s driverState) HasJournal() bool {
+	_, ok := s.view().Journal(s.sw)
+	return ok
+}
+
+// PublicNumbers implements driver.Scope.
+func (s driverState) PublicNumbers() []string {
+	sw, _ := s.view().Switch(s.sw)
+	for _, o := range sw.GetSettings() {
+		if o.Name == "public_numbers" {
+			return setting.List(o.Value).Items()
+		}
+	}
+	return nil
+}
+
+// ServerSharedWith implements driver.Scope.
+func (s driverState) ServerSharedWith() string {
+	v, own := s.view(), make(map[string]bool)
+	for l := range v.Links() {
+		if l.Switch == s.sw {
+			own[strings.ToLower(l.Address)] = true
+		}
+	}
+	for l := range v.Links() {
+		if l.Switch != s.sw && own[strings.ToLower(l.Address)] {
+			return l.Switch
+		}
+	}
+	return ""
+}
 
 // Attachment implements driver.Sessions.
 func (s driverState) Attachment(session uint64) uint64 {

@@ -67,6 +67,9 @@ type Settings struct {
 	// MonitorLag is how far a monitor's events can be behind the switch's responses. Like MonitorAll,
 	// it is stored only when set.
 	MonitorLag time.Duration `hcl:"monitor_lag" range:"0s..5s"`
+	// PublicNumbers are the dialled numbers whose calls are this switch's even if they reach no DN. It is
+	// stored only when set.
+	PublicNumbers setting.List `hcl:"public_numbers" form:"numbers"`
 
 	// TLSApplied is driver.TLSApplied. No file has it: reading a file sets it.
 	TLSApplied bool `option:"tls_applied"`
@@ -107,7 +110,7 @@ func settingsOf(drivers driver.Protocols, sw *fsm.Switch, l *fsm.Link) (Settings
 
 // leadersOptions are those that only a switch's leader goes by: no connection is opened anew
 // for them.
-var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay"}
+var leadersOptions = []string{"resync_rate", "spares", "failback", "failback_after", "restart_delay", "retry_max", "call_gap", "device_gap", "linger", "stuck_calls", "monitor_all", "relay", "public_numbers"}
 
 // tlsOptions are those that an active link does not keep when they change.
 var tlsOptions = []string{"csta_tls", "ami_tls", "ami_ca_file", "tls", "tls_server_name", driver.TLSApplied}

@@ -1,13 +1,23 @@
 package operator
 
-// assumptions notes each assumption of the guarantees that a switch breaks, once per switch.
+import "github.com/holdline/holdline/linkd/links/driver"
+
+// adviceKinds are the findings for the settings that a driver finds missing.
+var adviceKinds = map[string]Kind{driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing}
+
+// assumptions notes each assumption of the guarantees that a switch breaks, and each advice of its
+// driver, once per switch.
 func (j *judgement) assumptions() {
 	said := make(map[[2]string]bool)
 	for _, l := range j.Links {
 		for _, b := range l.BrokenAssumptions {
-			if key := [2]string{l.Switch, b.Name}; !said[key] {
+			kind, key := AssumptionBroken, [2]string{l.Switch, b.Name}
+			if advice, ok := adviceKinds[b.Name]; ok {
+				kind, key[1] = advice, b.Text
+			}
+			if !said[key] {
 				said[key] = true
-				j.say("", AssumptionBroken.Finding(OK, l.Switch, b.Todo, "switch %s %s", l.Switch, b.Text))
+				j.say("", kind.Finding(OK, l.Switch, b.Todo, "switch %s %s", l.Switch, b.Text))
 			}
 		}
 	}

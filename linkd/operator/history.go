@@ -43,7 +43,7 @@ func (s *Service) callHistory(ctx context.Context, v *fsm.State, q *apipb.CallHi
 	var ended []*endedCall
 	for id, c := range calls {
 		_, alive := v.Call(id)
-		if !alive && c.EndedMs >= since && after.Before(c.last) && (q.Before == "" || c.last.Before(before)) &&
+		if !alive && !v.IsUnmonitored(id) && c.EndedMs >= since && after.Before(c.last) && (q.Before == "" || c.last.Before(before)) &&
 			(q.Device == "" || slices.Contains(c.ids, v.DeviceID(c.Switch, q.Device))) {
 			ended = append(ended, c)
 		}
@@ -112,7 +112,7 @@ func (s *Service) replay(ctx context.Context, v *fsm.State, q *apipb.CallHistory
 		if a := x.GetAgent(); a != nil {
 			agents.changed(x.Switch, a)
 		}
-		mask, c := s.mask(v, x.Switch, q.Numbers), x.GetCall()
+		mask, c := s.mask(v, x.Switch, q.Numbers), cmp.Or(x.GetCall(), x.GetUnmonitored())
 		for _, id := range slices.Compact([]uint64{cmp.Or(c.GetCall(), x.GetRenamed().GetCall()), c.GetSecondaryCall()}) {
 			if id == 0 || q.Id != 0 && q.Id != id {
 				continue
@@ -151,6 +151,9 @@ func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 	if _, ok := v.Call(id); ok {
 		return fmt.Errorf("call %d is still active: see `linkctl calls %d`", id, id)
 	}
+	if v.IsUnmonitored(id) {
+		return fmt.Errorf("call %d is still active, at no monitored device", id)
+	}
 	return fmt.Errorf("unknown call %d: the feed reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
 }
 
@@ -166,8 +169,8 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 	if to := x.GetRenamed(); to != nil {
 		e.Names = append(e.Names, &apipb.CallName{Link: to.Link, Call: to.To})
 	}
-	c := x.GetCall()
-	if c == nil {
+	c := cmp.Or(x.GetCall(), x.GetUnmonitored())
+	if c == nil || c.Reconstructed && c.Course.GetSilent() { // the call has ended only for CSTA and Cisco clients
 		return
 	}
 	e.EndedMs, e.last = fsm.RecordWallMS(x), fsm.PositionOf(x.Position)
@@ -176,8 +179,11 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 		e.Names = append(e.Names, &apipb.CallName{Link: c.Named.Link, Call: c.Named.Call})
 	}
 	e.Calling, e.Called = cmp.Or(e.Calling, maskedParty(c.Calling, mask)), cmp.Or(e.Called, maskedParty(c.Called, mask))
-	left := 0
-	for _, h := range c.Heard {
+	left, parties := 0, c.Heard
+	if len(c.Course.GetParties()) > 0 {
+		parties = c.Course.Parties
+	}
+	for _, h := range parties {
 		if !slices.Contains(e.ids, h.Device) {
 			e.ids = append(e.ids, h.Device)
 			e.Devices = append(e.Devices, mask.Device(h.Device))

@@ -110,8 +110,8 @@ func wanted(q *apipb.WatchRequest, r *fsm.Record) bool {
 	if r.GetRelayed() != nil || r.GetFromSwitch() != nil {
 		return false // the model's records describe the same events; the trace shows the messages
 	}
-	if r.GetVoicemail() != nil {
-		return false // it shows in the call's outcome
+	if r.GetVoicemail() != nil || r.GetUnmonitored() != nil {
+		return false // it shows in the call's record
 	}
 	if q.Switch != "" && r.Switch != q.Switch || len(q.Kinds) > 0 && !slices.Contains(q.Kinds, kind) {
 		return false

@@ -99,3 +99,13 @@ func isAddress(s string, listen bool) bool {
 	n, err := strconv.ParseUint(port, 10, 16)
 	return err == nil && (listen || host != "" && n > 0)
 }
+
+// HasNumber reports whether a number, a range or a prefix covers a number.
+func HasNumber(numbers, number string) bool {
+	if prefix, ok := strings.CutSuffix(numbers, "*"); ok {
+		return strings.HasPrefix(number, prefix)
+	}
+	from, to, isRange := strings.Cut(numbers, "-")
+	isRange = isRange && strings.Trim(number, "0123456789") == "" && len(from) == len(number) && len(to) == len(number)
+	return numbers == number || isRange && from <= number && number <= to
+}

@@ -7,6 +7,9 @@ import (
 
 // CallEvent applies one copy of a call event according to its Class.
 func (src *Source) CallEvent(e *fsmpb.CallEvent) Verdict {
+	if e.GetCourse() != nil && src.course == nil && src.followsCalls() {
+		return src.followedEvent(e)
+	}
 	src.via = src.DeviceID(src.Switch, e.GetVia())
 	if t := e.GetType(); (Originates(t) || reachesCallee(t)) && src.DeviceID(src.Switch, e.Subject.GetDevice()) == src.via {
 		src.inferService(src.via)

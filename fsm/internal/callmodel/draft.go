@@ -19,6 +19,7 @@ type draft struct {
 	byClient  bool                // a client changes it without the switch, so relayed streams need the model's event
 	lingered  bool                // the call ends because the linger time expired
 	continues bool                // the call ends although unmonitored parties are still in it
+	hides     bool                // a followed call ends for CSTA and Cisco clients only
 	sentOn    bool                // it ends after a transfer or a diversion
 }
 
@@ -93,6 +94,9 @@ func (src *Source) contextOf(c *fsmpb.Call) *fsmpb.CallContext {
 func (d *draft) emitCall(ch *callRecord) {
 	ch.kind.Call = &ch.CallChange
 	ch.record.Switch, ch.record.Kind = d.c.Switch, &ch.kind
+	if d.c.Followed {
+		d.addressFollowed(ch)
+	}
 	ch.record.ModelOnly = d.Level >= state.LevelRelay && !d.byClient && d.Relayed(d.c.Switch)
 	d.EmitAt(&ch.record, &ch.at)
 }
@@ -267,6 +271,11 @@ func (t *Calls) onlyFailedLeft(c *fsmpb.Call) bool {
 
 // end clears the remaining parties and ends the call.
 func (d *draft) end(cause string) {
+	if state.IsUnmonitored(d.c) {
+		d.endUnmonitored()
+		return
+	}
+	d.hides = d.c.Followed && !d.lingered
 	d.continues, d.sentOn = len(d.c.Connections) > 0, wasSentOn(d.c)
 	for len(d.c.Connections) > 0 {
 		d.clear(d.c.Connections[0].Device, cause)
@@ -289,7 +298,11 @@ func (d *draft) finish(cleared func() *callRecord) {
 	if d.c.Followers = d.Followers(d.c, nil); len(d.c.Followers) > 0 || d.Switches.At(d.c.Switch).GetWatched() {
 		d.emit(cleared(), nil)
 	}
-	d.retire(0)
+	if d.hides {
+		d.hide()
+	} else {
+		d.retire(0)
+	}
 }
 
 // noteSites adds a call's sites to a record. The call, which the caller owns, keeps them, so that a

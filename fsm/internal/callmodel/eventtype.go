@@ -104,7 +104,7 @@ func (src *Source) recordOf(e *fsmpb.CallEvent, dev string, answered bool) *call
 		Calling: e.Calling, Called: e.Called, LastRedirection: e.LastRedirection, NewDestination: e.NewDestination,
 		Other: e.Other, NumberQueued: e.NumberQueued, CallsInFront: e.CallsInFront,
 		Data: e.Data, DataPresent: e.DataPresent, Linkage: e.Linkage, Private: e.Private,
-		NetworkCalling: e.NetworkCalling, NetworkCalled: e.NetworkCalled, Originating: e.Originating, Message: e.Message,
+		NetworkCalling: e.NetworkCalling, NetworkCalled: e.NetworkCalled, Originating: e.Originating, Message: e.Message, Course: src.course,
 	}}
 	if e.Type == fsmpb.EventType_DIGITS_DIALED && !answered {
 		ch.Digits = e.Digits

@@ -25,6 +25,8 @@ type Source struct {
 	via   string // the device whose monitor carried the call event; empty for other facts
 	audit bool   // the fact is a snapshot that stuck-call detection requested
 
+	course *fsmpb.Course // of the call event, if its driver follows the call
+
 	lossy []string // see noteLoss
 }
 

@@ -40,7 +40,7 @@ func checkRoster(t *testing.T, s *fsm.State) {
 			Devices:    len(slices.Collect(s.Devices(sw.Name))),
 			Monitored:  check("monitored", s.MonitoredIn(sw.Name, fsm.MonitorEpoch(sw)), DataOf(s).Reported),
 			Unverified: check("unverified", s.Unverified(sw.Name), func(d *fsmpb.Device) bool { return DataOf(s).Reported(d) && !DataOf(s).Verified(d) }),
-			Calls:      len(state.OfSwitch(s.Calls(), sw.Name)),
+			Calls:      len(state.OfSwitch(DataOf(s).Calls.Values(), sw.Name)),
 		}
 		if got := s.Census(sw.Name); got != want {
 			t.Fatalf("switch %s: census %+v, want %+v", sw.Name, got, want)

@@ -29,11 +29,16 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 		return edit(s, c, at)
 	}
 	switch k := x.Kind.(type) {
-	case *fsmpb.Record_Call:
-		switch ch := k.Call; {
+	case *fsmpb.Record_Call, *fsmpb.Record_Unmonitored:
+		switch ch := changeOf(x); {
+		case ch == nil:
+		case ch.Course != nil && ch.Type == fsmpb.EventType_CALL_CLEARED:
+			foldEnd(calls, ch, open)
+		case ch.Course != nil && ch.Type == fsmpb.EventType_EVENT_UNKNOWN:
+			foldListed(calls, ch, open)
 		case ch.ResultCall != 0:
 			foldMerger(calls, ch, open)
-		case len(ch.Heard) > 0 || calls.get(ch.Call) != nil:
+		case len(ch.Heard)+len(ch.Course.GetParties()) > 0 || calls.get(ch.Call) != nil:
 			r := open(ch.Call)
 			if event, ok := r.apply(ch); ok {
 				calls.publish(r, event, ch.Device)

@@ -91,7 +91,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 
 func (t *Journals) add(x *fsmpb.Record) {
 	t.touchDevices(x)
-	if ch := x.GetCall(); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.suspends(x.Switch) {
+	if ch := changeOf(x); ch.GetReconstructed() && ch.Cause == callmodel.CauseTerminated && t.suspends(x.Switch) {
 		t.suspend(ch.Call)
 		return
 	}

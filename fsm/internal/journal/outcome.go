@@ -23,8 +23,10 @@ var causeOutcomes = map[string]fsmpb.CallRecord_Outcome{
 
 // apply applies a change of the call, and returns its event. ok is false if applications get none.
 func (r record) apply(ch *fsmpb.CallChange) (event fsmpb.JournalEvent_Type, ok bool) {
+	r.prepareCourse(ch)
 	before := r.Parties
 	event, ok = r.applyToOutcome(ch)
+	r.applyCourse(ch, before)
 	r.applyToVisits(ch, before, ok && event == fsmpb.JournalEvent_ANSWERED)
 	return event, ok
 }

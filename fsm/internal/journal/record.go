@@ -131,16 +131,17 @@ func (r record) setParty(device string, to fsmpb.ConnectionState) {
 // setParties takes the parties of a change, which lists all that are in the call. A party that it
 // omits has left or got its name. The events that are reconstructed for a renamed party list only that one.
 func (r record) setParties(ch *fsmpb.CallChange) {
+	listed := r.partiesAfter(ch)
 	for _, p := range r.Parties {
 		stays := ch.Reconstructed && state.HasDevice(r.s.Calls.At(r.Id).GetConnections(), p.Device)
-		if !stays && !slices.ContainsFunc(ch.Heard, func(h *fsmpb.Hearer) bool { return h.Device == p.Device }) {
+		if !stays && !slices.ContainsFunc(listed, func(h *fsmpb.Hearer) bool { return h.Device == p.Device }) {
 			r.setParty(p.Device, fsmpb.ConnectionState_NULL)
 		}
 	}
 	if queue := r.queueOf(ch); queue != "" && r.party(queue) == nil {
 		r.setParty(queue, fsmpb.ConnectionState_NULL) // an agent was free, so the call only passed it
 	}
-	for _, h := range ch.Heard {
+	for _, h := range listed {
 		r.setParty(h.Device, h.State)
 	}
 }

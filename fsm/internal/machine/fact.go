@@ -39,6 +39,8 @@ func (t *Layers) dispatchFact(src *callmodel.Source, f *fsmpb.Fact) callmodel.Ve
 	switch k := f.Body.(type) {
 	case *fsmpb.Fact_Call:
 		return src.CallEvent(k.Call)
+	case *fsmpb.Fact_Followed:
+		src.FollowedCalls(k.Followed)
 	case *fsmpb.Fact_Agent:
 		src.AgentEvent(k.Agent)
 	case *fsmpb.Fact_Feature:

@@ -201,7 +201,8 @@ func (t effects) inState(i *fsmpb.Intent) effect {
 	case fsmpb.Service_CLEAR_CONNECTION:
 		return visibleIf(first == fsmpb.ConnectionState_NULL && !t.merged(r.First))
 	case fsmpb.Service_CLEAR_CALL:
-		return visibleIf(t.Calls.At(r.First.GetCall()) == nil && !t.merged(r.First))
+		_, live := t.MonitoredCall(r.First.GetCall())
+		return visibleIf(!live && !t.merged(r.First))
 	case fsmpb.Service_DEFLECT_CALL:
 		return t.leftCall(r.First)
 	case fsmpb.Service_MAKE_CALL, fsmpb.Service_CONSULTATION_CALL:

@@ -138,7 +138,7 @@ func (t *Intents) check(sw string, r *fsmpb.Request) string {
 // a call that the switch no longer controls. It returns noConn for a device that is not in a
 // verified call; noConn is "" for services on a whole call.
 func (t *Intents) checkConn(sw string, x *fsmpb.Conn, noCall, noConn string) string {
-	c, ok := t.Calls.Get(x.GetCall())
+	c, ok := t.MonitoredCall(x.GetCall())
 	switch {
 	case t.Level >= state.LevelDeviceOnlyConnection && x.GetCall() == 0 && x.GetDevice() != "" && noConn != "":
 		return noConn // the device has no such connection, or several

@@ -43,7 +43,7 @@ func (t *Monitors) start(a state.Requester, c *fsmpb.StartMonitor) state.Result 
 			return t.Fail(a, "operation", "invalidDeviceID")
 		}
 	case c.Call != 0:
-		if call, ok := t.Calls.Get(c.Call); !ok || call.Switch != sw {
+		if call, ok := t.MonitoredCall(c.Call); !ok || call.Switch != sw {
 			return t.Fail(a, "operation", "invalidCallID")
 		}
 		m.Call = c.Call

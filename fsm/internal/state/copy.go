@@ -14,7 +14,7 @@ func CopyCall(c *fsmpb.Call) *fsmpb.Call {
 		Recent: c.Recent, Followers: c.Followers, LinkedTo: c.LinkedTo, Epoch: c.Epoch,
 		Late: c.Late, NoControl: c.NoControl, Gone: c.Gone, ConsultedFrom: c.ConsultedFrom,
 		Answered: c.Answered, Joined: c.Joined, Merged: c.Merged, Sites: c.Sites, Withheld: c.Withheld,
-		WithheldParties: c.WithheldParties, Deferred: c.Deferred, Recordings: c.Recordings,
+		WithheldParties: c.WithheldParties, Deferred: c.Deferred, Recordings: c.Recordings, Followed: c.Followed,
 	}
 }
 

@@ -117,6 +117,9 @@ const (
 	// LevelRevisions: the Asterisk driver notes when the switch's lists have corrected its channels.
 	LevelRevisions = 13
 
+	// LevelFollowedCalls: a softswitch's driver begins and ends its calls, also those without a DN.
+	LevelFollowedCalls = 13
+
 	// LevelReturningData: a call that returns from unmonitored parties has its attached data again.
 	LevelReturningData = 12
 

@@ -39,6 +39,7 @@ func (c *Conn) heartbeat(passed func(error)) error {
 			c.guardTaps()
 		}
 		c.missing.check(time.Now())
+		c.advice.check(c.picture)
 		stalled = time.Since(c.heard) >= limit
 		if time.Since(c.listed) >= membersEvery {
 			c.lookAtMembers()

@@ -151,7 +151,7 @@ func (c *Conn) applyCheckpoint(notes map[string]string) {
 	if revised := p.TakeCheckpoint(known, exact && complete); !exact || !complete {
 		c.checkpoint.revised = revised && c.Sink != nil
 	}
-	p.Emit, c.picture = c.told, p
+	p.Emit, p.tenantID, c.picture = c.told, own.tenantID, p
 	c.kept.restart(exact)
 	for i, m := range o.events[len(l.span):] {
 		if x := p.Channels[m.Get("Uniqueid")]; x != nil && o.withheld[x.ID] {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
@@ -25,12 +26,15 @@ type notebook struct {
 	notes  map[string]string
 	calls  *picture
 	claims uint64
+	level  uint32
+	scope
 }
 
 func (n *notebook) DN(name string) string             { return everybody.DN(name) }
 func (n *notebook) Aliases(dn string) []string        { return aliases[dn] }
 func (n *notebook) Parts(device string) []driver.Part { return stateOf(n.calls)(device) }
 func (n *notebook) Led() (uint64, bool)               { return 1 + n.claims, false }
+func (n *notebook) Level() uint32                     { return n.level }
 func (n *notebook) KeepsNotes() bool                  { return true }
 func (n *notebook) Note(key string) string            { return n.notes[key] }
 func (n *notebook) Notes() map[string]string          { return maps.Clone(n.notes) }
@@ -59,8 +63,10 @@ type leader struct {
 	start lists
 }
 
-func newLeader(t *testing.T) *leader {
-	l := &leader{state: &notebook{notes: make(map[string]string), calls: draw(lists{}, everybody, nobody)}, start: before(t)}
+func newLeader(t *testing.T) *leader { return newLeaderAt(t, fsm.LevelNotes) }
+
+func newLeaderAt(t *testing.T, level uint32) *leader {
+	l := &leader{state: &notebook{level: level, notes: make(map[string]string), calls: draw(lists{}, everybody, nobody)}, start: before(t)}
 	l.start.wrapUp = quiet
 	l.Conn, l.pbx = connection(l.state, l.start), newPBX(l.start)
 	l.takeCheckpoint()
@@ -152,8 +158,16 @@ func differing(a, b []string) string {
 // produces the same facts from there on. That holds if it leads at once, and if it first stands by
 // while the leader commits some more events.
 func TestRestartChangesNothing(t *testing.T) {
+	restartsChangeNothing(t, fsm.LevelNotes, slices.Concat(slices.Sorted(maps.Keys(expected)), slices.Sorted(maps.Keys(multiStep))), 3000)
+}
+
+func TestRestartChangesNoFollowedCall(t *testing.T) {
+	restartsChangeNothing(t, fsm.LevelFollowedCalls, slices.Sorted(maps.Keys(flows)), 1000)
+}
+
+func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLeast int) {
 	restarts := 0
-	for _, name := range slices.Concat(slices.Sorted(maps.Keys(expected)), slices.Sorted(maps.Keys(multiStep))) {
+	for _, name := range recordings {
 		if name == "restart" {
 			continue // its call began before the recording, so the lists cannot be derived
 		}
@@ -167,7 +181,7 @@ func TestRestartChangesNothing(t *testing.T) {
 				facts []*fsmpb.Fact
 				from  int // the number of facts before it was started
 			}
-			l := newLeader(t)
+			l := newLeaderAt(t, level)
 			var all []*fsmpb.Fact
 			var successors []*successor
 			for i, m := range events {
@@ -206,7 +220,7 @@ func TestRestartChangesNothing(t *testing.T) {
 			}
 		})
 	}
-	if restarts < 3000 {
+	if restarts < atLeast {
 		t.Errorf("only %d restarts", restarts)
 	}
 }

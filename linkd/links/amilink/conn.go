@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
@@ -32,6 +33,7 @@ type Conn struct {
 	notebook   driver.Notebook // nil: the state has none
 	checkpoint checkpoint
 	deaf       deaf
+	advice     advice
 	missing    missingEvents
 	making     map[string]func(made bool) // calls that Asterisk is to make, by their first channel's ID
 	names      callgraph.Directory
@@ -85,11 +87,27 @@ func (c *Conn) Lead(sink driver.Sink) {
 			c.takeCheckpoint()
 			c.picture.Lead(c.o.State.Parts)
 			c.forward(c.kept.left(c.o.State))
+			c.listFollowedCalls()
 			c.checkpointSoon()
 			clear(c.guarded)
 			c.guardTaps()
 		}
 		c.wake()
+	})
+}
+
+// listFollowedCalls sends the list of the followed calls behind a fence, so that it is not older than
+// the state. It must be called in turn.
+func (c *Conn) listFollowedCalls() {
+	if driver.Level(c.o.State) < fsm.LevelFollowedCalls {
+		return
+	}
+	c.Go(func() {
+		_ = c.fence(func(err error) { // a failure ends the connection
+			if err == nil {
+				c.Tell(c.picture.FollowedCalls())
+			}
+		})
 	})
 }
 
@@ -142,6 +160,7 @@ func (c *Conn) event(m *ami.Message) {
 	switch m.Event() {
 	case "Newchannel":
 		c.made(m.Get("Uniqueid"), true)
+		c.advice.newChannel(c.names, m)
 	case "OriginateResponse":
 		if m.Get("Response") == "Failure" {
 			c.made(m.Get("Uniqueid"), false)

@@ -31,7 +31,9 @@ type console struct {
 	forbidden []string          // devices that no client may overhear
 }
 
-func newConsole(t *testing.T) *console {
+func newConsole(t *testing.T) *console { return newConsoleOf(t, recordedState{}) }
+
+func newConsoleOf(t *testing.T, state driver.State) *console {
 	k := &console{t: t, out: make(chan string, 1024), values: make(map[string]string)}
 	here, there := net.Pipe()
 	var work sync.WaitGroup
@@ -52,7 +54,7 @@ func newConsole(t *testing.T) *console {
 		}
 	})
 	conn, err := open(t.Context(), &driver.Link{
-		Name: "a", Logger: hclog.NewNullLogger(), State: recordedState{}, Password: func() (string, error) { return "x", nil },
+		Name: "a", Logger: hclog.NewNullLogger(), State: state, Password: func() (string, error) { return "x", nil },
 		Limits: driver.Limits{MaxOutstanding: 8, RequestTimeout: silent},
 		Dial:   func(context.Context, string) (net.Conn, error) { return here, nil },
 		MayOverhear: func(_ string, _ bool, devices []string) bool {

@@ -129,7 +129,7 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 	if !first {
 		drawn.TakeConfirmedCalls(c.picture.Graph)
 	}
-	drawn.Emit = c.told
+	drawn.Emit, drawn.tenantID = c.told, c.picture.tenantID
 	c.picture = drawn
 	c.wake()
 	c.checkpointSoon()
@@ -139,6 +139,7 @@ func (c *Conn) compare(drawn *picture, whole bool) {
 		if c.Sink != nil {
 			c.checkpoint.revised = true
 			c.commit([]*fsmpb.Fact{driver.LostFact("", "Asterisk's status lists contradict its events")}, false)
+			c.listFollowedCalls()
 		}
 	}
 }

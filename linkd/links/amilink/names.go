@@ -13,7 +13,7 @@ import (
 
 // asterisk returns Asterisk's dialect.
 func asterisk() callgraph.Dialect {
-	return callgraph.Dialect{Parse: parseName, Compare: byAge, Predates: predates, Namespace: "urn:holdline:asterisk"}
+	return callgraph.Dialect{Parse: parseName, IsEndpoint: isEndpoint, Compare: byAge, Predates: predates, Namespace: "urn:holdline:asterisk"}
 }
 
 // directoryOf returns the directory of a switch.
@@ -33,6 +33,13 @@ func parseName(name string) callgraph.NameParts {
 
 // inner are the technologies of channels that Asterisk makes for itself.
 var inner = []string{"Local", "AsyncGoto", "Surrogate", "Parked", "Bridge", "Message", "CBAnn", "CBRec", "Announcer", "Recorder", "Snoop"}
+
+// isEndpoint reports whether a device is a phone or a trunk. Others have a slash too, such as a member's
+// pause, Queue:sales_pause_PJSIP/1001.
+func isEndpoint(device string) bool {
+	tech, _, _ := strings.Cut(device, "/")
+	return !strings.Contains(tech, ":") && !slices.Contains(inner, tech)
+}
 
 // split splits a channel name, PJSIP/1001-0000004c, into its dial string and its endpoint.
 func split(name string) (dialString, endpoint string) {

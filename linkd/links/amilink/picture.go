@@ -11,16 +11,21 @@ import (
 type picture struct {
 	*callgraph.Graph
 	contexts map[string]bool // in which the queues that are DNs have members
+	tenantID bool            // a channel has had a tenant ID
+	lastSign tenantSign
 }
 
 func newPicture(names callgraph.Directory) *picture {
-	return &picture{Graph: callgraph.New(names), contexts: make(map[string]bool)}
+	p := &picture{Graph: callgraph.New(names), contexts: make(map[string]bool)}
+	p.TenantSign = p.tenantSign
+	return p
 }
 
 // event takes one event.
 func (p *picture) event(m *ami.Message) {
 	p.Apply(m.Time(), func() {
 		if f := handlers[m.Event()]; f != nil {
+			p.tenantID = p.tenantID || m.Event() == "Newchannel" && m.Get("Tenantid") != ""
 			p.known(m)
 			f(p, m)
 		}
@@ -68,6 +73,7 @@ var handlers = map[string]func(*picture, *ami.Message){
 	"UnParkedCall":       func(p *picture, m *ami.Message) { p.Unpark(p.seen(m, "Retriever"), p.seen(m, "Parkee")) },
 	"ParkedCall":         func(p *picture, m *ami.Message) { p.Park(p.seen(m, "Parkee"), m.Get("ParkingSpace")) },
 	"QueueCallerJoin":    (*picture).callerJoins,
+	"QueueCallerAbandon": func(p *picture, m *ami.Message) { p.GiveUpQueue(p.known(m)) },
 	"QueueCallerLeave":   func(p *picture, m *ami.Message) { p.LeaveQueue(p.seen(m, "")) },
 	"AgentConnect":       func(p *picture, m *ami.Message) { p.ConnectAgent(p.deviceOf(keyOf(m)), p.seen(m, "Dest")) },
 	"AgentComplete":      func(p *picture, m *ami.Message) { p.CompleteAgent(p.deviceOf(keyOf(m)), keyOf(m), p.known(m)) },

@@ -37,7 +37,10 @@ func (c *Conn) receive(handle func()) {
 
 // receiveEvent is receive for an event, which may need a presentation first.
 func (c *Conn) receiveEvent(m *ami.Message) {
-	id := c.inbox.newCaller(m)
+	id, shown := c.inbox.newCaller(m), true
+	if id == "" && c.mayBeRecorded(m) {
+		id, shown = m.Get("Uniqueid"), false
+	}
 	if id == "" {
 		c.receive(func() { c.event(m) })
 		return
@@ -45,12 +48,18 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 	a := new(arrival)
 	c.inbox.waiting = append(c.inbox.waiting, a)
 	answered := func(answer ami.Answer, err error) {
-		gone := channelGone(err)
+		isNew := m.Event() == "Newchannel"
+		unknown := channelGone(err) && (shown || isNew) // an external caller that has hung up may have withheld it
 		a.handle = func() {
-			if x := c.picture.Channels[id]; x != nil { // an external caller that has hung up may have withheld it
-				x.Withheld = x.Withheld || err == nil && prohibited(answer.Response.Get("Value")) || gone && !x.Phone
+			if isNew {
+				c.event(m) // which produces no fact of an external caller
 			}
-			c.event(m)
+			if x := c.picture.Touch(id); x != nil {
+				x.Withheld = x.Withheld || err == nil && prohibited(answer.Response.Get("Value")) || unknown && !x.Phone
+			}
+			if !isNew {
+				c.event(m)
+			}
 		}
 		for len(c.inbox.waiting) > 0 && c.inbox.waiting[0].handle != nil {
 			c.Hear(c.inbox.waiting[0].handle)
@@ -60,6 +69,18 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 	if err := c.client.Ask(ami.NewAction("Getvar", "Channel", id, "Variable", presentationVariable), answered); err != nil {
 		answered(ami.Answer{}, err)
 	}
+}
+
+// mayBeRecorded reports whether an event is the arrival or the answer of a caller that is no DN. Such a
+// caller gets a record even if no other party ever sees it.
+func (c *Conn) mayBeRecorded(m *ami.Message) bool {
+	starts := m.Event() == "Newchannel" && m.Get("Linkedid") == m.Get("Uniqueid")
+	answered := m.Event() == "Newstate" && m.Get("ChannelStateDesc") == "Up"
+	if !starts && !answered || c.inbox.known[m.Get("Uniqueid")] {
+		return false
+	}
+	endpoint := endpointOf(m.Get("Channel"))
+	return endpoint != "" && c.names.Follows() && c.names.DN(endpoint) == ""
 }
 
 // newCaller returns the channel that an event shows to another party for the first time; empty: none.

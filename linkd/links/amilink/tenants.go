@@ -122,10 +122,38 @@ func (p *picture) hasTenants() bool {
 			return true
 		}
 	}
-	for endpoint := range p.DialStrings {
+	for endpoint := range p.Endpoints {
 		if !isDN(endpoint) && slices.ContainsFunc(strings.FieldsFunc(endpoint, func(r rune) bool { return r < '0' || r > '9' }), isDN) {
 			return true
 		}
 	}
 	return false
+}
+
+// tenantSign is the result of a search of all endpoints and members, which is too slow for each call.
+type tenantSign struct {
+	second int64 // of the events during which it is used
+	names  int   // the number of endpoints and members
+	text   string
+}
+
+// tenantSign describes a sign that the PBX has other tenants; empty if there is none.
+func (p *picture) tenantSign() string {
+	if p.tenantID {
+		return "its channels have tenant IDs"
+	}
+	if second, names := p.Now.Unix(), len(p.DialStrings)+len(p.Members); p.lastSign.second != second || p.lastSign.names != names {
+		p.lastSign = tenantSign{second, names, p.findTenant()}
+	}
+	return p.lastSign.text
+}
+
+func (p *picture) findTenant() string {
+	switch endpoint := p.ForeignEndpoint(); {
+	case endpoint != "":
+		return "endpoint " + endpoint + " seems to be another tenant's"
+	case p.hasTenants():
+		return "a queue member seems to be another tenant's"
+	}
+	return ""
 }

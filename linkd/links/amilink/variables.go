@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -20,6 +21,8 @@ const (
 	// voicemailVariable is set when the VoiceMail application returns. It is the only sign of a mailbox
 	// on a channel that was answered earlier.
 	voicemailVariable = "VMSTATUS"
+	// queueStatusVariable is set when the Queue application returns without an answer or a key.
+	queueStatusVariable = "QUEUESTATUS"
 	// to is the destination of a call that Asterisk makes for a client.
 	to = "HOLDLINE_TO"
 )
@@ -57,6 +60,12 @@ func (p *picture) varSet(m *ami.Message) {
 		p.Collect(c, value)
 	case voicemailVariable:
 		p.Voicemail(c)
+	case queueStatusVariable:
+		exit := fsmpb.QueueExit_EXIT_DIVERTED
+		if value == "TIMEOUT" {
+			exit = fsmpb.QueueExit_EXIT_TIMEOUT
+		}
+		p.ExplainExit(c, exit)
 	case transferVariable:
 		c.Restricted = value == noTransfer
 	case clientVariable, modeVariable, mutedVariable:

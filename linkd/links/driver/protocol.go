@@ -186,6 +186,34 @@ type Notebook interface {
 	Notes() map[string]string
 }
 
+// Scope is implemented by a State that can tell a softswitch's driver which calls to follow.
+type Scope interface {
+	// HasJournal reports whether a node has an application listener or a webhook for the switch.
+	HasJournal() bool
+	// PublicNumbers returns the setting public_numbers.
+	PublicNumbers() []string
+	// ServerSharedWith returns another switch with a link to the same address; empty if there is none.
+	ServerSharedWith() string
+}
+
+// Advice is a setting that a driver finds missing.
+type Advice struct {
+	Name   string // AliasMissing or PublicNumbersMissing
+	Text   string // completes "the switch ..."
+	Remedy string
+}
+
+// The names of Advice.
+const (
+	AliasMissing         = "alias_missing"
+	PublicNumbersMissing = "public_numbers_missing"
+)
+
+// Adviser is implemented by a Conn that finds missing settings.
+type Adviser interface {
+	Advice() []Advice
+}
+
 // Sessions is implemented by a State that knows the clients' sessions.
 type Sessions interface {
 	// Attachment identifies the client's connection that holds a session; 0 if none does.

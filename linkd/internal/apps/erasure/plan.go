@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -83,7 +84,7 @@ func (f *finder) findCalls() {
 		}
 	}
 	f.eachFeedRecord(func(x *fsm.Record) {
-		if x.GetCall() != nil && f.hasNumber(x) {
+		if (x.GetCall() != nil || x.GetUnmonitored() != nil) && f.hasNumber(x) {
 			for _, id := range callsOf(x) {
 				f.calls[id] = true
 			}
@@ -94,7 +95,7 @@ func (f *finder) findCalls() {
 func (f *finder) active(id uint64) bool {
 	_, inModel := f.v.Call(id)
 	c, ok := f.v.CallRecord(f.sw, id)
-	return inModel || ok && !c.Ended
+	return inModel || f.v.IsUnmonitored(id) || ok && !c.Ended
 }
 
 // eachFeedRecord visits the switch's records that are not erased yet.
@@ -148,7 +149,7 @@ func (f *finder) feedCommands() (all []*fsmpb.Erase) {
 
 // callsOf returns the calls that a feed record is about.
 func callsOf(x *fsm.Record) []uint64 {
-	ch, relayed := x.GetCall(), x.GetRelayed()
+	ch, relayed := cmp.Or(x.GetCall(), x.GetUnmonitored()), x.GetRelayed()
 	ids := []uint64{
 		ch.GetCall(), ch.GetSecondaryCall(), ch.GetResultCall(), relayed.GetRebuilt().GetCall(), x.GetUnsynced().GetCall(),
 		x.GetRoute().GetRoute().GetCall(), x.GetReply().GetDone().GetConnection().GetCall(), x.GetReply().GetDone().GetRequest().GetFirst().GetCall(),

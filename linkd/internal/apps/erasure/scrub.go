@@ -22,7 +22,7 @@ const placeholder = "erased"
 func (f *finder) scrub(x *fsm.Record) *fsm.Record {
 	x = proto.CloneOf(x)
 	x.Erased = true
-	for _, ch := range []*fsmpb.CallChange{x.GetCall(), x.GetRelayed().GetRebuilt()} {
+	for _, ch := range []*fsmpb.CallChange{x.GetCall(), x.GetUnmonitored(), x.GetRelayed().GetRebuilt()} {
 		if ch != nil {
 			ch.Data, ch.DataPresent, ch.Attached, ch.Private, ch.Digits = nil, false, false, nil, ""
 		}

@@ -32,7 +32,7 @@ func (t *Transcript) AddApplicationEvent(body string) {
 	}
 	m.takeTimes(event, "time")
 	if call, ok := event["call"].(map[string]any); ok {
-		if t.endsUnobserved(call) {
+		if !t.FollowsCalls && t.endsUnobserved(call) {
 			return
 		}
 		m.Stream = Stream{Name: "call", Call: fmt.Sprint(call["id"])}

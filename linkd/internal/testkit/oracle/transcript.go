@@ -40,6 +40,8 @@ func CSTAMessage(device string, body []byte) Message {
 type Transcript struct {
 	// IDsPerLink means that the switch has other call IDs on each link, so a record's are only counted.
 	IDsPerLink bool
+	// FollowsCalls means that the switch reports the end of a call that has left all DNs.
+	FollowsCalls bool
 
 	mu      sync.Mutex
 	streams map[Stream][]receipt // since the last Clear

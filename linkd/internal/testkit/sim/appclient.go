@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 	streams "github.com/holdline/holdline/linkd/internal/testkit/oracle"
+	"github.com/holdline/holdline/transport/switchsim/model"
 )
 
 const (
@@ -58,6 +59,7 @@ func newAppClient(w *world) attachment {
 		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
 	}
 	a.observed.name, a.observed.IDsPerLink = "the event stream", w.o.has(LinkIDs)
+	a.observed.FollowsCalls = w.o.Protocol == Asterisk
 	a.observed.connection = func() (string, int) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -65,7 +67,7 @@ func newAppClient(w *world) attachment {
 	}
 	if w.lag == 0 { // its events are the model's
 		w.control.observe(&a.observed, "app", func(t *streams.Transcript) (string, func(context.Context)) {
-			t.IDsPerLink = a.observed.IDsPerLink
+			t.IDsPerLink, t.FollowsCalls = a.observed.IDsPerLink, a.observed.FollowsCalls
 			blocks := fmt.Sprintf("app_listener \"apps\" {\naddress = %q\nswitch = %q\n}\nclient \"crm\" { addresses = [%q] }\n", controlIP+appPort, firstSwitch, controlClientIP)
 			return blocks, func(ctx context.Context) { a.followControl(ctx, t) }
 		})
@@ -279,6 +281,7 @@ func (a *appClient) disagreement() string {
 }
 
 // liveCallsDiffer compares the stream's calls with the call model's, which other checks compare with the switch.
+// Those omit the unmonitored calls, so the switch must have as many without a station.
 func (a *appClient) liveCallsDiffer() string {
 	calls := maps.Clone(a.calls)
 	for _, m := range a.w.machines {
@@ -290,12 +293,31 @@ func (a *appClient) liveCallsDiffer() string {
 				}
 				delete(calls, id)
 			}
+			v, atNoDN := n.Replica().View(), a.w.callsWithoutStations()
+			for c := range v.CallRecords() {
+				if c.Switch == firstSwitch && v.IsUnmonitored(c.Id) && atNoDN > 0 {
+					delete(calls, appevent.CallID(v.PublicCallID(c.Id)))
+					atNoDN--
+				}
+			}
 		}
 	}
 	for id := range calls {
 		return fmt.Sprintf("the stream has not ended call %s", id)
 	}
 	return ""
+}
+
+// callsWithoutStations counts the switch's calls that no station is in.
+func (d *domain) callsWithoutStations() (n int) {
+	d.pbx.Locked(func() {
+		for _, c := range d.pbx.Model.Calls.All() {
+			if !slices.ContainsFunc(c.Conns, func(x *model.Connection) bool { return slices.Contains(d.devices, x.Device) }) {
+				n++
+			}
+		}
+	})
+	return n
 }
 
 func (a *appClient) disturb() {}

@@ -161,6 +161,9 @@ func (g *Graph) CompleteAgent(device string, key MemberKey, caller *Channel) {
 			g.agentFree(device, id)
 		}
 	}
+	if g.corrects() {
+		g.agentChanged(device) // it may have left the call long before, by a transfer
+	}
 }
 
 // completeWait is how long completeAgent may take behind the end of a phone that was called through a

@@ -127,5 +127,6 @@ func (g *Graph) meet(c *Channel) {
 		g.answers(c)
 	}
 	g.refresh(c.Call, detail{})
+	g.connectAnnounced(c.Call)
 	g.wakeHosts(c.Call)
 }

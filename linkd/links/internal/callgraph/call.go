@@ -25,6 +25,11 @@ type Call struct {
 	parked    string // where it waits to be taken back
 	via       string // the last device for which it was told
 
+	followed  bool // see course.go
+	tentative bool
+	sinceMS   int64 // while it is tentative: when its caller was first seen
+	direction fsmpb.Course_Direction
+
 	Variables map[string]string // attached data on its channels
 	unsent    []string          // variables that no event has carried yet
 }
@@ -148,6 +153,12 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	back := was == fsmpb.ConnectionState_NULL && slices.Contains(c.left, device)
 	typ := eventOf(was, is, w.to != nil, c.Calling == device && !back)
+	if typ != fsmpb.EventType_ORIGINATED && typ != fsmpb.EventType_CONNECTION_CLEARED { // a hang-up has begun it already
+		g.begin(c)
+	}
+	if len(c.Parts)+len(c.left) == 0 {
+		g.firstParty(c, device, typ)
+	}
 	if x == nil {
 		x = &Part{Device: device}
 		c.Parts = append(c.Parts, x)
@@ -159,7 +170,12 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	if typ == fsmpb.EventType_ESTABLISHED && first {
 		// Nobody who listens knows of the call, so that it begins here for them.
-		g.report(c, fsmpb.EventType_DELIVERED, device, detail{last: w.last, more: func(e *fsmpb.CallEvent) { e.Local = fsmpb.ConnectionState_ALERTING }})
+		g.report(c, fsmpb.EventType_DELIVERED, device, detail{last: w.last, more: func(e *fsmpb.CallEvent) {
+			e.Local = fsmpb.ConnectionState_ALERTING
+			if withState(device, e.Local)(e); e.Course != nil {
+				e.Course.Silent = false
+			}
+		}})
 	}
 	g.report(c, typ, device, w)
 	if is == fsmpb.ConnectionState_NULL {
@@ -217,14 +233,22 @@ var causes = map[fsmpb.EventType]string{
 	fsmpb.EventType_QUEUED: "newCall", fsmpb.EventType_CONNECTION_CLEARED: "normalClearing", fsmpb.EventType_DIVERTED: "redirected",
 }
 
-// report tells an event of a call, if somebody watches a device that is in it.
-func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) *fsmpb.CallEvent {
+// report produces an event of a call, if a monitored device is or was in it, or if it is followed.
+func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) {
 	via := g.via(c, device)
 	if via == "" {
-		return nil
+		if !c.tentative {
+			g.supplement(c, typ, device, w)
+		}
+		return
 	}
 	c.via = via
-	g.changed.call(c)
+	g.follow(c)
+	g.send(c, g.event(c, typ, device, via, w), w)
+}
+
+// event makes an event about a device's connection. via is empty if it is only for applications.
+func (g *Graph) event(c *Call, typ fsmpb.EventType, device, via string, w detail) *fsmpb.CallEvent {
 	e := &fsmpb.CallEvent{
 		Type: typ, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Name, Device: device}, Device: party(cmp.Or(w.by, device)),
 		Linkage: c.Name, Cause: cmp.Or(w.cause, causes[typ], "normal"), Calling: partyOr(c.Calling), Called: partyOr(c.Called),
@@ -234,12 +258,25 @@ func (g *Graph) report(c *Call, typ fsmpb.EventType, device string, w detail) *f
 		e.LastRedirection = party(w.last)
 	}
 	c.addCallerName(e, g.Dialect.Namespace)
-	c.addVariables(e)
+	return e
+}
+
+// send completes an event and produces its fact.
+func (g *Graph) send(c *Call, e *fsmpb.CallEvent, w detail) {
+	g.changed.call(c)
+	if c.followed {
+		e.Course = c.course(e.Subject.Device)
+	}
 	if w.more != nil {
 		w.more(e)
 	}
+	if e.Via == "" && e.Course.Silent {
+		return
+	}
+	if e.Via != "" || c.via == "" { // otherwise the next event for all clients carries them
+		c.addVariables(e)
+	}
 	g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
-	return e
 }
 
 // via is the device for which something is told of a call: the one that it is about, if somebody
@@ -300,13 +337,15 @@ func (g *Graph) enter(x *Channel, c *Call) {
 func (g *Graph) absorb(into, from *Call) {
 	into.Called, into.clicked = cmp.Or(into.Called, from.Called), into.clicked || from.clicked
 	into.via = cmp.Or(into.via, from.via)
+	into.followed = into.followed || from.followed
 	into.inherit(from)
 	g.changed.call(from)
 	from.Parts = nil
 	for _, x := range slices.Clone(from.Channels) {
 		g.enter(x, into)
 	}
-	delete(g.Calls, from.Name)
+	g.endIfEmpty(from) // if it had no channel
+	g.continuesIn(from, into)
 }
 
 // endIfEmpty forgets a call without channels, and tells that parts end that were kept for them.
@@ -318,5 +357,8 @@ func (g *Graph) endIfEmpty(c *Call) {
 	for _, x := range slices.Clone(c.Parts) {
 		x.kept = false
 		g.update(c, x.Device, detail{})
+	}
+	if (len(c.Parts)+len(c.left) > 0 || c.followed) && g.follow(c) {
+		g.endings = append(g.endings, ending{call: c})
 	}
 }

@@ -21,14 +21,21 @@ const (
 // caller's name up, so the latest counts. A phone keeps its first, because outbound routes replace
 // it with the company's.
 func (c *Channel) noteName(name string) {
-	if name != "" && name != c.callerName && !c.IsWire() && !c.Dialled && (!c.Phone || c.callerName == "") {
+	if name != "" && name != c.callerName && !c.IsWire() && !c.Dialled && !c.masked && (!c.Phone || c.callerName == "") {
 		c.callerName = strings.Clone(name)
 	}
 }
 
-// addCallerName adds the calling party's name to the events that present a call to a device.
+// showsOwnNumber reports whether a caller ID is still the party's. An outbound route replaces that of a
+// forwarded caller with the company's.
+func (c *Channel) showsOwnNumber(number string) bool {
+	return !c.isExternal() || c.Dialled || !IsNumber(number) || sameNumber(number, c.Device) || c.Call.Part(c.Device) == nil || c.Preset && c.Device == c.Endpoint
+}
+
+// addCallerName adds the calling party's name to the events that present a call to a device, and to
+// those for applications alone.
 func (c *Call) addCallerName(e *fsmpb.CallEvent, namespace string) {
-	if e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_QUEUED && e.Type != fsmpb.EventType_ESTABLISHED {
+	if e.Via != "" && e.Type != fsmpb.EventType_DELIVERED && e.Type != fsmpb.EventType_QUEUED && e.Type != fsmpb.EventType_ESTABLISHED {
 		return
 	}
 	caller := c.Find(func(x *Channel) bool { return x.Device == c.Calling && !x.Dialled })
@@ -39,12 +46,15 @@ func (c *Call) addCallerName(e *fsmpb.CallEvent, namespace string) {
 	if name == "" || name == caller.Device {
 		return
 	}
+	e.Data = &fsmpb.CallData{Variables: []*fsmpb.Variable{{Name: nameElement, Value: []byte(name)}}}
+	if e.Via == "" {
+		return
+	}
 	var text strings.Builder
 	text.WriteString("<" + nameElement + ` xmlns="` + namespace + `">`)
 	_ = xml.EscapeText(&text, []byte(name)) // a strings.Builder does not fail
 	text.WriteString("</" + nameElement + ">")
 	e.Private = cstamap.PackData(&csta.PrivateData{Private: csta.RawXML(text.String())})
-	e.Data = &fsmpb.CallData{Variables: []*fsmpb.Variable{{Name: nameElement, Value: []byte(name)}}}
 }
 
 // printable makes a name from the network valid UTF-8 of bounded length, without control characters.

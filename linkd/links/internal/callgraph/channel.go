@@ -18,6 +18,7 @@ type Channel struct {
 	Phone      bool   // device is the endpoint's own, not the number of an external party
 	Preset     bool   // it had a caller ID when it was first seen
 	callerName string
+	masked     bool   // the dialplan has replaced its caller ID with another party's
 	Withheld   bool   // its caller ID must not be presented
 	Context    string // its endpoint's context; empty if it was first seen in a list
 	Restricted bool   // the driver has barred it from transferring calls
@@ -42,7 +43,8 @@ type Channel struct {
 	Abandoned  bool   // its dial ended without an answer
 	overdue    bool   // a list has lacked it before
 	released   bool   // its connection was cleared ahead of its Hangup
-	failed     string
+	failed     string // the cause with which its dial has failed
+	refusal    string // the cause with which its party has refused the dial, until the dial ends
 	Bridge     string
 	place      int      // orders the channels of a bridge
 	Room       bool     // its bridge is a ConfBridge room
@@ -56,6 +58,9 @@ type Channel struct {
 	recalled   bool     // it rings because that transfer failed
 	Queue      string   // the device of the queue that it waits in
 	taken      bool     // a party that it dialled has answered since it joined the queue
+	gaveUp     bool     // its queue has counted it as not answered
+	exited     string   // the queue that it has left for a reason that is not known yet
+	announcing bool     // it has answered for a queue, which has not connected the caller yet
 	App        string   // the device of the dialplan application that answered it
 	agent      string   // whose call from a queue it is
 	Call       *Call    // nil: it has left its call
@@ -113,6 +118,10 @@ func (g *Graph) See(s Sighting) *Channel {
 	}
 	if s.Phase != "" && s.Phase != c.Phase {
 		c.Phase = strings.Clone(s.Phase)
+	}
+	g.renumber(c, s.Number)
+	if g.corrects() && !c.showsOwnNumber(s.Number) {
+		c.masked = true
 	}
 	c.noteName(s.CallerName)
 	return c

@@ -46,6 +46,9 @@ func (g *Graph) EnterPhase(c *Channel, exten string, first bool) {
 		if first && !c.IsWire() {
 			g.originates(c, exten)
 		}
+		if c.Caller && !g.Wanted(c.Device) { // no application will be reported as its party
+			g.begin(c.Call)
+		}
 		g.maybeAnsweredByDialplan(c, exten)
 	}
 }
@@ -58,6 +61,7 @@ func (g *Graph) originates(c *Channel, exten string) {
 	if c.IsWire() || c.Dialled && !c.idle || c.ringing || c.Talks() {
 		return
 	}
+	g.startTentatively(c.Call)
 	c.Caller, c.idle, c.exten = true, false, cmp.Or(c.exten, Address(exten))
 	g.refresh(c.Call, detail{})
 }
@@ -141,6 +145,8 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 		g.depart(from, g.newCall(to.ID))
 	}
 	from.Call.reached(exten, to.Device)
+	from.Call.dialsOut(from, to)
+	g.proceed(from)
 	g.leaveRoutePoint(from, partyOr(to.Device))
 	g.leaveDialplan(from, partyOr(to.Device))
 	g.forgetFailed(from.Call, detail{cause: "callForwardBusy", to: partyOr(to.Device)})
@@ -164,6 +170,9 @@ func (g *Graph) EndDial(from, to *Channel, r DialResult) {
 		return
 	}
 	to.Abandoned = !r.Answered
+	if r.TimedOut && to.refusal != "" { // a PBX may report a refusal, such as 404, as no answer
+		r = DialResult{Failure: to.refusal}
+	}
 	switch {
 	case r.Answered:
 		if from.InCall() {
@@ -213,6 +222,7 @@ func (g *Graph) answers(c *Channel) {
 		c.Caller = true // its call goes out from here
 		c.Call.Calling = c.Device
 	}
+	c.announcing = c.announcing || !c.Talks() && g.answersForQueue(c)
 	c.Answered, c.ringing, c.idle = true, false, false
 	g.confirm(c)
 	for _, x := range c.Call.Channels {

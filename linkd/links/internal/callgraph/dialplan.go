@@ -35,6 +35,7 @@ func (g *Graph) answeredByDialplan(c *Channel, device string) {
 		g.Voicemail(c)
 	}
 	if g.inDialplan(c) {
+		g.reachesService(c.Call)
 		c.App = device
 		c.Call.reached(device, "")
 		g.update(c.Call, device, detail{})
@@ -55,7 +56,8 @@ func (g *Graph) leftToDialplan(c *Channel) bool {
 
 // Voicemail reports that a mailbox or an announcement has answered. CSTA clients get no event.
 func (g *Graph) Voicemail(c *Channel) {
-	if via := g.via(c.Call, c.Device); via != "" && !g.AsReleased() {
+	g.proceed(c)
+	if via := g.via(c.Call, c.Device); via != "" && !g.AsReleased() || g.follow(c.Call) {
 		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: &fsmpb.CallEvent{
 			Type: fsmpb.EventType_CALL_INFORMATION, Via: via, Subject: &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}, Voicemail: true,
 		}}})

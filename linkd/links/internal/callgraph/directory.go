@@ -21,6 +21,8 @@ type Directory struct {
 	Kind    func(dn string) fsmpb.DeviceKind
 	Context string // the dialplan context of the PBX's own phones
 
+	Scope driver.Scope // nil: calls are not followed
+
 	Variables []string                             // that are attached data
 	AgentIDs  bool                                 // members' names are agent IDs
 	Released  func() bool                          // the cluster is below level 12; nil: it is not
@@ -33,6 +35,8 @@ type Directory struct {
 type Dialect struct {
 	// Parse explains a channel's name. A checkpoint keeps only the name.
 	Parse func(name string) NameParts
+	// IsEndpoint reports whether a dial string calls a phone or a trunk.
+	IsEndpoint func(dialString string) bool
 	// Compare orders channel IDs, the oldest first if they show that.
 	Compare func(a, b string) int
 	// Predates reports whether two IDs prove that a is the older one.
@@ -53,6 +57,7 @@ type NameParts struct {
 // NewDirectory returns the directory of a switch's state.
 func NewDirectory(state driver.State, of Dialect) Directory {
 	d := Directory{Dialect: of, Wanted: state.Wanted, Aliases: state.Aliases, Kind: state.Kind}
+	d.Scope, _ = state.(driver.Scope)
 	d.Level = func() uint32 { return driver.Level(state) }
 	d.Routes = func() bool { return driver.Routes(state) }
 	if notebook, ok := state.(driver.Notebook); ok {

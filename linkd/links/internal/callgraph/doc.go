@@ -8,9 +8,13 @@
 //	Dials       BeginDial, Originate, EarlyMedia, EndDial
 //	Bridges     EnterBridge, LeaveBridge, MergeInto
 //	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
-//	Queues      JoinQueue, LeaveQueue, PutMember, RemoveMember, ConnectAgent, CompleteAgent
+//	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit
+//	Agents      PutMember, RemoveMember, ConnectAgent, CompleteAgent
 //	Dialplan    SetData, Voicemail, RouteStep, Collect, Record, Listen
 //	Phones      SetEndpoint
+//
+// While the switch has a journal, calls are followed from their first channel to their last hang-up, also
+// at no DN (course.go, ownership.go).
 //
 // A connection starts from the PBX's lists ([Listing]). They hold less than the events did, so the active
 // link replicates its graph ([Writer]), and a later connection continues from there ([Restore]).
@@ -18,5 +22,5 @@
 // A driver reads the exported fields to translate requests. It sets only a channel's Withheld and
 // Restricted, and a tap's Client and Mode, which the graph cannot derive.
 //
-// The package knows no wire protocol, sends no command, and reads no clock.
+// The package never parses a wire protocol, sends a command, or reads a clock.
 package callgraph

@@ -9,6 +9,9 @@ import (
 
 // SetEndpoint takes the dial string and the registration of a phone or trunk.
 func (g *Graph) SetEndpoint(endpoint, dialString string, registered bool) {
+	if g.corrects() && !g.Dialect.IsEndpoint(dialString) {
+		return
+	}
 	known := g.DialStrings[endpoint] != ""
 	if known && registered != g.Unregistered[endpoint] {
 		return
@@ -24,6 +27,16 @@ func (g *Graph) SetEndpoint(endpoint, dialString string, registered bool) {
 	}
 	if g.outOfService(device) != was && g.Wanted(device) {
 		g.Emit(g.ServiceFact(device))
+	}
+}
+
+// Endpoints yields the names of the phones and trunks, in no order. Below level 13, DialStrings also has
+// other devices, and it keeps them through the upgrade.
+func (g *Graph) Endpoints(yield func(string) bool) {
+	for endpoint, dialString := range g.DialStrings {
+		if g.Dialect.IsEndpoint(dialString) && !yield(endpoint) {
+			return
+		}
 	}
 }
 

@@ -11,6 +11,8 @@ type Graph struct {
 	Directory
 	Emit   func(*fsmpb.Fact) // receives each fact
 	WrapUp time.Duration     // of queue members that have none of their own
+	// TenantSign describes a sign that the PBX has other tenants; it returns "" if there is none. It may be nil.
+	TenantSign func() string
 
 	Channels     map[string]*Channel // by ID
 	Taps         map[string]*Channel // the channels that overhear another, by ID
@@ -26,6 +28,7 @@ type Graph struct {
 	Now          time.Time            // of the last event
 	due          timers
 	stale        timers
+	endings      []ending
 	changed      *changes
 }
 
@@ -44,9 +47,11 @@ func (g *Graph) Apply(at time.Time, operations func()) {
 	if !at.IsZero() {
 		g.goTo(at)
 	}
+	g.endings = nil // of a change outside the events
 	g.runTimers(&g.stale)
 	g.runTimers(&g.due)
 	operations()
+	g.reportEndings()
 }
 
 // Touch returns a live channel that an operation is about to change; nil if there is none.

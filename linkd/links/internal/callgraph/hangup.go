@@ -24,6 +24,9 @@ func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 		return
 	}
 	g.noteHangupRequest(c)
+	if g.corrects() && c.Dialled && !c.Talks() {
+		c.refusal = failures[q850]
+	}
 	cause, called := failures[q850], g.Resolve(c.exten)
 	foreign := c.ofOtherTenant() && !g.AsReleased()
 	if c.Call == nil || !c.Caller || foreign || cause == "" || called == "" || len(c.Call.Parts) > 1 || up {
@@ -50,6 +53,7 @@ func (g *Graph) EndDialplan(c *Channel) {
 
 // noteHangupRequest gives a channel its place among those of its call that asked to hang up.
 func (g *Graph) noteHangupRequest(c *Channel) {
+	g.proceed(c)
 	if c.Hanging = true; c.request == 0 {
 		last := 0
 		for _, x := range c.Call.Members() {
@@ -96,6 +100,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 	if c == nil {
 		return
 	}
+	g.proceed(c)
 	g.endRecording(c)
 	delete(g.Channels, c.ID)
 	delete(g.Taps, c.ID)
@@ -115,6 +120,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 	}
 	if c.request == 0 { // the application hung up
 		g.leaveDialplan(c, nil)
+		g.dismissCaller(c, q850)
 	}
 	w := detail{cause: clearings[q850], to: g.goesTo(c)}
 	switch {
@@ -127,6 +133,15 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 		x.kept = true // until its caller has heard it
 	}
 	g.leaveCall(c, w)
+}
+
+// dismissCaller clears an external caller whose call the dialplan ends before it has reached anything.
+// The cause tells applications that the caller did not give up.
+func (g *Graph) dismissCaller(c *Channel, q850 int) {
+	if of := c.Call; of.followed && of.via == "" && !of.clicked && c.Caller && c.isExternal() && len(of.Parts)+len(of.left) == 1 {
+		c.released = true
+		g.update(of, c.Device, detail{cause: cmp.Or(failures[q850], "callNotAnswered")})
+	}
 }
 
 // leaveCall takes a channel out of its call, with the queue or application that it is in.

@@ -45,6 +45,7 @@ func (g *Graph) take(c *Channel, into *Call, cause string) {
 	from := c.Call
 	g.enter(c, into)
 	g.update(from, c.Device, detail{cause: cause})
+	g.continuesIn(from, into)
 }
 
 // depart gives a channel a call of its own that goes on without those who were in it. If it holds

@@ -42,8 +42,9 @@ func (c *Channel) fields() []field {
 		{"recalls", &c.recalls}, {"recalled", &c.recalled}, {"queue", &c.Queue}, {"taken", &c.taken}, {"app", &c.App},
 		{"agent", &c.agent}, {"call", &c.Call}, {"private", &c.private}, {"listens", &c.Listens},
 		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
+		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
 	}
-	if c.Phone {
+	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed { // no event shows it again, and its record has it
 		list = append(list, field{"callerName", &c.callerName})
 	}
 	if v := c.Visit; v != nil {
@@ -60,6 +61,7 @@ func (c *Call) fields() []field {
 		{"channel", &c.Channels}, {"part", &c.Parts}, {"left", &c.left}, {"calling", &c.Calling}, {"called", &c.Called},
 		{"clicked", &c.clicked}, {"ending", &c.ending}, {"requested", &c.requested}, {"guest", &c.guest}, {"parked", &c.parked},
 		{"via", &c.via}, {"variable", &c.Variables}, {"unsent", &c.unsent},
+		{"followed", &c.followed}, {"tentative", &c.tentative}, {"since", &c.sinceMS}, {"direction", (*int32)(&c.direction)},
 	}
 }
 
@@ -101,6 +103,8 @@ func (f field) texts() (list []string) {
 		return unless(*v == 0, strconv.Itoa(*v))
 	case *int32:
 		return unless(*v == 0, strconv.Itoa(int(*v)))
+	case *int64:
+		return unless(*v == 0, strconv.FormatInt(*v, 10))
 	case *time.Time:
 		return []string{strconv.FormatInt(v.UnixMicro(), 10)}
 	case *[]string:
@@ -177,6 +181,8 @@ func (d *decoder) set(f field, text string) {
 		*v = int(d.number(text))
 	case *int32:
 		*v = int32(d.number(text))
+	case *int64:
+		*v = d.number(text)
 	case *time.Time:
 		*v = time.UnixMicro(d.number(text))
 	case *[]string:
@@ -250,7 +256,6 @@ func Restore(notes map[string]string, names Directory) (g *Graph, complete bool)
 }
 
 func (d *decoder) channel(c *Channel, values url.Values) {
-	c.Phone = values.Has("phone")
 	if values.Has("visit") {
 		c.Visit = new(Visit)
 	}
@@ -258,6 +263,7 @@ func (d *decoder) channel(c *Channel, values url.Values) {
 		c.Records = &Recording{Recorder: c}
 	}
 	d.decode(values, c.fields())
+	c.callerName = values.Get("callerName")
 	c.parsed = d.Dialect.Parse(c.Name)
 	if c.Records != nil && d.Channels[c.Records.Of.ID] != nil {
 		c.Records.Of.Recorded = c.Records

@@ -1,6 +1,7 @@
 package callgraph
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -18,13 +19,22 @@ func (g *Graph) JoinQueue(c *Channel, queue, exten string, position, count int32
 	g.AddQueue(queue)
 	g.originates(c, exten)
 	c.Call.reached(exten, g.Resolve(queue))
+	g.reachesService(c.Call)
+	g.proceed(c)
 	g.leaveRoutePoint(c, party(g.Resolve(queue)))
 	g.leaveDialplan(c, party(queue))
-	c.Queue, c.taken = g.Resolve(queue), false
+	c.Queue, c.taken, c.gaveUp = g.Resolve(queue), false, false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(c.Queue)})
 	g.update(c.Call, c.Queue, detail{more: func(e *fsmpb.CallEvent) {
 		e.NumberQueued, e.CallsInFront = new(count), new(position-1)
 	}})
+}
+
+// GiveUpQueue takes a queue's report that a caller leaves without an answer, and not by a key.
+func (g *Graph) GiveUpQueue(c *Channel) {
+	if c.InCall() && c.Queue != "" && g.corrects() {
+		c.gaveUp = true
+	}
 }
 
 // LeaveQueue takes a channel's exit from its queue.
@@ -37,13 +47,77 @@ func (g *Graph) LeaveQueue(c *Channel) {
 	}
 	queue := c.Queue
 	c.Queue = ""
-	w := detail{}
-	if answered := c.Call.Talking(c.Device); len(answered) > 0 && (c.taken || !c.IsWire()) {
+	w, answered := detail{}, c.Call.Talking(c.Device)
+	if len(answered) > 0 && (c.taken || !c.IsWire()) {
 		w = detail{cause: "distributed", to: party(answered[len(answered)-1])}
 	} else if !c.Hanging {
 		w = detail{to: partyOr("")} // its time in the queue is over
 	}
+	switch {
+	case !g.corrects():
+	case c.taken && len(answered) > 0 && !c.gaveUp:
+		g.connectAnnounced(c.Call)
+		w.more = withExit(fsmpb.QueueExit_EXIT_ANSWERED)
+	case c.Hanging:
+		w.more = withExit(fsmpb.QueueExit_EXIT_ABANDONED)
+	case g.follow(c.Call):
+		c.exited = queue
+		w.more = func(e *fsmpb.CallEvent) { e.Course.Silent = true }
+		g.later(meetingWait, timer{kind: exitTimer, subject: c.ID})
+	}
 	g.update(c.Call, queue, w)
+}
+
+func withExit(exit fsmpb.QueueExit) func(*fsmpb.CallEvent) {
+	return func(e *fsmpb.CallEvent) { e.QueueExit = exit }
+}
+
+// ExplainExit takes the reason for which a channel has just left a queue. A visit's result is final, so
+// applications receive the exit only now.
+func (g *Graph) ExplainExit(c *Channel, exit fsmpb.QueueExit) {
+	if queue := c.exited; queue != "" && c.Call != nil {
+		c.exited = ""
+		g.cancel(exitTimer, "", c.ID)
+		g.supplement(c.Call, fsmpb.EventType_DIVERTED, queue, detail{to: partyOr(""), more: withExit(exit)})
+	}
+}
+
+// settleExit reports an exit from a queue that no event explains.
+func (g *Graph) settleExit(c *Channel) {
+	if c.gaveUp {
+		g.ExplainExit(c, fsmpb.QueueExit_EXIT_DIVERTED) // another program has moved it
+	} else {
+		g.ExplainExit(c, fsmpb.QueueExit_EXIT_KEY)
+	}
+}
+
+// proceed precedes a channel's next step in the dialplan, and reports what applications still lack.
+func (g *Graph) proceed(c *Channel) {
+	g.begin(c.Call)
+	g.settleExit(c)
+}
+
+// A queue may play an announcement to the agent before it connects the caller. The phone is connected
+// then, but for applications it rings until the caller leaves the queue.
+
+// answersForQueue reports whether a phone answers a followed call whose caller waits in a queue.
+func (g *Graph) answersForQueue(c *Channel) bool {
+	return !c.IsWire() && slices.ContainsFunc(c.Call.Channels, (*Channel).isQueued) && g.follow(c.Call)
+}
+
+func (c *Channel) isQueued() bool { return c.Queue != "" && c.Visit == nil }
+
+// connectAnnounced reports the answers that a call's queue has accepted.
+func (g *Graph) connectAnnounced(c *Call) {
+	if slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.isQueued() || x.Caller && x.Hanging }) {
+		return
+	}
+	for _, x := range c.Channels {
+		if x.announcing {
+			x.announcing = false
+			g.supplement(c, fsmpb.EventType_ESTABLISHED, x.Device, detail{})
+		}
+	}
 }
 
 // QueueName returns the PBX's name for the queue that a client calls group.

@@ -87,6 +87,8 @@ func (g *Graph) arrive(c *Channel, s Step) {
 		g.depart(c, g.newCall(s.Visit))
 	}
 	c.Call.reached("", point)
+	g.reachesService(c.Call)
+	g.proceed(c)
 	g.leaveDialplan(c, party(point))
 	c.Queue, c.taken, c.Visit, c.Call.ending = point, false, s.newVisit(), false
 	g.forgetFailed(c.Call, detail{cause: "callForwardBusy", to: party(point)})

@@ -21,6 +21,7 @@ type timer struct {
 const (
 	meetTimer   = "meet"   // no transfer has explained why the channel entered its bridge
 	answerTimer = "answer" // the application device has answered the channel
+	exitTimer   = "exit"   // no event has said why the channel left its queue
 	freeTimer   = "free"   // the agent at device is no longer busy with the channel
 	wrapUpTimer = "wrapUp" // a wrap-up time of the agent at device is over
 	overTimer   = "over"   // no event names the ended channel any more
@@ -91,6 +92,8 @@ func (g *Graph) fire(t timer) {
 		g.meet(c)
 	case t.kind == answerTimer && c != nil:
 		g.answeredByDialplan(c, t.device)
+	case t.kind == exitTimer && c != nil:
+		g.settleExit(c)
 	case t.kind == freeTimer:
 		g.agentFree(t.device, t.subject)
 	case t.kind == wrapUpTimer && a != nil:

@@ -100,6 +100,7 @@ func (g *Graph) succeed(transferee, c *Channel) {
 
 // confer makes one call of two, in which all go on.
 func (g *Graph) confer(first, second *Call, device string) {
+	g.begin(first)
 	g.restate(first, second)
 	joins := ""
 	for _, x := range second.Parts {

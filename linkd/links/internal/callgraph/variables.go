@@ -17,7 +17,7 @@ func (g *Graph) SetData(c *Channel, name, value string) {
 	name = g.Variables[i]
 	if i := slices.Index(c.private, name); i >= 0 {
 		c.private = slices.Delete(c.private, i, i+1)
-	} else if c.Call.setVariable(name, value) && len(c.Call.Parts) > 0 && c.Call.via != "" {
+	} else if c.Call.setVariable(name, value) && len(c.Call.Parts) > 0 && (c.Call.via != "" || c.Call.followed) {
 		g.report(c.Call, fsmpb.EventType_CALL_INFORMATION, c.Call.Parts[0].Device, detail{})
 	}
 }

@@ -1,0 +1,220 @@
+package callgraph
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+// While a switch has a journal, the graph follows its calls from the first channel to the last hang-up.
+// Each event of such a call has a Course, which is what applications see.
+//
+// The events for CSTA and Cisco clients are the same either way. An event that only applications
+// receive has no Via. One that they must not receive yet is silent, and is repeated without Via later.
+
+// corrects reports whether the cluster has the level from which calls are followed. Corrections of the
+// other events wait for it too, so that nodes of two releases derive the same facts.
+func (d Directory) corrects() bool { return d.at(fsm.LevelFollowedCalls) }
+
+// mayFollow reports whether a call is followed, or would be from its next event on.
+func (g *Graph) mayFollow(c *Call) bool {
+	if c.followed || !g.Follows() {
+		return c.followed
+	}
+	isDN := func(x *Part) bool { return g.Wanted(x.Device) }
+	return c.via != "" || slices.ContainsFunc(c.Parts, isDN) || g.owns(c)
+}
+
+// follow is mayFollow, and makes the decision final.
+func (g *Graph) follow(c *Call) bool {
+	if !c.followed && g.mayFollow(c) {
+		c.followed = true
+		g.changed.call(c)
+	}
+	return c.followed
+}
+
+// course describes a followed call after an event about a device.
+func (c *Call) course(device string) *fsmpb.Course {
+	course := &fsmpb.Course{Direction: c.direction, Silent: c.tentative}
+	states := make(map[string]*fsmpb.Hearer)
+	set := func(device string, state fsmpb.ConnectionState) {
+		if states[device] == nil {
+			states[device] = &fsmpb.Hearer{Device: device}
+			course.Parties = append(course.Parties, states[device])
+		}
+		states[device].State = state
+	}
+	for _, x := range c.Parts {
+		set(x.Device, x.State)
+	}
+	for _, x := range c.Channels {
+		if x.exited != "" {
+			set(x.exited, fsmpb.ConnectionState_QUEUED_STATE)
+		}
+		if x.announcing && x.state() != fsmpb.ConnectionState_NULL {
+			set(x.Device, fsmpb.ConnectionState_ALERTING)
+			course.Silent = course.Silent || x.Device == device
+		}
+	}
+	if device != "" && states[device] == nil {
+		set(device, fsmpb.ConnectionState_NULL)
+	}
+	return course
+}
+
+// supplement reports an event of a followed call to applications alone.
+func (g *Graph) supplement(c *Call, typ fsmpb.EventType, device string, w detail) {
+	if g.follow(c) {
+		g.send(c, g.event(c, typ, device, "", w), w)
+	}
+}
+
+// A caller's call is tentative until it reaches something. A phone that picks up, retrieves a parked call
+// or joins a room moves to another call first, so its own has no record. And the dialplan may still correct
+// or withhold the number.
+
+// startTentatively makes the call of a new caller tentative.
+func (g *Graph) startTentatively(c *Call) {
+	if g.corrects() && len(c.Parts)+len(c.left) == 0 && !c.clicked && !c.requested {
+		c.tentative, c.sinceMS = true, g.Now.UnixMilli()
+	}
+}
+
+// begin starts the record of a tentative call. c may be nil.
+func (g *Graph) begin(c *Call) {
+	if c == nil || !c.tentative {
+		return
+	}
+	age := g.Now.UnixMilli() - c.sinceMS
+	c.tentative, c.sinceMS = false, 0
+	g.changed.call(c)
+	if c.Part(c.Calling) != nil {
+		g.supplement(c, fsmpb.EventType_ORIGINATED, c.Calling, detail{more: func(e *fsmpb.CallEvent) { e.Course.AgeMs = age }})
+	}
+}
+
+// firstParty prepares the record of a call for the first connection, which a device gets by an event.
+func (g *Graph) firstParty(c *Call, device string, typ fsmpb.EventType) {
+	x := c.Find(func(x *Channel) bool { return x.Device == device })
+	switch {
+	case x == nil || !g.corrects():
+		return
+	case c.clicked && !x.Phone:
+		c.direction = fsmpb.Course_OUTBOUND // a dialler calls the customer first
+	case x.Phone && g.DN(device) == "":
+		c.direction = fsmpb.Course_INTERNAL
+	}
+	if c.clicked && typ == fsmpb.EventType_FAILED { // it never rang
+		g.supplement(c, fsmpb.EventType_SERVICE_INITIATED, device, detail{more: withState(device, fsmpb.ConnectionState_INITIATED)})
+	}
+}
+
+// withState returns a change of an event that gives a party of its course another state.
+func withState(device string, state fsmpb.ConnectionState) func(*fsmpb.CallEvent) {
+	return func(e *fsmpb.CallEvent) {
+		for _, x := range e.Course.GetParties() {
+			if x.Device == device {
+				x.State = state
+			}
+		}
+	}
+}
+
+// fromPhone reports whether a call's only party so far is the phone that has made it.
+func (c *Call) fromPhone() bool {
+	x := c.Caller()
+	return x != nil && x.Phone && len(c.Parts) == 1 && len(c.left) == 0
+}
+
+// reachesService notes that a call reaches an application or a queue, whose number need not be a DN.
+func (g *Graph) reachesService(c *Call) {
+	if g.corrects() && c.fromPhone() {
+		c.direction = fsmpb.Course_INTERNAL
+	}
+}
+
+// dialsOut notes that a phone's call leaves the PBX, although it has passed an application or the phone
+// is no DN.
+func (c *Call) dialsOut(from, to *Channel) {
+	if c.direction == fsmpb.Course_INTERNAL && to.isExternal() && (from.App != "" || c.fromPhone()) {
+		c.direction = fsmpb.Course_OUTBOUND
+	}
+}
+
+// renumber takes another spelling of an external caller's number from the dialplan, until a monitored
+// device has received the call.
+func (g *Graph) renumber(c *Channel, number string) {
+	was := c.Device
+	if number == was || !sameNumber(number, was) || !c.isExternal() || c.Dialled || !c.InCall() || c.Call.via != "" || !g.corrects() {
+		return
+	}
+	if device := g.external(c, number); device != c.Endpoint && c.Call.Part(device) == nil {
+		c.setDevice(device)
+		if !c.Call.tentative && c.Call.Part(device) != nil {
+			g.supplement(c.Call, fsmpb.EventType_CALL_INFORMATION, device, detail{more: func(e *fsmpb.CallEvent) { e.Course.FormerCaller = was }})
+		}
+	}
+}
+
+// minSubscriber is the length of the shortest number that is recognised behind a prefix.
+const minSubscriber = 5
+
+// sameNumber reports whether two numbers differ only by a prefix, as 030123456 and +4930123456 do.
+func sameNumber(a, b string) bool {
+	if !IsNumber(a) || !IsNumber(b) || a == b {
+		return a == b
+	}
+	a, b = strings.TrimLeft(a, "+0"), strings.TrimLeft(b, "+0")
+	return min(len(a), len(b)) >= minSubscriber && (strings.HasSuffix(a, b) || strings.HasSuffix(b, a))
+}
+
+// ending is a followed call whose last channel has left it during the present event.
+type ending struct {
+	call, into *Call // into is nil unless that channel has joined another call
+}
+
+// continuesIn notes where the last channel of a call has gone, if that has ended.
+func (g *Graph) continuesIn(c, into *Call) {
+	if i := slices.IndexFunc(g.endings, func(x ending) bool { return x.call == c }); i >= 0 {
+		g.endings[i].into = into
+	}
+}
+
+// reportEndings ends the calls of the present event, after its other facts.
+func (g *Graph) reportEndings() {
+	for _, x := range g.endings {
+		if heir := g.Calls[x.call.Name]; heir != nil && heir.followed {
+			continue // for the state, the call with this name goes on
+		}
+		e := &fsmpb.CallEvent{Type: fsmpb.EventType_CALL_CLEARED, Subject: &fsmpb.SwitchConn{Call: x.call.Name}, Course: new(fsmpb.Course)}
+		if x.into != nil {
+			e.Course.Into = x.into.Name
+		}
+		g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+	}
+	g.endings = nil
+}
+
+// FollowedCalls returns the fact that lists all followed calls. A driver
+// sends it when its link becomes active and when lists have corrected the graph, because no device
+// snapshot shows a call at no DN.
+func (g *Graph) FollowedCalls() *fsmpb.Fact {
+	list := new(fsmpb.FollowedCalls)
+	for _, name := range slices.Sorted(maps.Keys(g.Calls)) {
+		switch c := g.Calls[name]; {
+		case !g.mayFollow(c):
+		case c.tentative || len(c.Parts) == 0 || g.watched(c, "") != "":
+			list.Monitored = append(list.Monitored, name)
+		default:
+			e := g.event(c, fsmpb.EventType_EVENT_UNKNOWN, "", "", detail{})
+			e.Course, e.Calling = c.course(""), partyOr(cmp.Or(c.Calling, c.Parts[0].Device))
+			list.Unmonitored = append(list.Unmonitored, e)
+		}
+	}
+	return &fsmpb.Fact{Body: &fsmpb.Fact_Followed{Followed: list}}
+}
