@@ -163,6 +163,7 @@ func TestAnsweredWhileItOpens(t *testing.T) {
 		a.open(control)
 		a.makeCall()
 		a.hear()
+		synctest.Wait() // for its commit
 		time.Sleep(time.Second)
 		n.stop()
 		a.ended()
@@ -250,6 +251,7 @@ func TestNumberGivenAwayAgain(t *testing.T) {
 		a.open(control)
 		a.makeCall()
 		a.hear()
+		synctest.Wait() // for its commit
 		time.Sleep(time.Second)
 		n.stop()
 		b := m.dial(20)
@@ -427,6 +429,7 @@ func TestNumberAnsweredAlready(t *testing.T) {
 		a.open(control)
 		a.makeCall()
 		a.hear()
+		synctest.Wait() // for its commit
 		n.stop()
 		b := m.dial(20)
 		b.open(control)

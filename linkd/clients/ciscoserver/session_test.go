@@ -235,9 +235,9 @@ func TestActiveAndStandby(t *testing.T) {
 		b.expect("FAILURE_CONF 7 12")
 		time.Sleep(time.Second)
 		n.stop()
-		cl.talk("a")
 		time.Sleep(time.Second)
-		b.expect("STANDBY_ACTIVE 0", "SYSTEM 3 5000 peripheral online", "BEGIN_CALL 1 call1", "ORIGINATED 1 call1 snapshot", "ESTABLISHED 1 call1")
+		cl.talk("a")
+		b.expect("STANDBY_ACTIVE 0", "SYSTEM 3 5000 peripheral online", "BEGIN_CALL 1 call1", "ORIGINATED 1 call1 snapshot", "DELIVERED 1 call1 snapshot", "ESTABLISHED 1 call1")
 		a = m.dial(24)
 		if conf := a.open(services); conf.SessionType != ged188.SessionStandby {
 			t.Errorf("the third: %+v", conf)

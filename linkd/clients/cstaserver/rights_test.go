@@ -49,6 +49,7 @@ func TestStrangerIsRefused(t *testing.T) {
 				good := n.clientAt(tserver2, 4)
 				n.monitored(good, "1000")
 				cl.delivered("77", "2000", "1000", "1000", fsmpb.ConnectionState_ALERTING)
+				synctest.Wait()
 				index := cl.View().Index()
 				for range 2 {
 					c := n.client(4)
