@@ -42,8 +42,8 @@ func (t *Transcript) AddApplicationEvent(body string) {
 			visit, _ := v.(map[string]any)
 			m.takeTimes(visit, "entered", "wait_ms", "talk_ms")
 		}
-		if ids, ok := call["switch_call_ids"].([]any); ok && t.IDsPerLink {
-			call["switch_call_ids"] = len(ids)
+		if ids, ok := call["switch_call_ids"].([]any); ok && t.IDsPerLink { // two calls may share an ID on one link only
+			call["switch_call_ids"] = len(ids) > 0
 		}
 		for _, field := range []string{"id", "into", "consulted_from"} {
 			if id, ok := call[field].(string); ok {
