@@ -28,6 +28,7 @@ func clientCommand() *cli.Command {
 				&cli.UintFlag{Name: "days", Value: 90, Usage: "days until the token expires"},
 				&cli.StringSliceFlag{Name: "may", Usage: "its `RIGHTS`: monitor, control, route, record, listen (default: the first three)"},
 				&cli.StringSliceFlag{Name: "dns", Usage: "`NUMBERS` to which the rights apply, such as 1000-1099 (default: all)"},
+				&cli.StringSliceFlag{Name: "switches", Usage: "`NAMES` of the switches that it may use, or * (default: any, on a listener of one)"},
 				&cli.StringSliceFlag{Name: "groups", Usage: "`QUEUES` that it may join (default: those in --dns, or else all)"},
 				&cli.StringSliceFlag{Name: "destinations", Usage: "`NUMBERS` to which it may send calls (default: all)"},
 			},
@@ -76,7 +77,7 @@ func addClient(ctx context.Context, c *cmd) error {
 
 func clientBlock(c *cmd, name string) *hclwrite.Block {
 	block := hclwrite.NewBlock("client", []string{name})
-	for _, setting := range []string{"addresses", "may", "dns", "groups", "destinations"} {
+	for _, setting := range []string{"addresses", "may", "dns", "switches", "groups", "destinations"} {
 		var items []cty.Value
 		for _, item := range c.StringSlice(setting) {
 			items = append(items, cty.StringVal(item))

@@ -54,6 +54,9 @@ func Needs(c *fsmpb.Command) uint32 {
 		if slices.Contains(k.PutClient.GetClient().GetMay(), "delegate") {
 			return state.LevelDelegation
 		}
+		if len(k.PutClient.GetClient().GetSwitches()) > 0 {
+			return state.LevelClientSwitches
+		}
 		if len(k.PutClient.GetClient().GetGroups()) > 0 {
 			return state.LevelClientGroups
 		}
@@ -85,8 +88,17 @@ func Needs(c *fsmpb.Command) uint32 {
 		return state.LevelClock
 	case *fsmpb.Command_Bootstrap:
 		return max(k.Bootstrap.Level, state.BaseLevel)
+	case *fsmpb.Command_PutSwitch:
+		if sw := k.PutSwitch.GetSwitch(); sw.GetIsland() != "" && !state.SpeaksCSTA(sw) {
+			return state.LevelIslandRecords
+		}
+	case *fsmpb.Command_IslandPart:
+		if len(k.IslandPart.GetNotes())+len(k.IslandPart.GetRecords()) > 0 {
+			return state.LevelIslandRecords
+		}
+		return state.LevelSites
 	case *fsmpb.Command_SignOns, *fsmpb.Command_NodesReached, *fsmpb.Command_AgentReport,
-		*fsmpb.Command_BeginIsland, *fsmpb.Command_IslandPart, *fsmpb.Command_EndIsland:
+		*fsmpb.Command_BeginIsland, *fsmpb.Command_EndIsland:
 		return state.LevelSites
 	}
 	f := c.GetFact()

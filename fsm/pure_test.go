@@ -37,9 +37,9 @@ var layers = []struct{ name, imports string }{
 	{"requests", "state callmodel streams"},
 	{"sessions", "state callmodel streams signon requests"},
 	{"links", "state callmodel streams requests sessions"},
-	{"sites", "state callmodel streams signon requests sessions links"},
-	{"admin", "state callmodel streams signon requests sessions sites"},
 	{"journal", "state callmodel"},
+	{"sites", "state callmodel journal streams signon requests sessions links"},
+	{"admin", "state callmodel streams signon requests sessions sites"},
 	{"machine", "state callmodel journal streams signon requests sessions links sites admin"},
 }
 

@@ -4,7 +4,9 @@ import (
 	"context"
 	"sync"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/appserver"
 	"github.com/holdline/holdline/linkd/internal/apps/report"
 	"github.com/holdline/holdline/linkd/internal/apps/subscriber"
@@ -31,14 +33,26 @@ func (d *Daemon) openWebhooks() (err error) {
 	return err
 }
 
-// serveApps serves the application listeners, and returns the subscriber that they share with the webhooks.
-func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGroup, failed func(string, error)) *subscriber.Subscriber {
-	var needs []*fsmpb.Subscription
+// subscriptions lists what this node's application listeners and webhooks need of the cluster's switches.
+func (d *Daemon) subscriptions(v *fsm.State, p *ports) (all []*fsmpb.Subscription) {
 	for i, l := range d.c.Apps {
-		needs = append(needs, &fsmpb.Subscription{Switch: l.Switch, Url: l.PublicURL(d.advertised(p.apps[i]))})
+		for _, sw := range clients.SwitchesIn(v, l.Served()) {
+			all = append(all, &fsmpb.Subscription{Switch: sw, Url: l.PublicURL(d.advertised(p.apps[i]))})
+		}
 	}
 	for _, w := range d.ownWebhooks() {
-		needs = append(needs, w.Subscription())
+		for _, part := range w.Parts(v) {
+			all = append(all, part.Subscription())
+		}
+	}
+	return all
+}
+
+// serveApps serves the application listeners, and returns the subscriber that they share with the webhooks.
+func (d *Daemon) serveApps(ctx context.Context, p *ports, running *sync.WaitGroup, failed func(string, error)) *subscriber.Subscriber {
+	var needs subscriber.Needs
+	if len(d.c.Apps)+len(d.ownWebhooks()) > 0 {
+		needs = func(v *fsm.State) []*fsmpb.Subscription { return d.subscriptions(v, p) }
 	}
 	logger := d.log.Named("apps")
 	s := subscriber.New(d.c.Node.ID, needs, served{d}, served{d}, logger)

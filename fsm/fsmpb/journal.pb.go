@@ -853,6 +853,7 @@ type JournalEvent struct {
 	Device        string                 `protobuf:"bytes,3,opt,name=device,proto3" json:"device,omitempty"`
 	Call          *CallRecord            `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"` // after the event
 	Agent         *Agent                 `protobuf:"bytes,5,opt,name=agent,proto3" json:"agent,omitempty"`
+	MissedFrom    uint32                 `protobuf:"varint,20,opt,name=missed_from,json=missedFrom,proto3" json:"missed_from,omitempty"` // level 13: the call's events from this sequence on were an island's, and are not in the journal
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -922,20 +923,28 @@ func (x *JournalEvent) GetAgent() *Agent {
 	return nil
 }
 
+func (x *JournalEvent) GetMissedFrom() uint32 {
+	if x != nil {
+		return x.MissedFrom
+	}
+	return 0
+}
+
 // Journal is the bounded list of a switch's events. It exists while a node subscribes to the switch.
 type Journal struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now
-	Events        *Span                  `protobuf:"bytes,3,opt,name=events,proto3" json:"events,omitempty"`
-	Ended         *Span                  `protobuf:"bytes,4,opt,name=ended,proto3" json:"ended,omitempty"`
-	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                            // the last event about the link was SWITCH_DOWN
-	LastGap       uint64                 `protobuf:"varint,6,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`       // level 13: the number of the last GAP event
-	Awaited       uint32                 `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`                      // level 13: the resync's remaining steps when the wait for it was last extended
-	CoveredMs     int64                  `protobuf:"varint,8,opt,name=covered_ms,json=coveredMs,proto3" json:"covered_ms,omitempty"` // level 13: every visit that began at this wall time or later is in a record, unless erased
-	Erased        uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                        // level 13: the number of ended calls that Erase has removed
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Switch            string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
+	Epoch             uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // log index from which its numbers mean what they mean now
+	Events            *Span                  `protobuf:"bytes,3,opt,name=events,proto3" json:"events,omitempty"`
+	Ended             *Span                  `protobuf:"bytes,4,opt,name=ended,proto3" json:"ended,omitempty"`
+	Down              bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`                                                       // the last event about the link was SWITCH_DOWN
+	LastGap           uint64                 `protobuf:"varint,6,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`                                  // level 13: the number of the last GAP event
+	Awaited           uint32                 `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`                                                 // level 13: the resync's remaining steps when the wait for it was last extended
+	CoveredMs         int64                  `protobuf:"varint,8,opt,name=covered_ms,json=coveredMs,proto3" json:"covered_ms,omitempty"`                            // level 13: every visit that began at this wall time or later is in a record, unless erased
+	Erased            uint64                 `protobuf:"varint,9,opt,name=erased,proto3" json:"erased,omitempty"`                                                   // level 13: the number of ended calls that Erase has removed
+	EndedBeforeIsland uint64                 `protobuf:"varint,20,opt,name=ended_before_island,json=endedBeforeIsland,proto3" json:"ended_before_island,omitempty"` // level 13, on an island: ended.last when it began
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Journal) Reset() {
@@ -1027,6 +1036,13 @@ func (x *Journal) GetCoveredMs() int64 {
 func (x *Journal) GetErased() uint64 {
 	if x != nil {
 		return x.Erased
+	}
+	return 0
+}
+
+func (x *Journal) GetEndedBeforeIsland() uint64 {
+	if x != nil {
+		return x.EndedBeforeIsland
 	}
 	return 0
 }
@@ -1962,13 +1978,15 @@ const file_journal_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\bR\x05queue\x12\x14\n" +
 	"\x05agent\x18\x05 \x01(\tR\x05agent\x12\x16\n" +
 	"\x06joined\x18\x06 \x01(\rR\x06joined\x12\x12\n" +
-	"\x04left\x18\a \x01(\rR\x04left\"\xca\x03\n" +
+	"\x04left\x18\a \x01(\rR\x04left\"\xeb\x03\n" +
 	"\fJournalEvent\x126\n" +
 	"\x04type\x18\x01 \x01(\x0e2\".holdline.fsm.v1.JournalEvent.TypeR\x04type\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12\x16\n" +
 	"\x06device\x18\x03 \x01(\tR\x06device\x12/\n" +
 	"\x04call\x18\x04 \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x04call\x12,\n" +
-	"\x05agent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\"\xf1\x01\n" +
+	"\x05agent\x18\x05 \x01(\v2\x16.holdline.fsm.v1.AgentR\x05agent\x12\x1f\n" +
+	"\vmissed_from\x18\x14 \x01(\rR\n" +
+	"missedFrom\"\xf1\x01\n" +
 	"\x04Type\x12\a\n" +
 	"\x03GAP\x10\x00\x12\v\n" +
 	"\aSTARTED\x10\x01\x12\n" +
@@ -1991,7 +2009,7 @@ const file_journal_proto_rawDesc = "" +
 	"\vSWITCH_DOWN\x10\x15\x12\r\n" +
 	"\tSWITCH_UP\x10\x16\x12\n" +
 	"\n" +
-	"\x06ERASED\x10\x1e\"\x93\x02\n" +
+	"\x06ERASED\x10\x1e\"\xc3\x02\n" +
 	"\aJournal\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12-\n" +
@@ -2002,7 +2020,8 @@ const file_journal_proto_rawDesc = "" +
 	"\aawaited\x18\a \x01(\rR\aawaited\x12\x1d\n" +
 	"\n" +
 	"covered_ms\x18\b \x01(\x03R\tcoveredMs\x12\x16\n" +
-	"\x06erased\x18\t \x01(\x04R\x06erased\"F\n" +
+	"\x06erased\x18\t \x01(\x04R\x06erased\x12.\n" +
+	"\x13ended_before_island\x18\x14 \x01(\x04R\x11endedBeforeIsland\"F\n" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +

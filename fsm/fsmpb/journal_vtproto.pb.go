@@ -582,6 +582,13 @@ func (m *JournalEvent) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.MissedFrom != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.MissedFrom))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
+	}
 	if m.Agent != nil {
 		size, err := m.Agent.MarshalToSizedBufferVT(dAtA[:i])
 		if err != nil {
@@ -651,6 +658,13 @@ func (m *Journal) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.EndedBeforeIsland != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EndedBeforeIsland))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0xa0
 	}
 	if m.Erased != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Erased))
@@ -1691,6 +1705,9 @@ func (m *JournalEvent) SizeVT() (n int) {
 		l = m.Agent.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.MissedFrom != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.MissedFrom))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1730,6 +1747,9 @@ func (m *Journal) SizeVT() (n int) {
 	}
 	if m.Erased != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Erased))
+	}
+	if m.EndedBeforeIsland != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.EndedBeforeIsland))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -565,7 +565,7 @@ func (x SessionChange_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SessionChange_Kind.Descriptor instead.
 func (SessionChange_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62, 0}
+	return file_state_proto_rawDescGZIP(), []int{63, 0}
 }
 
 // Position is a place in the feed.
@@ -1890,6 +1890,8 @@ type IslandPart struct {
 	Devices       []*Device              `protobuf:"bytes,9,rep,name=devices,proto3" json:"devices,omitempty"`                                     // level 12: agents and features that differ from the cluster's
 	Outcomes      []*KeyedOutcome        `protobuf:"bytes,10,rep,name=outcomes,proto3" json:"outcomes,omitempty"`                                  // level 12: of keyed requests that the island may have executed
 	ClientCallIds []*ClientCallID        `protobuf:"bytes,11,rep,name=client_call_ids,json=clientCallIds,proto3" json:"client_call_ids,omitempty"` // level 12: that the island assigned
+	Notes         []*Note                `protobuf:"bytes,12,rep,name=notes,proto3" json:"notes,omitempty"`                                        // level 13: all of its switches'
+	Records       []*IslandRecord        `protobuf:"bytes,13,rep,name=records,proto3" json:"records,omitempty"`                                    // level 13: of the calls that ended on the island, and then of the live ones
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2001,6 +2003,73 @@ func (x *IslandPart) GetClientCallIds() []*ClientCallID {
 	return nil
 }
 
+func (x *IslandPart) GetNotes() []*Note {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *IslandPart) GetRecords() []*IslandRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+// IslandRecord is the record of an island's call.
+type IslandRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Record        *CallRecord            `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
+	Continues     uint64                 `protobuf:"varint,2,opt,name=continues,proto3" json:"continues,omitempty"` // the cluster's record of the same call, which the island never had
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IslandRecord) Reset() {
+	*x = IslandRecord{}
+	mi := &file_state_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IslandRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IslandRecord) ProtoMessage() {}
+
+func (x *IslandRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_state_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IslandRecord.ProtoReflect.Descriptor instead.
+func (*IslandRecord) Descriptor() ([]byte, []int) {
+	return file_state_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *IslandRecord) GetRecord() *CallRecord {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *IslandRecord) GetContinues() uint64 {
+	if x != nil {
+		return x.Continues
+	}
+	return 0
+}
+
 // Client is who may use the clients' ports, and for what. An empty list of may or dns stands for all.
 type Client struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -2014,13 +2083,14 @@ type Client struct {
 	Tokens        []string `protobuf:"bytes,7,rep,name=tokens,proto3" json:"tokens,omitempty"`             // names of the application tokens that it presents
 	Destinations  []string `protobuf:"bytes,8,rep,name=destinations,proto3" json:"destinations,omitempty"` // where it may send calls, written like dns; empty: anywhere
 	Groups        []string `protobuf:"bytes,9,rep,name=groups,proto3" json:"groups,omitempty"`             // level 13: the queues that it may join, written like dns; empty: dns decides
+	Switches      []string `protobuf:"bytes,10,rep,name=switches,proto3" json:"switches,omitempty"`        // level 13: the switches that it may use, or "*"; empty: any, on a listener of one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +2102,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[13]
+	mi := &file_state_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +2115,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{13}
+	return file_state_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Client) GetName() string {
@@ -2107,6 +2177,13 @@ func (x *Client) GetDestinations() []string {
 func (x *Client) GetGroups() []string {
 	if x != nil {
 		return x.Groups
+	}
+	return nil
+}
+
+func (x *Client) GetSwitches() []string {
+	if x != nil {
+		return x.Switches
 	}
 	return nil
 }
@@ -2173,7 +2250,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2262,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[14]
+	mi := &file_state_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2275,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{14}
+	return file_state_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Device) GetSwitch() string {
@@ -2576,7 +2653,7 @@ type Doubt struct {
 
 func (x *Doubt) Reset() {
 	*x = Doubt{}
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2588,7 +2665,7 @@ func (x *Doubt) String() string {
 func (*Doubt) ProtoMessage() {}
 
 func (x *Doubt) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[15]
+	mi := &file_state_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2601,7 +2678,7 @@ func (x *Doubt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Doubt.ProtoReflect.Descriptor instead.
 func (*Doubt) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{15}
+	return file_state_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Doubt) GetObject() string {
@@ -2635,7 +2712,7 @@ type SignOn struct {
 
 func (x *SignOn) Reset() {
 	*x = SignOn{}
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2724,7 @@ func (x *SignOn) String() string {
 func (*SignOn) ProtoMessage() {}
 
 func (x *SignOn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[16]
+	mi := &file_state_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2737,7 @@ func (x *SignOn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignOn.ProtoReflect.Descriptor instead.
 func (*SignOn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{16}
+	return file_state_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SignOn) GetSwitch() string {
@@ -2723,7 +2800,7 @@ type Typical struct {
 
 func (x *Typical) Reset() {
 	*x = Typical{}
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2812,7 @@ func (x *Typical) String() string {
 func (*Typical) ProtoMessage() {}
 
 func (x *Typical) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[17]
+	mi := &file_state_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2825,7 @@ func (x *Typical) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Typical.ProtoReflect.Descriptor instead.
 func (*Typical) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{17}
+	return file_state_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Typical) GetMs() int64 {
@@ -2803,7 +2880,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +2892,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[18]
+	mi := &file_state_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +2905,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{18}
+	return file_state_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Call) GetId() uint64 {
@@ -3061,7 +3138,7 @@ type RelayedCall struct {
 
 func (x *RelayedCall) Reset() {
 	*x = RelayedCall{}
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3150,7 @@ func (x *RelayedCall) String() string {
 func (*RelayedCall) ProtoMessage() {}
 
 func (x *RelayedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[19]
+	mi := &file_state_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3163,7 @@ func (x *RelayedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedCall.ProtoReflect.Descriptor instead.
 func (*RelayedCall) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{19}
+	return file_state_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RelayedCall) GetId() uint64 {
@@ -3182,7 +3259,7 @@ type RelayedPart struct {
 
 func (x *RelayedPart) Reset() {
 	*x = RelayedPart{}
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3271,7 @@ func (x *RelayedPart) String() string {
 func (*RelayedPart) ProtoMessage() {}
 
 func (x *RelayedPart) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[20]
+	mi := &file_state_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3284,7 @@ func (x *RelayedPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedPart.ProtoReflect.Descriptor instead.
 func (*RelayedPart) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{20}
+	return file_state_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RelayedPart) GetDevice() string {
@@ -3310,7 +3387,7 @@ type WaitingFact struct {
 
 func (x *WaitingFact) Reset() {
 	*x = WaitingFact{}
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3399,7 @@ func (x *WaitingFact) String() string {
 func (*WaitingFact) ProtoMessage() {}
 
 func (x *WaitingFact) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[21]
+	mi := &file_state_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3412,7 @@ func (x *WaitingFact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingFact.ProtoReflect.Descriptor instead.
 func (*WaitingFact) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{21}
+	return file_state_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WaitingFact) GetSwitch() string {
@@ -3395,7 +3472,7 @@ type ClientCallID struct {
 
 func (x *ClientCallID) Reset() {
 	*x = ClientCallID{}
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3484,7 @@ func (x *ClientCallID) String() string {
 func (*ClientCallID) ProtoMessage() {}
 
 func (x *ClientCallID) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[22]
+	mi := &file_state_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3497,7 @@ func (x *ClientCallID) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCallID.ProtoReflect.Descriptor instead.
 func (*ClientCallID) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{22}
+	return file_state_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClientCallID) GetCall() uint64 {
@@ -3477,7 +3554,7 @@ type CallName struct {
 
 func (x *CallName) Reset() {
 	*x = CallName{}
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3566,7 @@ func (x *CallName) String() string {
 func (*CallName) ProtoMessage() {}
 
 func (x *CallName) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[23]
+	mi := &file_state_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3579,7 @@ func (x *CallName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallName.ProtoReflect.Descriptor instead.
 func (*CallName) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{23}
+	return file_state_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CallName) GetLink() string {
@@ -3555,7 +3632,7 @@ type Connection struct {
 
 func (x *Connection) Reset() {
 	*x = Connection{}
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3567,7 +3644,7 @@ func (x *Connection) String() string {
 func (*Connection) ProtoMessage() {}
 
 func (x *Connection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[24]
+	mi := &file_state_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3580,7 +3657,7 @@ func (x *Connection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connection.ProtoReflect.Descriptor instead.
 func (*Connection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{24}
+	return file_state_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Connection) GetDevice() string {
@@ -3689,7 +3766,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3701,7 +3778,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[25]
+	mi := &file_state_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3714,7 +3791,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{25}
+	return file_state_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Transition) GetType() EventType {
@@ -3781,7 +3858,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +3870,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[26]
+	mi := &file_state_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +3883,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{26}
+	return file_state_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Tombstone) GetCall() uint64 {
@@ -3940,7 +4017,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4029,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[27]
+	mi := &file_state_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4042,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{27}
+	return file_state_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Session) GetId() uint64 {
@@ -4201,7 +4278,7 @@ type Monitor struct {
 
 func (x *Monitor) Reset() {
 	*x = Monitor{}
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4213,7 +4290,7 @@ func (x *Monitor) String() string {
 func (*Monitor) ProtoMessage() {}
 
 func (x *Monitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[28]
+	mi := &file_state_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4226,7 +4303,7 @@ func (x *Monitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Monitor.ProtoReflect.Descriptor instead.
 func (*Monitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{28}
+	return file_state_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Monitor) GetXref() uint64 {
@@ -4349,7 +4426,7 @@ type ExpiredMonitor struct {
 
 func (x *ExpiredMonitor) Reset() {
 	*x = ExpiredMonitor{}
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4361,7 +4438,7 @@ func (x *ExpiredMonitor) String() string {
 func (*ExpiredMonitor) ProtoMessage() {}
 
 func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[29]
+	mi := &file_state_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4374,7 +4451,7 @@ func (x *ExpiredMonitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredMonitor.ProtoReflect.Descriptor instead.
 func (*ExpiredMonitor) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{29}
+	return file_state_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExpiredMonitor) GetSwitch() string {
@@ -4430,7 +4507,7 @@ type Conn struct {
 
 func (x *Conn) Reset() {
 	*x = Conn{}
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4442,7 +4519,7 @@ func (x *Conn) String() string {
 func (*Conn) ProtoMessage() {}
 
 func (x *Conn) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[30]
+	mi := &file_state_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4455,7 +4532,7 @@ func (x *Conn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conn.ProtoReflect.Descriptor instead.
 func (*Conn) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{30}
+	return file_state_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Conn) GetCall() uint64 {
@@ -4500,7 +4577,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4512,7 +4589,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[31]
+	mi := &file_state_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4525,7 +4602,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{31}
+	return file_state_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Request) GetService() Service {
@@ -4672,7 +4749,7 @@ type Relay struct {
 
 func (x *Relay) Reset() {
 	*x = Relay{}
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +4761,7 @@ func (x *Relay) String() string {
 func (*Relay) ProtoMessage() {}
 
 func (x *Relay) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[32]
+	mi := &file_state_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +4774,7 @@ func (x *Relay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relay.ProtoReflect.Descriptor instead.
 func (*Relay) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{32}
+	return file_state_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Relay) GetName() string {
@@ -4786,7 +4863,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4798,7 +4875,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[33]
+	mi := &file_state_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4811,7 +4888,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{33}
+	return file_state_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -4984,7 +5061,7 @@ type RouteRegistration struct {
 
 func (x *RouteRegistration) Reset() {
 	*x = RouteRegistration{}
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4996,7 +5073,7 @@ func (x *RouteRegistration) String() string {
 func (*RouteRegistration) ProtoMessage() {}
 
 func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[34]
+	mi := &file_state_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5009,7 +5086,7 @@ func (x *RouteRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteRegistration.ProtoReflect.Descriptor instead.
 func (*RouteRegistration) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{34}
+	return file_state_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RouteRegistration) GetId() uint64 {
@@ -5100,7 +5177,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5189,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[35]
+	mi := &file_state_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5202,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{35}
+	return file_state_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Route) GetId() uint64 {
@@ -5297,7 +5374,7 @@ type Heard struct {
 
 func (x *Heard) Reset() {
 	*x = Heard{}
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5309,7 +5386,7 @@ func (x *Heard) String() string {
 func (*Heard) ProtoMessage() {}
 
 func (x *Heard) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[36]
+	mi := &file_state_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5322,7 +5399,7 @@ func (x *Heard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heard.ProtoReflect.Descriptor instead.
 func (*Heard) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{36}
+	return file_state_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Heard) GetSeq() uint64 {
@@ -5371,7 +5448,7 @@ type Deadline struct {
 
 func (x *Deadline) Reset() {
 	*x = Deadline{}
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5383,7 +5460,7 @@ func (x *Deadline) String() string {
 func (*Deadline) ProtoMessage() {}
 
 func (x *Deadline) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[37]
+	mi := &file_state_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5396,7 +5473,7 @@ func (x *Deadline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deadline.ProtoReflect.Descriptor instead.
 func (*Deadline) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{37}
+	return file_state_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Deadline) GetKind() DeadlineKind {
@@ -5440,7 +5517,7 @@ type Alarm struct {
 
 func (x *Alarm) Reset() {
 	*x = Alarm{}
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5452,7 +5529,7 @@ func (x *Alarm) String() string {
 func (*Alarm) ProtoMessage() {}
 
 func (x *Alarm) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[38]
+	mi := &file_state_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5465,7 +5542,7 @@ func (x *Alarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alarm.ProtoReflect.Descriptor instead.
 func (*Alarm) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{38}
+	return file_state_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Alarm) GetId() uint64 {
@@ -5591,7 +5668,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5603,7 +5680,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[39]
+	mi := &file_state_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5616,7 +5693,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{39}
+	return file_state_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Counters) GetCall() uint64 {
@@ -5907,7 +5984,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5919,7 +5996,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[40]
+	mi := &file_state_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5932,7 +6009,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{40}
+	return file_state_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Header) GetFormat() uint32 {
@@ -6086,7 +6163,7 @@ type WallClock struct {
 
 func (x *WallClock) Reset() {
 	*x = WallClock{}
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6098,7 +6175,7 @@ func (x *WallClock) String() string {
 func (*WallClock) ProtoMessage() {}
 
 func (x *WallClock) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[41]
+	mi := &file_state_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6111,7 +6188,7 @@ func (x *WallClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallClock.ProtoReflect.Descriptor instead.
 func (*WallClock) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{41}
+	return file_state_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WallClock) GetOffsets() []*ClockOffset {
@@ -6141,7 +6218,7 @@ type ClockOffset struct {
 
 func (x *ClockOffset) Reset() {
 	*x = ClockOffset{}
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6153,7 +6230,7 @@ func (x *ClockOffset) String() string {
 func (*ClockOffset) ProtoMessage() {}
 
 func (x *ClockOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[42]
+	mi := &file_state_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6166,7 +6243,7 @@ func (x *ClockOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockOffset.ProtoReflect.Descriptor instead.
 func (*ClockOffset) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{42}
+	return file_state_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClockOffset) GetFromMs() int64 {
@@ -6202,7 +6279,7 @@ type CallIDRange struct {
 
 func (x *CallIDRange) Reset() {
 	*x = CallIDRange{}
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6214,7 +6291,7 @@ func (x *CallIDRange) String() string {
 func (*CallIDRange) ProtoMessage() {}
 
 func (x *CallIDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[43]
+	mi := &file_state_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6227,7 +6304,7 @@ func (x *CallIDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallIDRange.ProtoReflect.Descriptor instead.
 func (*CallIDRange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{43}
+	return file_state_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CallIDRange) GetAfter() uint64 {
@@ -6291,7 +6368,7 @@ type Item struct {
 
 func (x *Item) Reset() {
 	*x = Item{}
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6303,7 +6380,7 @@ func (x *Item) String() string {
 func (*Item) ProtoMessage() {}
 
 func (x *Item) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[44]
+	mi := &file_state_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6316,7 +6393,7 @@ func (x *Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Item.ProtoReflect.Descriptor instead.
 func (*Item) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{44}
+	return file_state_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Item) GetKind() isItem_Kind {
@@ -6866,7 +6943,7 @@ type Trailer struct {
 
 func (x *Trailer) Reset() {
 	*x = Trailer{}
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6878,7 +6955,7 @@ func (x *Trailer) String() string {
 func (*Trailer) ProtoMessage() {}
 
 func (x *Trailer) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[45]
+	mi := &file_state_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6891,7 +6968,7 @@ func (x *Trailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trailer.ProtoReflect.Descriptor instead.
 func (*Trailer) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{45}
+	return file_state_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Trailer) GetItems() uint64 {
@@ -6945,7 +7022,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6957,7 +7034,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[46]
+	mi := &file_state_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6970,7 +7047,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{46}
+	return file_state_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Record) GetPosition() *Position {
@@ -7319,7 +7396,7 @@ type RelayedEvent struct {
 
 func (x *RelayedEvent) Reset() {
 	*x = RelayedEvent{}
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7331,7 +7408,7 @@ func (x *RelayedEvent) String() string {
 func (*RelayedEvent) ProtoMessage() {}
 
 func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[47]
+	mi := &file_state_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7344,7 +7421,7 @@ func (x *RelayedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedEvent.ProtoReflect.Descriptor instead.
 func (*RelayedEvent) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{47}
+	return file_state_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RelayedEvent) GetDevice() string {
@@ -7408,7 +7485,7 @@ type RelayedMessage struct {
 
 func (x *RelayedMessage) Reset() {
 	*x = RelayedMessage{}
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7420,7 +7497,7 @@ func (x *RelayedMessage) String() string {
 func (*RelayedMessage) ProtoMessage() {}
 
 func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[48]
+	mi := &file_state_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7433,7 +7510,7 @@ func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
 func (*RelayedMessage) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{48}
+	return file_state_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RelayedMessage) GetMessage() *SwitchMessage {
@@ -7507,7 +7584,7 @@ type CallChange struct {
 
 func (x *CallChange) Reset() {
 	*x = CallChange{}
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7519,7 +7596,7 @@ func (x *CallChange) String() string {
 func (*CallChange) ProtoMessage() {}
 
 func (x *CallChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[49]
+	mi := &file_state_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7532,7 +7609,7 @@ func (x *CallChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallChange.ProtoReflect.Descriptor instead.
 func (*CallChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{49}
+	return file_state_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CallChange) GetType() EventType {
@@ -7828,7 +7905,7 @@ type CallContext struct {
 
 func (x *CallContext) Reset() {
 	*x = CallContext{}
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7840,7 +7917,7 @@ func (x *CallContext) String() string {
 func (*CallContext) ProtoMessage() {}
 
 func (x *CallContext) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[50]
+	mi := &file_state_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7853,7 +7930,7 @@ func (x *CallContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallContext.ProtoReflect.Descriptor instead.
 func (*CallContext) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{50}
+	return file_state_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallContext) GetCalling() *Party {
@@ -7898,7 +7975,7 @@ type NewConnection struct {
 
 func (x *NewConnection) Reset() {
 	*x = NewConnection{}
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7910,7 +7987,7 @@ func (x *NewConnection) String() string {
 func (*NewConnection) ProtoMessage() {}
 
 func (x *NewConnection) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[51]
+	mi := &file_state_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7923,7 +8000,7 @@ func (x *NewConnection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NewConnection.ProtoReflect.Descriptor instead.
 func (*NewConnection) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{51}
+	return file_state_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NewConnection) GetCall() uint64 {
@@ -7986,7 +8063,7 @@ type AgentChange struct {
 
 func (x *AgentChange) Reset() {
 	*x = AgentChange{}
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7998,7 +8075,7 @@ func (x *AgentChange) String() string {
 func (*AgentChange) ProtoMessage() {}
 
 func (x *AgentChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[52]
+	mi := &file_state_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8011,7 +8088,7 @@ func (x *AgentChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentChange.ProtoReflect.Descriptor instead.
 func (*AgentChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{52}
+	return file_state_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AgentChange) GetType() EventType {
@@ -8100,7 +8177,7 @@ type FeatureChange struct {
 
 func (x *FeatureChange) Reset() {
 	*x = FeatureChange{}
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8112,7 +8189,7 @@ func (x *FeatureChange) String() string {
 func (*FeatureChange) ProtoMessage() {}
 
 func (x *FeatureChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[53]
+	mi := &file_state_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8125,7 +8202,7 @@ func (x *FeatureChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureChange.ProtoReflect.Descriptor instead.
 func (*FeatureChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{53}
+	return file_state_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FeatureChange) GetType() EventType {
@@ -8198,7 +8275,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8210,7 +8287,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[54]
+	mi := &file_state_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8223,7 +8300,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{54}
+	return file_state_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -8276,7 +8353,7 @@ type LinkChange struct {
 
 func (x *LinkChange) Reset() {
 	*x = LinkChange{}
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8288,7 +8365,7 @@ func (x *LinkChange) String() string {
 func (*LinkChange) ProtoMessage() {}
 
 func (x *LinkChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[55]
+	mi := &file_state_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8301,7 +8378,7 @@ func (x *LinkChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkChange.ProtoReflect.Descriptor instead.
 func (*LinkChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{55}
+	return file_state_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LinkChange) GetLink() string {
@@ -8368,7 +8445,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8380,7 +8457,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[56]
+	mi := &file_state_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8393,7 +8470,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{56}
+	return file_state_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Reply) GetSession() uint64 {
@@ -8527,7 +8604,7 @@ type MonitorStarted struct {
 
 func (x *MonitorStarted) Reset() {
 	*x = MonitorStarted{}
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8539,7 +8616,7 @@ func (x *MonitorStarted) String() string {
 func (*MonitorStarted) ProtoMessage() {}
 
 func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[57]
+	mi := &file_state_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8552,7 +8629,7 @@ func (x *MonitorStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorStarted.ProtoReflect.Descriptor instead.
 func (*MonitorStarted) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{57}
+	return file_state_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MonitorStarted) GetXref() uint64 {
@@ -8636,7 +8713,7 @@ type FilterChanged struct {
 
 func (x *FilterChanged) Reset() {
 	*x = FilterChanged{}
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8648,7 +8725,7 @@ func (x *FilterChanged) String() string {
 func (*FilterChanged) ProtoMessage() {}
 
 func (x *FilterChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[58]
+	mi := &file_state_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8661,7 +8738,7 @@ func (x *FilterChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FilterChanged.ProtoReflect.Descriptor instead.
 func (*FilterChanged) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{58}
+	return file_state_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *FilterChanged) GetXref() uint64 {
@@ -8701,7 +8778,7 @@ type RequestDone struct {
 
 func (x *RequestDone) Reset() {
 	*x = RequestDone{}
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8713,7 +8790,7 @@ func (x *RequestDone) String() string {
 func (*RequestDone) ProtoMessage() {}
 
 func (x *RequestDone) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[59]
+	mi := &file_state_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8726,7 +8803,7 @@ func (x *RequestDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestDone.ProtoReflect.Descriptor instead.
 func (*RequestDone) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{59}
+	return file_state_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RequestDone) GetIntent() uint64 {
@@ -8794,7 +8871,7 @@ type RouterRegistered struct {
 
 func (x *RouterRegistered) Reset() {
 	*x = RouterRegistered{}
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8806,7 +8883,7 @@ func (x *RouterRegistered) String() string {
 func (*RouterRegistered) ProtoMessage() {}
 
 func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[60]
+	mi := &file_state_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8819,7 +8896,7 @@ func (x *RouterRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouterRegistered.ProtoReflect.Descriptor instead.
 func (*RouterRegistered) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{60}
+	return file_state_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RouterRegistered) GetRegistration() uint64 {
@@ -8841,7 +8918,7 @@ type MonitorEnded struct {
 
 func (x *MonitorEnded) Reset() {
 	*x = MonitorEnded{}
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8853,7 +8930,7 @@ func (x *MonitorEnded) String() string {
 func (*MonitorEnded) ProtoMessage() {}
 
 func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[61]
+	mi := &file_state_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8866,7 +8943,7 @@ func (x *MonitorEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorEnded.ProtoReflect.Descriptor instead.
 func (*MonitorEnded) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{61}
+	return file_state_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MonitorEnded) GetXref() uint64 {
@@ -8911,7 +8988,7 @@ type SessionChange struct {
 
 func (x *SessionChange) Reset() {
 	*x = SessionChange{}
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8923,7 +9000,7 @@ func (x *SessionChange) String() string {
 func (*SessionChange) ProtoMessage() {}
 
 func (x *SessionChange) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[62]
+	mi := &file_state_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8936,7 +9013,7 @@ func (x *SessionChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionChange.ProtoReflect.Descriptor instead.
 func (*SessionChange) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{62}
+	return file_state_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SessionChange) GetKind() SessionChange_Kind {
@@ -8991,7 +9068,7 @@ type RouteAsked struct {
 
 func (x *RouteAsked) Reset() {
 	*x = RouteAsked{}
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9003,7 +9080,7 @@ func (x *RouteAsked) String() string {
 func (*RouteAsked) ProtoMessage() {}
 
 func (x *RouteAsked) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[63]
+	mi := &file_state_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9016,7 +9093,7 @@ func (x *RouteAsked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteAsked.ProtoReflect.Descriptor instead.
 func (*RouteAsked) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{63}
+	return file_state_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RouteAsked) GetRoute() *Route {
@@ -9050,7 +9127,7 @@ type RouteOver struct {
 
 func (x *RouteOver) Reset() {
 	*x = RouteOver{}
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9062,7 +9139,7 @@ func (x *RouteOver) String() string {
 func (*RouteOver) ProtoMessage() {}
 
 func (x *RouteOver) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[64]
+	mi := &file_state_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9075,7 +9152,7 @@ func (x *RouteOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RouteOver.ProtoReflect.Descriptor instead.
 func (*RouteOver) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{64}
+	return file_state_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RouteOver) GetRoute() uint64 {
@@ -9157,7 +9234,7 @@ type Unsynced struct {
 
 func (x *Unsynced) Reset() {
 	*x = Unsynced{}
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9169,7 +9246,7 @@ func (x *Unsynced) String() string {
 func (*Unsynced) ProtoMessage() {}
 
 func (x *Unsynced) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[65]
+	mi := &file_state_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9182,7 +9259,7 @@ func (x *Unsynced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unsynced.ProtoReflect.Descriptor instead.
 func (*Unsynced) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{65}
+	return file_state_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Unsynced) GetCall() uint64 {
@@ -9247,7 +9324,7 @@ type UnseenMerger struct {
 
 func (x *UnseenMerger) Reset() {
 	*x = UnseenMerger{}
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9259,7 +9336,7 @@ func (x *UnseenMerger) String() string {
 func (*UnseenMerger) ProtoMessage() {}
 
 func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[66]
+	mi := &file_state_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9272,7 +9349,7 @@ func (x *UnseenMerger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnseenMerger.ProtoReflect.Descriptor instead.
 func (*UnseenMerger) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{66}
+	return file_state_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UnseenMerger) GetCall() uint64 {
@@ -9315,7 +9392,7 @@ type CallsRenamed struct {
 
 func (x *CallsRenamed) Reset() {
 	*x = CallsRenamed{}
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9327,7 +9404,7 @@ func (x *CallsRenamed) String() string {
 func (*CallsRenamed) ProtoMessage() {}
 
 func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
-	mi := &file_state_proto_msgTypes[67]
+	mi := &file_state_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9340,7 +9417,7 @@ func (x *CallsRenamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallsRenamed.ProtoReflect.Descriptor instead.
 func (*CallsRenamed) Descriptor() ([]byte, []int) {
-	return file_state_proto_rawDescGZIP(), []int{67}
+	return file_state_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallsRenamed) GetCall() uint64 {
@@ -9513,7 +9590,7 @@ const file_state_proto_rawDesc = "" +
 	"\x06Island\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +
-	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xea\x03\n" +
+	"\asign_on\x18\x03 \x01(\x04R\x06signOn\"\xd0\x04\n" +
 	"\n" +
 	"IslandPart\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -9528,7 +9605,12 @@ const file_state_proto_rawDesc = "" +
 	"\adevices\x18\t \x03(\v2\x17.holdline.fsm.v1.DeviceR\adevices\x129\n" +
 	"\boutcomes\x18\n" +
 	" \x03(\v2\x1d.holdline.fsm.v1.KeyedOutcomeR\boutcomes\x12E\n" +
-	"\x0fclient_call_ids\x18\v \x03(\v2\x1d.holdline.fsm.v1.ClientCallIDR\rclientCallIds\"\xfa\x01\n" +
+	"\x0fclient_call_ids\x18\v \x03(\v2\x1d.holdline.fsm.v1.ClientCallIDR\rclientCallIds\x12+\n" +
+	"\x05notes\x18\f \x03(\v2\x15.holdline.fsm.v1.NoteR\x05notes\x127\n" +
+	"\arecords\x18\r \x03(\v2\x1d.holdline.fsm.v1.IslandRecordR\arecords\"a\n" +
+	"\fIslandRecord\x123\n" +
+	"\x06record\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordR\x06record\x12\x1c\n" +
+	"\tcontinues\x18\x02 \x01(\x04R\tcontinues\"\x96\x02\n" +
 	"\x06Client\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12\"\n" +
@@ -9538,7 +9620,9 @@ const file_state_proto_rawDesc = "" +
 	"\x03dns\x18\x06 \x03(\tR\x03dns\x12\x16\n" +
 	"\x06tokens\x18\a \x03(\tR\x06tokens\x12\"\n" +
 	"\fdestinations\x18\b \x03(\tR\fdestinations\x12\x16\n" +
-	"\x06groups\x18\t \x03(\tR\x06groups\"\x8e\x0f\n" +
+	"\x06groups\x18\t \x03(\tR\x06groups\x12\x1a\n" +
+	"\bswitches\x18\n" +
+	" \x03(\tR\bswitches\"\x8e\x0f\n" +
 	"\x06Device\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12/\n" +
@@ -10387,7 +10471,7 @@ func file_state_proto_rawDescGZIP() []byte {
 }
 
 var file_state_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_state_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_state_proto_goTypes = []any{
 	(DeviceKind)(0),           // 0: holdline.fsm.v1.DeviceKind
 	(ServiceFrom)(0),          // 1: holdline.fsm.v1.ServiceFrom
@@ -10410,274 +10494,278 @@ var file_state_proto_goTypes = []any{
 	(*Node)(nil),              // 18: holdline.fsm.v1.Node
 	(*Island)(nil),            // 19: holdline.fsm.v1.Island
 	(*IslandPart)(nil),        // 20: holdline.fsm.v1.IslandPart
-	(*Client)(nil),            // 21: holdline.fsm.v1.Client
-	(*Device)(nil),            // 22: holdline.fsm.v1.Device
-	(*Doubt)(nil),             // 23: holdline.fsm.v1.Doubt
-	(*SignOn)(nil),            // 24: holdline.fsm.v1.SignOn
-	(*Typical)(nil),           // 25: holdline.fsm.v1.Typical
-	(*Call)(nil),              // 26: holdline.fsm.v1.Call
-	(*RelayedCall)(nil),       // 27: holdline.fsm.v1.RelayedCall
-	(*RelayedPart)(nil),       // 28: holdline.fsm.v1.RelayedPart
-	(*WaitingFact)(nil),       // 29: holdline.fsm.v1.WaitingFact
-	(*ClientCallID)(nil),      // 30: holdline.fsm.v1.ClientCallID
-	(*CallName)(nil),          // 31: holdline.fsm.v1.CallName
-	(*Connection)(nil),        // 32: holdline.fsm.v1.Connection
-	(*Transition)(nil),        // 33: holdline.fsm.v1.Transition
-	(*Tombstone)(nil),         // 34: holdline.fsm.v1.Tombstone
-	(*Session)(nil),           // 35: holdline.fsm.v1.Session
-	(*Monitor)(nil),           // 36: holdline.fsm.v1.Monitor
-	(*ExpiredMonitor)(nil),    // 37: holdline.fsm.v1.ExpiredMonitor
-	(*Conn)(nil),              // 38: holdline.fsm.v1.Conn
-	(*Request)(nil),           // 39: holdline.fsm.v1.Request
-	(*Relay)(nil),             // 40: holdline.fsm.v1.Relay
-	(*Intent)(nil),            // 41: holdline.fsm.v1.Intent
-	(*RouteRegistration)(nil), // 42: holdline.fsm.v1.RouteRegistration
-	(*Route)(nil),             // 43: holdline.fsm.v1.Route
-	(*Heard)(nil),             // 44: holdline.fsm.v1.Heard
-	(*Deadline)(nil),          // 45: holdline.fsm.v1.Deadline
-	(*Alarm)(nil),             // 46: holdline.fsm.v1.Alarm
-	(*Counters)(nil),          // 47: holdline.fsm.v1.Counters
-	(*Header)(nil),            // 48: holdline.fsm.v1.Header
-	(*WallClock)(nil),         // 49: holdline.fsm.v1.WallClock
-	(*ClockOffset)(nil),       // 50: holdline.fsm.v1.ClockOffset
-	(*CallIDRange)(nil),       // 51: holdline.fsm.v1.CallIDRange
-	(*Item)(nil),              // 52: holdline.fsm.v1.Item
-	(*Trailer)(nil),           // 53: holdline.fsm.v1.Trailer
-	(*Record)(nil),            // 54: holdline.fsm.v1.Record
-	(*RelayedEvent)(nil),      // 55: holdline.fsm.v1.RelayedEvent
-	(*RelayedMessage)(nil),    // 56: holdline.fsm.v1.RelayedMessage
-	(*CallChange)(nil),        // 57: holdline.fsm.v1.CallChange
-	(*CallContext)(nil),       // 58: holdline.fsm.v1.CallContext
-	(*NewConnection)(nil),     // 59: holdline.fsm.v1.NewConnection
-	(*AgentChange)(nil),       // 60: holdline.fsm.v1.AgentChange
-	(*FeatureChange)(nil),     // 61: holdline.fsm.v1.FeatureChange
-	(*StatusChange)(nil),      // 62: holdline.fsm.v1.StatusChange
-	(*LinkChange)(nil),        // 63: holdline.fsm.v1.LinkChange
-	(*Reply)(nil),             // 64: holdline.fsm.v1.Reply
-	(*MonitorStarted)(nil),    // 65: holdline.fsm.v1.MonitorStarted
-	(*FilterChanged)(nil),     // 66: holdline.fsm.v1.FilterChanged
-	(*RequestDone)(nil),       // 67: holdline.fsm.v1.RequestDone
-	(*RouterRegistered)(nil),  // 68: holdline.fsm.v1.RouterRegistered
-	(*MonitorEnded)(nil),      // 69: holdline.fsm.v1.MonitorEnded
-	(*SessionChange)(nil),     // 70: holdline.fsm.v1.SessionChange
-	(*RouteAsked)(nil),        // 71: holdline.fsm.v1.RouteAsked
-	(*RouteOver)(nil),         // 72: holdline.fsm.v1.RouteOver
-	(*Unsynced)(nil),          // 73: holdline.fsm.v1.Unsynced
-	(*UnseenMerger)(nil),      // 74: holdline.fsm.v1.UnseenMerger
-	(*CallsRenamed)(nil),      // 75: holdline.fsm.v1.CallsRenamed
-	(*KeyedOutcome)(nil),      // 76: holdline.fsm.v1.KeyedOutcome
-	(*Agent)(nil),             // 77: holdline.fsm.v1.Agent
-	(*Forward)(nil),           // 78: holdline.fsm.v1.Forward
-	(*Fact)(nil),              // 79: holdline.fsm.v1.Fact
-	(*Membership)(nil),        // 80: holdline.fsm.v1.Membership
-	(*Party)(nil),             // 81: holdline.fsm.v1.Party
-	(*CallData)(nil),          // 82: holdline.fsm.v1.CallData
-	(*Recording)(nil),         // 83: holdline.fsm.v1.Recording
-	(ConnectionState)(0),      // 84: holdline.fsm.v1.ConnectionState
-	(*Hearer)(nil),            // 85: holdline.fsm.v1.Hearer
-	(EventType)(0),            // 86: holdline.fsm.v1.EventType
-	(*Verbatim)(nil),          // 87: holdline.fsm.v1.Verbatim
-	(*Note)(nil),              // 88: holdline.fsm.v1.Note
-	(*Subscriptions)(nil),     // 89: holdline.fsm.v1.Subscriptions
-	(*Journal)(nil),           // 90: holdline.fsm.v1.Journal
-	(*JournalEntry)(nil),      // 91: holdline.fsm.v1.JournalEntry
-	(*CallRecord)(nil),        // 92: holdline.fsm.v1.CallRecord
-	(*EndedCall)(nil),         // 93: holdline.fsm.v1.EndedCall
-	(*Webhook)(nil),           // 94: holdline.fsm.v1.Webhook
-	(*PrivateEvent)(nil),      // 95: holdline.fsm.v1.PrivateEvent
-	(*Voicemail)(nil),         // 96: holdline.fsm.v1.Voicemail
-	(*SwitchMessage)(nil),     // 97: holdline.fsm.v1.SwitchMessage
-	(*Characteristics)(nil),   // 98: holdline.fsm.v1.Characteristics
-	(*SecretRef)(nil),         // 99: holdline.fsm.v1.SecretRef
-	(*Course)(nil),            // 100: holdline.fsm.v1.Course
-	(QueueExit)(0),            // 101: holdline.fsm.v1.QueueExit
-	(AgentState)(0),           // 102: holdline.fsm.v1.AgentState
-	(OutcomeResult)(0),        // 103: holdline.fsm.v1.OutcomeResult
+	(*IslandRecord)(nil),      // 21: holdline.fsm.v1.IslandRecord
+	(*Client)(nil),            // 22: holdline.fsm.v1.Client
+	(*Device)(nil),            // 23: holdline.fsm.v1.Device
+	(*Doubt)(nil),             // 24: holdline.fsm.v1.Doubt
+	(*SignOn)(nil),            // 25: holdline.fsm.v1.SignOn
+	(*Typical)(nil),           // 26: holdline.fsm.v1.Typical
+	(*Call)(nil),              // 27: holdline.fsm.v1.Call
+	(*RelayedCall)(nil),       // 28: holdline.fsm.v1.RelayedCall
+	(*RelayedPart)(nil),       // 29: holdline.fsm.v1.RelayedPart
+	(*WaitingFact)(nil),       // 30: holdline.fsm.v1.WaitingFact
+	(*ClientCallID)(nil),      // 31: holdline.fsm.v1.ClientCallID
+	(*CallName)(nil),          // 32: holdline.fsm.v1.CallName
+	(*Connection)(nil),        // 33: holdline.fsm.v1.Connection
+	(*Transition)(nil),        // 34: holdline.fsm.v1.Transition
+	(*Tombstone)(nil),         // 35: holdline.fsm.v1.Tombstone
+	(*Session)(nil),           // 36: holdline.fsm.v1.Session
+	(*Monitor)(nil),           // 37: holdline.fsm.v1.Monitor
+	(*ExpiredMonitor)(nil),    // 38: holdline.fsm.v1.ExpiredMonitor
+	(*Conn)(nil),              // 39: holdline.fsm.v1.Conn
+	(*Request)(nil),           // 40: holdline.fsm.v1.Request
+	(*Relay)(nil),             // 41: holdline.fsm.v1.Relay
+	(*Intent)(nil),            // 42: holdline.fsm.v1.Intent
+	(*RouteRegistration)(nil), // 43: holdline.fsm.v1.RouteRegistration
+	(*Route)(nil),             // 44: holdline.fsm.v1.Route
+	(*Heard)(nil),             // 45: holdline.fsm.v1.Heard
+	(*Deadline)(nil),          // 46: holdline.fsm.v1.Deadline
+	(*Alarm)(nil),             // 47: holdline.fsm.v1.Alarm
+	(*Counters)(nil),          // 48: holdline.fsm.v1.Counters
+	(*Header)(nil),            // 49: holdline.fsm.v1.Header
+	(*WallClock)(nil),         // 50: holdline.fsm.v1.WallClock
+	(*ClockOffset)(nil),       // 51: holdline.fsm.v1.ClockOffset
+	(*CallIDRange)(nil),       // 52: holdline.fsm.v1.CallIDRange
+	(*Item)(nil),              // 53: holdline.fsm.v1.Item
+	(*Trailer)(nil),           // 54: holdline.fsm.v1.Trailer
+	(*Record)(nil),            // 55: holdline.fsm.v1.Record
+	(*RelayedEvent)(nil),      // 56: holdline.fsm.v1.RelayedEvent
+	(*RelayedMessage)(nil),    // 57: holdline.fsm.v1.RelayedMessage
+	(*CallChange)(nil),        // 58: holdline.fsm.v1.CallChange
+	(*CallContext)(nil),       // 59: holdline.fsm.v1.CallContext
+	(*NewConnection)(nil),     // 60: holdline.fsm.v1.NewConnection
+	(*AgentChange)(nil),       // 61: holdline.fsm.v1.AgentChange
+	(*FeatureChange)(nil),     // 62: holdline.fsm.v1.FeatureChange
+	(*StatusChange)(nil),      // 63: holdline.fsm.v1.StatusChange
+	(*LinkChange)(nil),        // 64: holdline.fsm.v1.LinkChange
+	(*Reply)(nil),             // 65: holdline.fsm.v1.Reply
+	(*MonitorStarted)(nil),    // 66: holdline.fsm.v1.MonitorStarted
+	(*FilterChanged)(nil),     // 67: holdline.fsm.v1.FilterChanged
+	(*RequestDone)(nil),       // 68: holdline.fsm.v1.RequestDone
+	(*RouterRegistered)(nil),  // 69: holdline.fsm.v1.RouterRegistered
+	(*MonitorEnded)(nil),      // 70: holdline.fsm.v1.MonitorEnded
+	(*SessionChange)(nil),     // 71: holdline.fsm.v1.SessionChange
+	(*RouteAsked)(nil),        // 72: holdline.fsm.v1.RouteAsked
+	(*RouteOver)(nil),         // 73: holdline.fsm.v1.RouteOver
+	(*Unsynced)(nil),          // 74: holdline.fsm.v1.Unsynced
+	(*UnseenMerger)(nil),      // 75: holdline.fsm.v1.UnseenMerger
+	(*CallsRenamed)(nil),      // 76: holdline.fsm.v1.CallsRenamed
+	(*KeyedOutcome)(nil),      // 77: holdline.fsm.v1.KeyedOutcome
+	(*Note)(nil),              // 78: holdline.fsm.v1.Note
+	(*CallRecord)(nil),        // 79: holdline.fsm.v1.CallRecord
+	(*Agent)(nil),             // 80: holdline.fsm.v1.Agent
+	(*Forward)(nil),           // 81: holdline.fsm.v1.Forward
+	(*Fact)(nil),              // 82: holdline.fsm.v1.Fact
+	(*Membership)(nil),        // 83: holdline.fsm.v1.Membership
+	(*Party)(nil),             // 84: holdline.fsm.v1.Party
+	(*CallData)(nil),          // 85: holdline.fsm.v1.CallData
+	(*Recording)(nil),         // 86: holdline.fsm.v1.Recording
+	(ConnectionState)(0),      // 87: holdline.fsm.v1.ConnectionState
+	(*Hearer)(nil),            // 88: holdline.fsm.v1.Hearer
+	(EventType)(0),            // 89: holdline.fsm.v1.EventType
+	(*Verbatim)(nil),          // 90: holdline.fsm.v1.Verbatim
+	(*Subscriptions)(nil),     // 91: holdline.fsm.v1.Subscriptions
+	(*Journal)(nil),           // 92: holdline.fsm.v1.Journal
+	(*JournalEntry)(nil),      // 93: holdline.fsm.v1.JournalEntry
+	(*EndedCall)(nil),         // 94: holdline.fsm.v1.EndedCall
+	(*Webhook)(nil),           // 95: holdline.fsm.v1.Webhook
+	(*PrivateEvent)(nil),      // 96: holdline.fsm.v1.PrivateEvent
+	(*Voicemail)(nil),         // 97: holdline.fsm.v1.Voicemail
+	(*SwitchMessage)(nil),     // 98: holdline.fsm.v1.SwitchMessage
+	(*Characteristics)(nil),   // 99: holdline.fsm.v1.Characteristics
+	(*SecretRef)(nil),         // 100: holdline.fsm.v1.SecretRef
+	(*Course)(nil),            // 101: holdline.fsm.v1.Course
+	(QueueExit)(0),            // 102: holdline.fsm.v1.QueueExit
+	(AgentState)(0),           // 103: holdline.fsm.v1.AgentState
+	(OutcomeResult)(0),        // 104: holdline.fsm.v1.OutcomeResult
 }
 var file_state_proto_depIdxs = []int32{
 	5,   // 0: holdline.fsm.v1.Token.role:type_name -> holdline.fsm.v1.Role
 	11,  // 1: holdline.fsm.v1.Token.signing_key:type_name -> holdline.fsm.v1.SigningKey
 	16,  // 2: holdline.fsm.v1.Switch.settings:type_name -> holdline.fsm.v1.Option
 	16,  // 3: holdline.fsm.v1.Link.settings:type_name -> holdline.fsm.v1.Option
-	26,  // 4: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
-	24,  // 5: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
-	24,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
-	37,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
-	22,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
-	76,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
-	30,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
-	0,   // 11: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
-	1,   // 12: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
-	2,   // 13: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
-	77,  // 14: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
-	78,  // 15: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
-	25,  // 16: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
-	25,  // 17: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
-	25,  // 18: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
-	25,  // 19: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
-	79,  // 20: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
-	60,  // 21: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
-	23,  // 22: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
-	80,  // 23: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
-	77,  // 24: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
-	31,  // 25: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
-	32,  // 26: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
-	81,  // 27: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 28: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
-	81,  // 29: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
-	82,  // 30: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
-	33,  // 31: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
-	32,  // 32: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
-	57,  // 33: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
-	83,  // 34: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
-	31,  // 35: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
-	28,  // 36: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
-	57,  // 37: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
-	84,  // 38: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
-	85,  // 39: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
-	86,  // 40: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
-	79,  // 41: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
-	84,  // 42: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
-	86,  // 43: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
-	31,  // 44: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
-	32,  // 45: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
-	82,  // 46: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
-	8,   // 47: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
-	8,   // 48: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
-	8,   // 49: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
-	8,   // 50: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
-	3,   // 51: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
-	8,   // 52: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
-	8,   // 53: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
-	6,   // 54: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
-	38,  // 55: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
-	38,  // 56: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
-	82,  // 57: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
-	40,  // 58: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
-	39,  // 59: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
-	81,  // 60: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 61: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
-	82,  // 62: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
-	87,  // 63: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	39,  // 64: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
-	4,   // 65: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
-	9,   // 66: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
-	47,  // 67: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
-	8,   // 68: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
-	49,  // 69: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
-	19,  // 70: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
-	51,  // 71: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
-	50,  // 72: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
-	15,  // 73: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
-	17,  // 74: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
-	18,  // 75: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
-	22,  // 76: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
-	26,  // 77: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
-	34,  // 78: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
-	35,  // 79: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
-	36,  // 80: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
-	41,  // 81: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
-	42,  // 82: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
-	43,  // 83: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
-	45,  // 84: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
-	54,  // 85: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
-	53,  // 86: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
-	44,  // 87: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
-	10,  // 88: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
-	12,  // 89: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
-	13,  // 90: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
-	14,  // 91: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
-	21,  // 92: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
-	46,  // 93: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
-	24,  // 94: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
-	20,  // 95: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
-	27,  // 96: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
-	37,  // 97: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
-	88,  // 98: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
-	30,  // 99: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
-	29,  // 100: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
-	89,  // 101: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
-	90,  // 102: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
-	91,  // 103: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
-	92,  // 104: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
-	93,  // 105: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
-	94,  // 106: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
-	76,  // 107: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
-	8,   // 108: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
-	57,  // 109: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
-	60,  // 110: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
-	61,  // 111: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
-	95,  // 112: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
-	62,  // 113: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
-	64,  // 114: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
-	69,  // 115: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
-	70,  // 116: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
-	71,  // 117: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
-	72,  // 118: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
-	73,  // 119: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
-	75,  // 120: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
-	63,  // 121: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
-	55,  // 122: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
-	56,  // 123: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
-	96,  // 124: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
-	57,  // 125: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
-	74,  // 126: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
-	86,  // 127: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
-	87,  // 128: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	57,  // 129: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
-	60,  // 130: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
-	97,  // 131: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
-	87,  // 132: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	86,  // 133: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
-	84,  // 134: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
-	85,  // 135: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
-	81,  // 136: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
-	81,  // 137: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 138: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
-	81,  // 139: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
-	81,  // 140: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
-	81,  // 141: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
-	59,  // 142: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
-	82,  // 143: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
-	81,  // 144: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
-	81,  // 145: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
-	81,  // 146: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
-	98,  // 147: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
-	31,  // 148: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
-	99,  // 149: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
-	100, // 150: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
-	58,  // 151: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
-	101, // 152: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
-	81,  // 153: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
-	81,  // 154: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
-	81,  // 155: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
-	84,  // 156: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
-	86,  // 157: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
-	102, // 158: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
-	86,  // 159: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
-	78,  // 160: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
-	65,  // 161: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
-	67,  // 162: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
-	68,  // 163: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
-	66,  // 164: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
-	8,   // 165: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
-	36,  // 166: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
-	39,  // 167: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
-	103, // 168: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
-	38,  // 169: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
-	59,  // 170: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
-	87,  // 171: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	7,   // 172: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
-	43,  // 173: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
-	81,  // 174: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
-	87,  // 175: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
-	84,  // 176: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
-	84,  // 177: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
-	178, // [178:178] is the sub-list for method output_type
-	178, // [178:178] is the sub-list for method input_type
-	178, // [178:178] is the sub-list for extension type_name
-	178, // [178:178] is the sub-list for extension extendee
-	0,   // [0:178] is the sub-list for field type_name
+	27,  // 4: holdline.fsm.v1.IslandPart.calls:type_name -> holdline.fsm.v1.Call
+	25,  // 5: holdline.fsm.v1.IslandPart.sign_ons:type_name -> holdline.fsm.v1.SignOn
+	25,  // 6: holdline.fsm.v1.IslandPart.signed_off:type_name -> holdline.fsm.v1.SignOn
+	38,  // 7: holdline.fsm.v1.IslandPart.monitors:type_name -> holdline.fsm.v1.ExpiredMonitor
+	23,  // 8: holdline.fsm.v1.IslandPart.devices:type_name -> holdline.fsm.v1.Device
+	77,  // 9: holdline.fsm.v1.IslandPart.outcomes:type_name -> holdline.fsm.v1.KeyedOutcome
+	31,  // 10: holdline.fsm.v1.IslandPart.client_call_ids:type_name -> holdline.fsm.v1.ClientCallID
+	78,  // 11: holdline.fsm.v1.IslandPart.notes:type_name -> holdline.fsm.v1.Note
+	21,  // 12: holdline.fsm.v1.IslandPart.records:type_name -> holdline.fsm.v1.IslandRecord
+	79,  // 13: holdline.fsm.v1.IslandRecord.record:type_name -> holdline.fsm.v1.CallRecord
+	0,   // 14: holdline.fsm.v1.Device.kind:type_name -> holdline.fsm.v1.DeviceKind
+	1,   // 15: holdline.fsm.v1.Device.service_from:type_name -> holdline.fsm.v1.ServiceFrom
+	2,   // 16: holdline.fsm.v1.Device.service:type_name -> holdline.fsm.v1.ServiceState
+	80,  // 17: holdline.fsm.v1.Device.agents:type_name -> holdline.fsm.v1.Agent
+	81,  // 18: holdline.fsm.v1.Device.forwarding:type_name -> holdline.fsm.v1.Forward
+	26,  // 19: holdline.fsm.v1.Device.alerting:type_name -> holdline.fsm.v1.Typical
+	26,  // 20: holdline.fsm.v1.Device.queued:type_name -> holdline.fsm.v1.Typical
+	26,  // 21: holdline.fsm.v1.Device.held:type_name -> holdline.fsm.v1.Typical
+	26,  // 22: holdline.fsm.v1.Device.connected:type_name -> holdline.fsm.v1.Typical
+	82,  // 23: holdline.fsm.v1.Device.held_events:type_name -> holdline.fsm.v1.Fact
+	61,  // 24: holdline.fsm.v1.Device.owed:type_name -> holdline.fsm.v1.AgentChange
+	24,  // 25: holdline.fsm.v1.Device.doubts:type_name -> holdline.fsm.v1.Doubt
+	83,  // 26: holdline.fsm.v1.Device.queues:type_name -> holdline.fsm.v1.Membership
+	80,  // 27: holdline.fsm.v1.Device.journal_agents:type_name -> holdline.fsm.v1.Agent
+	32,  // 28: holdline.fsm.v1.Call.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 29: holdline.fsm.v1.Call.connections:type_name -> holdline.fsm.v1.Connection
+	84,  // 30: holdline.fsm.v1.Call.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 31: holdline.fsm.v1.Call.called:type_name -> holdline.fsm.v1.Party
+	84,  // 32: holdline.fsm.v1.Call.last_redirection:type_name -> holdline.fsm.v1.Party
+	85,  // 33: holdline.fsm.v1.Call.data:type_name -> holdline.fsm.v1.CallData
+	34,  // 34: holdline.fsm.v1.Call.recent:type_name -> holdline.fsm.v1.Transition
+	33,  // 35: holdline.fsm.v1.Call.gone:type_name -> holdline.fsm.v1.Connection
+	58,  // 36: holdline.fsm.v1.Call.deferred:type_name -> holdline.fsm.v1.CallChange
+	86,  // 37: holdline.fsm.v1.Call.recordings:type_name -> holdline.fsm.v1.Recording
+	32,  // 38: holdline.fsm.v1.RelayedCall.name:type_name -> holdline.fsm.v1.CallName
+	29,  // 39: holdline.fsm.v1.RelayedCall.parts:type_name -> holdline.fsm.v1.RelayedPart
+	58,  // 40: holdline.fsm.v1.RelayedCall.merger:type_name -> holdline.fsm.v1.CallChange
+	87,  // 41: holdline.fsm.v1.RelayedPart.state:type_name -> holdline.fsm.v1.ConnectionState
+	88,  // 42: holdline.fsm.v1.RelayedPart.others:type_name -> holdline.fsm.v1.Hearer
+	89,  // 43: holdline.fsm.v1.RelayedPart.type:type_name -> holdline.fsm.v1.EventType
+	82,  // 44: holdline.fsm.v1.WaitingFact.fact:type_name -> holdline.fsm.v1.Fact
+	87,  // 45: holdline.fsm.v1.Connection.state:type_name -> holdline.fsm.v1.ConnectionState
+	89,  // 46: holdline.fsm.v1.Transition.type:type_name -> holdline.fsm.v1.EventType
+	32,  // 47: holdline.fsm.v1.Tombstone.names:type_name -> holdline.fsm.v1.CallName
+	33,  // 48: holdline.fsm.v1.Tombstone.gone:type_name -> holdline.fsm.v1.Connection
+	85,  // 49: holdline.fsm.v1.Tombstone.attached:type_name -> holdline.fsm.v1.CallData
+	8,   // 50: holdline.fsm.v1.Session.delivered:type_name -> holdline.fsm.v1.Position
+	8,   // 51: holdline.fsm.v1.Session.attached_at:type_name -> holdline.fsm.v1.Position
+	8,   // 52: holdline.fsm.v1.Session.behind:type_name -> holdline.fsm.v1.Position
+	8,   // 53: holdline.fsm.v1.Session.confirmed:type_name -> holdline.fsm.v1.Position
+	3,   // 54: holdline.fsm.v1.Monitor.type:type_name -> holdline.fsm.v1.MonitorType
+	8,   // 55: holdline.fsm.v1.Monitor.resume_from:type_name -> holdline.fsm.v1.Position
+	8,   // 56: holdline.fsm.v1.Monitor.started:type_name -> holdline.fsm.v1.Position
+	6,   // 57: holdline.fsm.v1.Request.service:type_name -> holdline.fsm.v1.Service
+	39,  // 58: holdline.fsm.v1.Request.first:type_name -> holdline.fsm.v1.Conn
+	39,  // 59: holdline.fsm.v1.Request.second:type_name -> holdline.fsm.v1.Conn
+	85,  // 60: holdline.fsm.v1.Request.data:type_name -> holdline.fsm.v1.CallData
+	41,  // 61: holdline.fsm.v1.Request.relay:type_name -> holdline.fsm.v1.Relay
+	40,  // 62: holdline.fsm.v1.Intent.request:type_name -> holdline.fsm.v1.Request
+	84,  // 63: holdline.fsm.v1.Route.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 64: holdline.fsm.v1.Route.current:type_name -> holdline.fsm.v1.Party
+	85,  // 65: holdline.fsm.v1.Route.data:type_name -> holdline.fsm.v1.CallData
+	90,  // 66: holdline.fsm.v1.Route.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	40,  // 67: holdline.fsm.v1.Route.selection:type_name -> holdline.fsm.v1.Request
+	4,   // 68: holdline.fsm.v1.Deadline.kind:type_name -> holdline.fsm.v1.DeadlineKind
+	9,   // 69: holdline.fsm.v1.Header.settings:type_name -> holdline.fsm.v1.Settings
+	48,  // 70: holdline.fsm.v1.Header.counters:type_name -> holdline.fsm.v1.Counters
+	8,   // 71: holdline.fsm.v1.Header.floor:type_name -> holdline.fsm.v1.Position
+	50,  // 72: holdline.fsm.v1.Header.wall_clock:type_name -> holdline.fsm.v1.WallClock
+	19,  // 73: holdline.fsm.v1.Header.island:type_name -> holdline.fsm.v1.Island
+	52,  // 74: holdline.fsm.v1.Header.call_id_ranges:type_name -> holdline.fsm.v1.CallIDRange
+	51,  // 75: holdline.fsm.v1.WallClock.offsets:type_name -> holdline.fsm.v1.ClockOffset
+	15,  // 76: holdline.fsm.v1.Item.switch:type_name -> holdline.fsm.v1.Switch
+	17,  // 77: holdline.fsm.v1.Item.link:type_name -> holdline.fsm.v1.Link
+	18,  // 78: holdline.fsm.v1.Item.node:type_name -> holdline.fsm.v1.Node
+	23,  // 79: holdline.fsm.v1.Item.device:type_name -> holdline.fsm.v1.Device
+	27,  // 80: holdline.fsm.v1.Item.call:type_name -> holdline.fsm.v1.Call
+	35,  // 81: holdline.fsm.v1.Item.tombstone:type_name -> holdline.fsm.v1.Tombstone
+	36,  // 82: holdline.fsm.v1.Item.session:type_name -> holdline.fsm.v1.Session
+	37,  // 83: holdline.fsm.v1.Item.monitor:type_name -> holdline.fsm.v1.Monitor
+	42,  // 84: holdline.fsm.v1.Item.intent:type_name -> holdline.fsm.v1.Intent
+	43,  // 85: holdline.fsm.v1.Item.registration:type_name -> holdline.fsm.v1.RouteRegistration
+	44,  // 86: holdline.fsm.v1.Item.route:type_name -> holdline.fsm.v1.Route
+	46,  // 87: holdline.fsm.v1.Item.deadline:type_name -> holdline.fsm.v1.Deadline
+	55,  // 88: holdline.fsm.v1.Item.record:type_name -> holdline.fsm.v1.Record
+	54,  // 89: holdline.fsm.v1.Item.trailer:type_name -> holdline.fsm.v1.Trailer
+	45,  // 90: holdline.fsm.v1.Item.heard:type_name -> holdline.fsm.v1.Heard
+	10,  // 91: holdline.fsm.v1.Item.token:type_name -> holdline.fsm.v1.Token
+	12,  // 92: holdline.fsm.v1.Item.action:type_name -> holdline.fsm.v1.Action
+	13,  // 93: holdline.fsm.v1.Item.plan:type_name -> holdline.fsm.v1.Plan
+	14,  // 94: holdline.fsm.v1.Item.step:type_name -> holdline.fsm.v1.Step
+	22,  // 95: holdline.fsm.v1.Item.client:type_name -> holdline.fsm.v1.Client
+	47,  // 96: holdline.fsm.v1.Item.alarm:type_name -> holdline.fsm.v1.Alarm
+	25,  // 97: holdline.fsm.v1.Item.sign_on:type_name -> holdline.fsm.v1.SignOn
+	20,  // 98: holdline.fsm.v1.Item.island_part:type_name -> holdline.fsm.v1.IslandPart
+	28,  // 99: holdline.fsm.v1.Item.relayed_call:type_name -> holdline.fsm.v1.RelayedCall
+	38,  // 100: holdline.fsm.v1.Item.expired_monitor:type_name -> holdline.fsm.v1.ExpiredMonitor
+	78,  // 101: holdline.fsm.v1.Item.note:type_name -> holdline.fsm.v1.Note
+	31,  // 102: holdline.fsm.v1.Item.client_call_id:type_name -> holdline.fsm.v1.ClientCallID
+	30,  // 103: holdline.fsm.v1.Item.waiting_fact:type_name -> holdline.fsm.v1.WaitingFact
+	91,  // 104: holdline.fsm.v1.Item.subscriptions:type_name -> holdline.fsm.v1.Subscriptions
+	92,  // 105: holdline.fsm.v1.Item.journal:type_name -> holdline.fsm.v1.Journal
+	93,  // 106: holdline.fsm.v1.Item.journal_entry:type_name -> holdline.fsm.v1.JournalEntry
+	79,  // 107: holdline.fsm.v1.Item.call_record:type_name -> holdline.fsm.v1.CallRecord
+	94,  // 108: holdline.fsm.v1.Item.ended_call:type_name -> holdline.fsm.v1.EndedCall
+	95,  // 109: holdline.fsm.v1.Item.webhook:type_name -> holdline.fsm.v1.Webhook
+	77,  // 110: holdline.fsm.v1.Item.keyed_outcome:type_name -> holdline.fsm.v1.KeyedOutcome
+	8,   // 111: holdline.fsm.v1.Record.position:type_name -> holdline.fsm.v1.Position
+	58,  // 112: holdline.fsm.v1.Record.call:type_name -> holdline.fsm.v1.CallChange
+	61,  // 113: holdline.fsm.v1.Record.agent:type_name -> holdline.fsm.v1.AgentChange
+	62,  // 114: holdline.fsm.v1.Record.feature:type_name -> holdline.fsm.v1.FeatureChange
+	96,  // 115: holdline.fsm.v1.Record.private:type_name -> holdline.fsm.v1.PrivateEvent
+	63,  // 116: holdline.fsm.v1.Record.status:type_name -> holdline.fsm.v1.StatusChange
+	65,  // 117: holdline.fsm.v1.Record.reply:type_name -> holdline.fsm.v1.Reply
+	70,  // 118: holdline.fsm.v1.Record.monitor_ended:type_name -> holdline.fsm.v1.MonitorEnded
+	71,  // 119: holdline.fsm.v1.Record.session:type_name -> holdline.fsm.v1.SessionChange
+	72,  // 120: holdline.fsm.v1.Record.route:type_name -> holdline.fsm.v1.RouteAsked
+	73,  // 121: holdline.fsm.v1.Record.route_over:type_name -> holdline.fsm.v1.RouteOver
+	74,  // 122: holdline.fsm.v1.Record.unsynced:type_name -> holdline.fsm.v1.Unsynced
+	76,  // 123: holdline.fsm.v1.Record.renamed:type_name -> holdline.fsm.v1.CallsRenamed
+	64,  // 124: holdline.fsm.v1.Record.link:type_name -> holdline.fsm.v1.LinkChange
+	56,  // 125: holdline.fsm.v1.Record.relayed:type_name -> holdline.fsm.v1.RelayedEvent
+	57,  // 126: holdline.fsm.v1.Record.from_switch:type_name -> holdline.fsm.v1.RelayedMessage
+	97,  // 127: holdline.fsm.v1.Record.voicemail:type_name -> holdline.fsm.v1.Voicemail
+	58,  // 128: holdline.fsm.v1.Record.unmonitored:type_name -> holdline.fsm.v1.CallChange
+	75,  // 129: holdline.fsm.v1.Record.unseen_merger:type_name -> holdline.fsm.v1.UnseenMerger
+	89,  // 130: holdline.fsm.v1.RelayedEvent.type:type_name -> holdline.fsm.v1.EventType
+	90,  // 131: holdline.fsm.v1.RelayedEvent.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	58,  // 132: holdline.fsm.v1.RelayedEvent.rebuilt:type_name -> holdline.fsm.v1.CallChange
+	61,  // 133: holdline.fsm.v1.RelayedEvent.agent:type_name -> holdline.fsm.v1.AgentChange
+	98,  // 134: holdline.fsm.v1.RelayedMessage.message:type_name -> holdline.fsm.v1.SwitchMessage
+	90,  // 135: holdline.fsm.v1.RelayedMessage.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	89,  // 136: holdline.fsm.v1.CallChange.type:type_name -> holdline.fsm.v1.EventType
+	87,  // 137: holdline.fsm.v1.CallChange.state:type_name -> holdline.fsm.v1.ConnectionState
+	88,  // 138: holdline.fsm.v1.CallChange.heard:type_name -> holdline.fsm.v1.Hearer
+	84,  // 139: holdline.fsm.v1.CallChange.subject:type_name -> holdline.fsm.v1.Party
+	84,  // 140: holdline.fsm.v1.CallChange.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 141: holdline.fsm.v1.CallChange.called:type_name -> holdline.fsm.v1.Party
+	84,  // 142: holdline.fsm.v1.CallChange.last_redirection:type_name -> holdline.fsm.v1.Party
+	84,  // 143: holdline.fsm.v1.CallChange.new_destination:type_name -> holdline.fsm.v1.Party
+	84,  // 144: holdline.fsm.v1.CallChange.other:type_name -> holdline.fsm.v1.Party
+	60,  // 145: holdline.fsm.v1.CallChange.connections:type_name -> holdline.fsm.v1.NewConnection
+	85,  // 146: holdline.fsm.v1.CallChange.data:type_name -> holdline.fsm.v1.CallData
+	84,  // 147: holdline.fsm.v1.CallChange.network_calling:type_name -> holdline.fsm.v1.Party
+	84,  // 148: holdline.fsm.v1.CallChange.network_called:type_name -> holdline.fsm.v1.Party
+	84,  // 149: holdline.fsm.v1.CallChange.originating:type_name -> holdline.fsm.v1.Party
+	99,  // 150: holdline.fsm.v1.CallChange.characteristics:type_name -> holdline.fsm.v1.Characteristics
+	32,  // 151: holdline.fsm.v1.CallChange.named:type_name -> holdline.fsm.v1.CallName
+	100, // 152: holdline.fsm.v1.CallChange.collected:type_name -> holdline.fsm.v1.SecretRef
+	101, // 153: holdline.fsm.v1.CallChange.course:type_name -> holdline.fsm.v1.Course
+	59,  // 154: holdline.fsm.v1.CallChange.context:type_name -> holdline.fsm.v1.CallContext
+	102, // 155: holdline.fsm.v1.CallChange.queue_exit:type_name -> holdline.fsm.v1.QueueExit
+	84,  // 156: holdline.fsm.v1.CallContext.calling:type_name -> holdline.fsm.v1.Party
+	84,  // 157: holdline.fsm.v1.CallContext.called:type_name -> holdline.fsm.v1.Party
+	84,  // 158: holdline.fsm.v1.NewConnection.endpoint:type_name -> holdline.fsm.v1.Party
+	87,  // 159: holdline.fsm.v1.NewConnection.state:type_name -> holdline.fsm.v1.ConnectionState
+	89,  // 160: holdline.fsm.v1.AgentChange.type:type_name -> holdline.fsm.v1.EventType
+	103, // 161: holdline.fsm.v1.AgentChange.pending:type_name -> holdline.fsm.v1.AgentState
+	89,  // 162: holdline.fsm.v1.FeatureChange.type:type_name -> holdline.fsm.v1.EventType
+	81,  // 163: holdline.fsm.v1.FeatureChange.forward:type_name -> holdline.fsm.v1.Forward
+	66,  // 164: holdline.fsm.v1.Reply.monitor:type_name -> holdline.fsm.v1.MonitorStarted
+	68,  // 165: holdline.fsm.v1.Reply.done:type_name -> holdline.fsm.v1.RequestDone
+	69,  // 166: holdline.fsm.v1.Reply.router:type_name -> holdline.fsm.v1.RouterRegistered
+	67,  // 167: holdline.fsm.v1.Reply.filter:type_name -> holdline.fsm.v1.FilterChanged
+	8,   // 168: holdline.fsm.v1.MonitorStarted.resume_from:type_name -> holdline.fsm.v1.Position
+	37,  // 169: holdline.fsm.v1.MonitorStarted.monitor:type_name -> holdline.fsm.v1.Monitor
+	40,  // 170: holdline.fsm.v1.RequestDone.request:type_name -> holdline.fsm.v1.Request
+	104, // 171: holdline.fsm.v1.RequestDone.result:type_name -> holdline.fsm.v1.OutcomeResult
+	39,  // 172: holdline.fsm.v1.RequestDone.connection:type_name -> holdline.fsm.v1.Conn
+	60,  // 173: holdline.fsm.v1.RequestDone.connections:type_name -> holdline.fsm.v1.NewConnection
+	90,  // 174: holdline.fsm.v1.RequestDone.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	7,   // 175: holdline.fsm.v1.SessionChange.kind:type_name -> holdline.fsm.v1.SessionChange.Kind
+	44,  // 176: holdline.fsm.v1.RouteAsked.route:type_name -> holdline.fsm.v1.Route
+	84,  // 177: holdline.fsm.v1.RouteOver.used:type_name -> holdline.fsm.v1.Party
+	90,  // 178: holdline.fsm.v1.RouteOver.verbatim:type_name -> holdline.fsm.v1.Verbatim
+	87,  // 179: holdline.fsm.v1.Unsynced.held:type_name -> holdline.fsm.v1.ConnectionState
+	87,  // 180: holdline.fsm.v1.Unsynced.switch:type_name -> holdline.fsm.v1.ConnectionState
+	181, // [181:181] is the sub-list for method output_type
+	181, // [181:181] is the sub-list for method input_type
+	181, // [181:181] is the sub-list for extension type_name
+	181, // [181:181] is the sub-list for extension extendee
+	0,   // [0:181] is the sub-list for field type_name
 }
 
 func init() { file_state_proto_init() }
@@ -10687,7 +10775,7 @@ func file_state_proto_init() {
 	}
 	file_fact_proto_init()
 	file_journal_proto_init()
-	file_state_proto_msgTypes[44].OneofWrappers = []any{
+	file_state_proto_msgTypes[45].OneofWrappers = []any{
 		(*Item_Switch)(nil),
 		(*Item_Link)(nil),
 		(*Item_Node)(nil),
@@ -10724,7 +10812,7 @@ func file_state_proto_init() {
 		(*Item_Webhook)(nil),
 		(*Item_KeyedOutcome)(nil),
 	}
-	file_state_proto_msgTypes[46].OneofWrappers = []any{
+	file_state_proto_msgTypes[47].OneofWrappers = []any{
 		(*Record_Call)(nil),
 		(*Record_Agent)(nil),
 		(*Record_Feature)(nil),
@@ -10744,8 +10832,8 @@ func file_state_proto_init() {
 		(*Record_Unmonitored)(nil),
 		(*Record_UnseenMerger)(nil),
 	}
-	file_state_proto_msgTypes[49].OneofWrappers = []any{}
-	file_state_proto_msgTypes[56].OneofWrappers = []any{
+	file_state_proto_msgTypes[50].OneofWrappers = []any{}
+	file_state_proto_msgTypes[57].OneofWrappers = []any{
 		(*Reply_Monitor)(nil),
 		(*Reply_Done)(nil),
 		(*Reply_Router)(nil),
@@ -10757,7 +10845,7 @@ func file_state_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_state_proto_rawDesc), len(file_state_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

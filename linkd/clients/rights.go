@@ -66,7 +66,7 @@ func (c *Conn) recognise() {
 		}
 		c.Session.review()
 	}
-	c.stranger = c.client.Stranger && !c.l.o.ServesStrangers(v)
+	c.stranger = c.client.Stranger && !c.l.o.ServesStrangers(v) || c.client.MayUse(c.l.place.Switch) != nil
 	// A node that has just started may have an old state, and not know its own clients.
 	c.refused.Store(c.stranger && (c.l.d.Role.Leading() || c.l.d.Role.Live()))
 	if c.refused.Load() && c.admitted {
@@ -159,8 +159,13 @@ func (l *Listener) Refused() (peers []Peer) {
 // Name is the listener's in the node's file.
 func (l *Listener) Name() string { return l.place.Name }
 
-// turnAway ends the connection of a client that nobody knows.
+// turnAway ends the connection of a client that nobody knows, or that belongs to other switches.
 func (c *Conn) turnAway() {
+	if refusal := c.client.MayUse(c.l.place.Switch); refusal != nil {
+		c.l.refuse(c, "switches", refusal.Text)
+		c.End(fmt.Errorf("%w: %s", ErrStranger, refusal.Text))
+		return
+	}
 	c.l.refuse(c, "stranger", c.Peer.HowNamed())
 	c.l.noteStranger(c.Peer)
 	c.End(ErrStranger)
@@ -194,6 +199,9 @@ func (c *Conn) allowed(r Right, objects ...Object) *fsm.Refusal {
 // May says why a client may not do something with all of some objects of a switch; nil: it may.
 func (c Client) May(v *fsm.State, sw string, r Right, objects ...Object) *fsm.Refusal {
 	may := c.Setup
+	if refusal := c.MayUse(sw); refusal != nil {
+		return refusal
+	}
 	if (r == MayRecord || r == MayListen || r == MayDelegate) && !slices.Contains(may.GetMay(), string(r)) {
 		return &fsm.Refusal{Category: "operation", Value: "securityViolation", Text: fmt.Sprintf("%s may not %s: add that right to its client block", c.Name, r)}
 	}

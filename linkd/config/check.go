@@ -155,7 +155,7 @@ func (d *decoder) checkClients(c *Config) {
 		if cl.Groups != nil && len(cl.Groups) == 0 {
 			d.errorf(d.at[&cl.Groups], "client %q has an empty groups list: list the queues that it may join, or omit the setting", cl.Name)
 		}
-		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs, "destinations": &cl.Destinations} {
+		for name, list := range map[string]*[]string{"may": &cl.May, "dns": &cl.DNs, "destinations": &cl.Destinations, "switches": &cl.Switches} {
 			if *list != nil && len(*list) == 0 {
 				d.errorf(d.at[list], "client %q has an empty %s list: omit the setting to allow everything, or remove the client", cl.Name, name)
 			}

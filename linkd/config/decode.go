@@ -49,17 +49,26 @@ func (d *decoder) body(b *body, v reflect.Value, where string, at place) {
 		case f.Block:
 			d.blocks(b, f, where, at)
 		case a != nil:
-			d.attribute(a, f, dn)
+			if d.attribute(a, f, dn); f.Tag.Get("instead") != "" && b.attribute(f.Tag.Get("instead")) != nil {
+				d.errorf(d.at[f.Value.Addr().Interface()], "%s has both %s and %s: remove one", where, f.Tag.Get("instead"), f.Name)
+			} else if f.Tag.Get("instead") != "" && f.Value.Len() == 0 {
+				d.errorf(d.at[f.Value.Addr().Interface()], "%s has an empty %s list: name one or more", where, f.Name)
+			}
 		case dn && !f.Required: // no check refers to it, and there are many DNs
 		default:
 			d.at[f.Value.Addr().Interface()] = at
 			if text := os.Getenv(f.Tag.Get("env")); text != "" {
 				d.wrong(at, f.Set(text))
-			} else if f.Required {
+			} else if f.Required && !slices.ContainsFunc(fields, b.replaces(f)) {
 				d.errorf(at, "%s has no %s: add %s = <%s>", cmp.Or(where, "the file"), f.Name, f.Name, f.Allowed())
 			}
 		}
 	}
+}
+
+// replaces returns the test for a setting that the body has in place of a required one.
+func (b *body) replaces(required setting.Field) func(setting.Field) bool {
+	return func(f setting.Field) bool { return f.Tag.Get("instead") == required.Name && b.attribute(f.Name) != nil }
 }
 
 // strangers reports what a body must not have.

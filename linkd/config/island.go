@@ -5,11 +5,10 @@ import (
 	"slices"
 )
 
-// checkIsland: what a BroadWorks' subscriptions brought is known by number, and an island's log counts for
-// itself.
+// checkIsland rejects BroadWorks, whose events are acknowledged by their numbers in one log.
 func (d *decoder) checkIsland(s *Switch) {
-	if s.Island != "" && s.Protocol != "csta" {
-		d.errorf(d.at[&s.Island], "switch %q has protocol = %q: island is for protocol = \"csta\"", s.Name, s.Protocol)
+	if s.Island != "" && s.Protocol == "broadworks" {
+		d.errorf(d.at[&s.Island], "switch %q has protocol = %q: island is for CSTA and Asterisk", s.Name, s.Protocol)
 	}
 }
 

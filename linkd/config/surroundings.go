@@ -79,7 +79,7 @@ func (d *decoder) surroundings(c *Config) {
 			d.wrong(d.at[t], t.Check())
 			asked = asked || t.CA != ""
 		}
-		if len(names) > 0 && !slices.Contains(names, l.Switch) {
+		if len(names) > 0 && l.Switch != "" && !slices.Contains(names, l.Switch) {
 			d.errorf(d.at[&l.Switch], "%s %q serves switch %q, which is not in this file%s", block, l.Name, l.Switch, hint(l.Switch, names))
 		}
 	}
@@ -91,14 +91,19 @@ func (d *decoder) surroundings(c *Config) {
 	}
 	for i := range c.Apps {
 		listener("app_listener", &c.Apps[i].Place, c.Apps[i].TLS)
+		d.checkSwitchesExist("app_listener", c.Apps[i].Name, &c.Apps[i].Switches, names)
 	}
 	if !c.IsEdge() {
 		d.checkWebhooks(c, (*webhook.Options).CheckFiles)
 	}
 	for i := range c.Webhooks {
-		if w := &c.Webhooks[i]; len(names) > 0 && !slices.Contains(names, w.Switch) {
+		d.checkSwitchesExist("webhook", c.Webhooks[i].Name, &c.Webhooks[i].Switches, names)
+		if w := &c.Webhooks[i]; len(names) > 0 && w.Switch != "" && !slices.Contains(names, w.Switch) {
 			d.errorf(d.at[&w.Switch], "webhook %q is for switch %q, which is not in this file%s", w.Name, w.Switch, hint(w.Switch, names))
 		}
+	}
+	for i := range c.Clients {
+		d.checkSwitchesExist("client", c.Clients[i].Name, &c.Clients[i].Switches, names)
 	}
 	for i := range c.SIP {
 		l := &c.SIP[i]
@@ -116,6 +121,15 @@ func (d *decoder) surroundings(c *Config) {
 	for i := range c.Clients {
 		if cl := &c.Clients[i]; len(cl.Certificates) > 0 && !asked {
 			d.errorf(d.at[&cl.Certificates], "client %q is identified by certificate, but no listener requests one: add tls { ... } with a ca to a listener", cl.Name)
+		}
+	}
+}
+
+// checkSwitchesExist checks a block's list of switches against the file's, if that has any.
+func (d *decoder) checkSwitchesExist(block, name string, list *[]string, names []string) {
+	for _, sw := range *list {
+		if len(names) > 0 && sw != clients.AllSwitches && !slices.Contains(names, sw) {
+			d.errorf(d.at[list], "%s %q lists switch %q, which is not in this file%s", block, name, sw, hint(sw, names))
 		}
 	}
 }

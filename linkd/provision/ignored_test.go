@@ -44,7 +44,7 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		secure   = "\ntls = true"
 	)
 	cases := map[string]struct{ value, obeyedBy string }{
-		"site": {`"s"`, all}, "island": {`"n1"`, "csta"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
+		"site": {`"s"`, all}, "island": {`"n1"`, "csta asterisk"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
 		"request_timeout": {`"1s"`, all}, "connect_timeout": {`"1s"`, all}, "reconnect_max": {`"1s"`, all}, "resync_rate": {"5", all}, "spares": {"2", all},
 		"failback": {`"manual"`, all}, "failback_after": {`"1s"`, all}, "restart_delay": {`"1s"`, all}, "call_gap": {`"1s"`, all}, "device_gap": {`"1s"`, all},
 		"linger": {`"1s"`, all}, "stuck_calls": {`"ignore"`, all}, "monitor_all": {"true", all}, "monitor_release": {`"1s"`, all}, "monitor_lag": {`"1s"`, "csta"},
@@ -55,7 +55,9 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"framing": {`"hipath"` + ber, "csta"}, "device_ids": {`"number"` + ber, "csta"}, "relay": {"true", "csta"}, "protocol_version": {`"x"` + explicit, "csta"},
 		"monitor_private_data": {`"<x/>"`, "csta"}, "login_file": {`"x"` + explicit, "csta"},
 		"profile": {`"eltex-ecss"`, "csta"}, "call_ids": {`"decimal"`, "csta"}, "client_responses": {`"optional"`, "csta"},
-		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"},
+		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"}, "session_escapes": {"true", "csta"},
+		"public_numbers": {`["555"]`, "asterisk"},
+		"status_interval": {`"2m"`, "csta"}, "cross_references": {`"two_bytes"` + ber, "csta"}, "escape_replies": {`"asker"` + ber, "csta"},
 	}
 	sw := config.NewSwitch()
 	for _, f := range setting.Fields(reflect.ValueOf(&sw).Elem()) {

@@ -12,6 +12,7 @@
 //	form     the shape that a text must have, see forms.go
 //	option   its name in the log if that is another one; "-": it never goes there
 //	words    what the log has for the texts of oneof, in their order
+//	instead  the required setting that it can replace
 //	own      the node's own, though the settings beside it are the cluster's
 //	unit     the log has a length of time as a number of these
 //

@@ -39,6 +39,7 @@ var forms = map[string]form{
 		"1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit",
 		isName,
 	},
+	"switch": {`the name of a switch, or "*" for all`, func(s string) bool { return s == "*" || isName(s) }},
 	"listen": {"host:port or :port", func(s string) bool { return isAddress(s, true) }},
 	"dial":   {"host:port", func(s string) bool { return isAddress(s, false) }},
 	"ip_port": {"an IP address with a port", func(s string) bool {

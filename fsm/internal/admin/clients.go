@@ -42,12 +42,14 @@ func CheckClient(s *state.Data, p *fsmpb.PutClient) state.Result {
 		return state.Refuse("operation", "serviceNotSupported", "client %s: tokens and destinations need feature level %d; upgrade all nodes first", c.Name, state.LevelApplicationRights)
 	case s.Level < state.LevelClientGroups && len(c.Groups) > 0:
 		return state.Refuse("operation", "serviceNotSupported", "client %s: groups needs feature level %d; upgrade all nodes first", c.Name, state.LevelClientGroups)
+	case s.Level < state.LevelClientSwitches && len(c.Switches) > 0:
+		return state.Refuse("operation", "serviceNotSupported", "client %s: switches needs feature level %d; upgrade all nodes first", c.Name, state.LevelClientSwitches)
 	case len(own) == 0:
 		return state.Refuse("operation", "invalidParameterValue", "client %s can't be told apart: give it addresses, certificates or applications", c.Name)
 	case !exists && s.Clients.Len() >= maxClients:
 		return state.Refuse("systemResourceAvailibility", "resourceLimitExceeded", "client %s: there are %d already, and no more are allowed", c.Name, maxClients)
 	}
-	for _, list := range [][]string{c.Addresses, c.Applications, c.Certificates, c.May, c.Dns, c.Tokens, c.Destinations, c.Groups} {
+	for _, list := range [][]string{c.Addresses, c.Applications, c.Certificates, c.May, c.Dns, c.Tokens, c.Destinations, c.Groups, c.Switches} {
 		if i := slices.IndexFunc(list, func(s string) bool { return !state.ValidName(s) }); i >= 0 {
 			return state.Refuse("operation", "invalidParameterValue", "client %s has %.40q: give 1 to %d bytes without NUL", c.Name, list[i], state.MaxName)
 		}

@@ -70,7 +70,7 @@ func sizeOfCall(c *fsmpb.EndedCall) uint64 { return uint64(len(c.Record)) - uint
 func copyJournal(j *fsmpb.Journal) *fsmpb.Journal {
 	return &fsmpb.Journal{
 		Switch: j.Switch, Epoch: j.Epoch, Events: j.Events, Ended: j.Ended, Down: j.Down, LastGap: j.LastGap, Awaited: j.Awaited,
-		CoveredMs: j.CoveredMs, Erased: j.Erased,
+		CoveredMs: j.CoveredMs, Erased: j.Erased, EndedBeforeIsland: j.EndedBeforeIsland,
 	}
 }
 

@@ -80,6 +80,7 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 		}
 	case *fsmpb.Command_BeginIsland:
 		t.restart()
+		t.markIsland()
 	case *fsmpb.Command_Recover:
 		t.skipSequences()
 		t.restart()
@@ -205,7 +206,7 @@ func (t *Journals) emit(r record, event fsmpb.JournalEvent_Type, device string) 
 	if t.keepStateAtGap(r); r.AtGap != nil {
 		before, r.AtGap = &fsmpb.Before{Kind: &fsmpb.Before_Call{Call: r.AtGap}}, nil
 	}
-	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord}, before)
+	t.append(r.Switch, &fsmpb.JournalEvent{Type: event, Device: device, Call: r.CallRecord, MissedFrom: r.missedFrom}, before)
 	return r
 }
 

@@ -20,6 +20,8 @@ const nameVariable = "callingName"
 type record struct {
 	*fsmpb.CallRecord
 	s *state.Data // for the kinds and agents of devices
+
+	missedFrom uint32 // for its next event
 }
 
 // newRecord returns the record of a call whose durations count from now.
@@ -41,7 +43,7 @@ func edit(s *state.Data, c *fsmpb.CallRecord, at state.Instant) record {
 		HoldMs: c.HoldMs, Offered: c.Offered, Data: c.Data, DataSequence: c.DataSequence, FirstEvent: c.FirstEvent,
 		Suspended: c.Suspended, Found: c.Found, SeenGap: c.SeenGap, AtGap: c.AtGap,
 		Visits: c.Visits, SwitchCallIds: c.SwitchCallIds, LinkageIds: c.LinkageIds, ConsultedFrom: c.ConsultedFrom, DirectionFinal: c.DirectionFinal,
-	}, s}
+	}, s, 0}
 	r.elapse(at)
 	return r
 }

@@ -106,7 +106,7 @@ func (t *Journals) match() {
 		}
 	}
 	for _, j := range slices.Collect(t.Journals.Values()) {
-		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Switch == j.Switch }) {
+		if !slices.ContainsFunc(all, func(x *fsmpb.Subscription) bool { return x.Switch == j.Switch }) && !t.keptForCluster(j) {
 			t.close(j)
 		}
 	}

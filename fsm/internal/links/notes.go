@@ -28,3 +28,18 @@ func (t *Links) StoreNotes(sw string, notes []*fsmpb.Note) {
 		}
 	}
 }
+
+// DropNotes deletes up to limit notes of a switch, and returns their number.
+func (t *Links) DropNotes(sw string, limit int) int {
+	var keys []string
+	for key := range state.RowsUnder(&t.Notes, state.NoteKey(sw, "")) {
+		if len(keys) >= limit {
+			break
+		}
+		keys = append(keys, key)
+	}
+	for _, key := range keys {
+		t.noteTable.Delete(key)
+	}
+	return len(keys)
+}

@@ -61,22 +61,22 @@ func NewLayers(store *state.Store) *Layers {
 	t.Links = links.New(txn,
 		links.Tables{Links: w.Links, Switches: w.Switches, SeenEvents: w.SeenEvents, Notes: w.Notes},
 		links.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, Intents: t.Intents, Routes: t.Routes, Monitors: t.Monitors})
+	t.Journals = journal.New(txn, journal.Tables{
+		Subscriptions: w.Subscriptions, Journals: w.Journals, Entries: w.JournalEntries,
+		CallRecords: w.CallRecords, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
+	}, t.Devices)
 	t.Sites, t.Islands = sites.New(txn,
 		sites.Tables{
 			Nodes: w.Nodes, IslandParts: w.IslandParts, Switches: w.Switches, Links: w.Links,
 			OfClients: []interface{ Clear() }{w.Sessions, w.Monitors, w.Intents, w.Registrations, w.Routes, w.Subscriptions},
 		},
-		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Sessions: t.Sessions, Links: t.Links})
+		sites.Deps{Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Sessions: t.Sessions, Links: t.Links, Journals: t.Journals})
 	t.Provisioning = admin.NewProvisioning(txn,
 		admin.Tables{Switches: w.Switches, Links: w.Links, Nodes: w.Nodes, Clients: w.Clients, Plans: w.Plans, Steps: w.Steps, Notes: w.Notes},
 		admin.Deps{
 			Calls: t.Calls, Devices: t.Devices, Relay: t.Relay, SignOns: t.SignOns, Intents: t.Intents, Routes: t.Routes,
 			Sessions: t.Sessions, Sites: t.Sites, Islands: t.Islands, Operators: t.Operators,
 		})
-	t.Journals = journal.New(txn, journal.Tables{
-		Subscriptions: w.Subscriptions, Journals: w.Journals, Entries: w.JournalEntries,
-		CallRecords: w.CallRecords, EndedCalls: w.EndedCalls, Webhooks: w.Webhooks,
-	}, t.Devices)
 
 	*notify = callmodel.Observers{Streams: t.Relay, Monitors: t.Monitors, Intents: t.Intents, Routes: t.Routes, Alarms: t.Alarms}
 	return t

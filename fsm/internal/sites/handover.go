@@ -2,6 +2,7 @@ package sites
 
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
 	"github.com/holdline/holdline/fsm/internal/state"
@@ -34,8 +35,8 @@ const (
 	partBytes = 128 << 10
 )
 
-// Homeward returns the commands that import an island's calls, features, sign-ons and idempotency keys
-// into the cluster, given the node's copy of the cluster's state. The last command starts the import.
+// Homeward returns the commands that import an island's calls, records, notes, features, sign-ons and
+// idempotency keys into the cluster, given the node's copy of the cluster's state. The last command starts the import.
 func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	node, id := s.Island.Node, s.Index // the index rises with each attempt
 	part := func(n int) *fsmpb.IslandPart {
@@ -44,7 +45,7 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 	parts, size := []*fsmpb.IslandPart{part(1)}, 0
 	room := func(m state.Message) *fsmpb.IslandPart {
 		p := parts[len(parts)-1]
-		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices)+len(p.Outcomes)+len(p.ClientCallIds) == partCalls {
+		if size += m.SizeVT(); size > partBytes || len(p.Calls)+len(p.SignOns)+len(p.SignedOff)+len(p.Monitors)+len(p.Devices)+len(p.Outcomes)+len(p.ClientCallIds)+len(p.Notes)+len(p.Records) == partCalls {
 			p = part(len(parts) + 1)
 			parts, size = append(parts, p), m.SizeVT()
 		}
@@ -64,6 +65,19 @@ func Homeward(s *state.Data, cluster *state.Data) []*fsmpb.Command {
 		if s.Switches.At(c.Switch).GetIsland() == node {
 			p := room(c)
 			p.Calls = append(p.Calls, c)
+		}
+	}
+	for sw := range s.AloneOn(node) {
+		if s.Level < state.LevelIslandRecords {
+			break
+		}
+		for _, n := range state.RowsUnder(&s.Notes, state.NoteKey(sw.Name, "")) {
+			p := room(n)
+			p.Notes = append(p.Notes, n)
+		}
+		for _, r := range journal.IslandRecords(s, cluster, sw.Name) { // after the calls
+			p := room(r)
+			p.Records = append(p.Records, r)
 		}
 	}
 	site := s.SiteOfNode(node)

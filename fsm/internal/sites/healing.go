@@ -90,7 +90,7 @@ func (t *Islands) Import(node string) {
 	t.SetDeadline(fsmpb.DeadlineKind_ISLAND, node, t.TimeMS)
 }
 
-// discardBatch silently drops a batch of the calls of a node's switches, or then of their sessions.
+// discardBatch silently drops a batch of the calls of a node's switches, or then of their notes and sessions.
 // It reports whether there were any.
 func (t *Islands) discardBatch(node string) bool {
 	n := 0
@@ -104,7 +104,9 @@ func (t *Islands) discardBatch(node string) bool {
 		return true
 	}
 	for s := range t.AloneOn(node) {
-		t.relay.Discard(s.Name)
+		if t.relay.Discard(s.Name); t.Level >= state.LevelIslandRecords {
+			n += t.links.DropNotes(s.Name, state.BatchLimit-n)
+		}
 	}
 	for _, s := range slices.Collect(t.Sessions.Values()) {
 		if n < state.BatchLimit && t.Switches.At(s.Switch).GetIsland() == node {
@@ -124,6 +126,16 @@ func (t *Islands) importPart(p *fsmpb.IslandPart) {
 	for _, c := range p.Calls {
 		if t.Switches.At(c.Switch).GetIsland() == p.Node { // the configuration may have changed meanwhile
 			t.importCall(c)
+		}
+	}
+	for _, n := range p.Notes {
+		if t.Switches.At(n.Switch).GetIsland() == p.Node {
+			t.links.StoreNotes(n.Switch, []*fsmpb.Note{n})
+		}
+	}
+	for _, r := range p.Records {
+		if t.Switches.At(r.GetRecord().GetSwitch()).GetIsland() == p.Node {
+			t.journals.Import(r)
 		}
 	}
 	for _, d := range p.Devices {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
@@ -42,6 +43,7 @@ type Islands struct {
 	intents      *requests.Intents
 	sessions     *sessions.Sessions
 	links        *links.Links
+	journals     *journal.Journals
 	sites        *Sites
 }
 

@@ -3,6 +3,7 @@ package sites
 import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/journal"
 	"github.com/holdline/holdline/fsm/internal/links"
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/sessions"
@@ -29,6 +30,7 @@ type Deps struct {
 	Intents  *requests.Intents
 	Sessions *sessions.Sessions
 	Links    *links.Links
+	Journals *journal.Journals
 }
 
 // New returns the package's two parts.
@@ -36,6 +38,7 @@ func New(txn *state.Txn, w Tables, d Deps) (*Sites, *Islands) {
 	s := &Sites{Txn: txn, nodeTable: w.Nodes, signOns: d.SignOns, sessions: d.Sessions}
 	return s, &Islands{
 		Txn: txn, partTable: w.IslandParts, nodeTable: w.Nodes, switchTable: w.Switches, linkTable: w.Links, clientTables: w.OfClients,
-		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, intents: d.Intents, sessions: d.Sessions, links: d.Links, sites: s,
+		calls: d.Calls, devices: d.Devices, relay: d.Relay, signOns: d.SignOns, intents: d.Intents, sessions: d.Sessions, links: d.Links,
+		journals: d.Journals, sites: s,
 	}
 }

@@ -169,6 +169,12 @@ const (
 	// LevelCallIDRanges: applications' call IDs start from the time of forming or of a recovery.
 	LevelCallIDRanges = 13
 
+	// LevelClientSwitches: clients have switches.
+	LevelClientSwitches = 13
+
+	// LevelIslandRecords: an island hands over its call records and its drivers' notes, and can serve Asterisk.
+	LevelIslandRecords = 13
+
 	// LevelClientGroups: clients have groups.
 	LevelClientGroups = 13
 

@@ -84,9 +84,11 @@ func (d *Checks) refusals() (out []*apipb.Finding) {
 func (d *Checks) appFindings() (out []*apipb.Finding) {
 	v := d.Node.Replica().View()
 	for _, l := range d.Config.Apps {
-		if _, ok := v.Switch(l.Switch); !ok && v.ClusterID() != "" && !v.Seeding() {
-			out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
-				"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, l.Switch))
+		for _, sw := range l.Served() {
+			if _, ok := v.Switch(sw); !ok && sw != clients.AllSwitches && v.ClusterID() != "" && !v.Seeding() {
+				out = append(out, operator.ListenerUseless.Finding(operator.Unhealthy, l.Name, "add the switch with linkctl apply, or correct the app_listener block",
+					"has app_listener %s for switch %s, which is not configured in the cluster", l.Name, sw))
+			}
 		}
 	}
 	for _, r := range d.AppShares.Reached() {

@@ -70,6 +70,7 @@ func listenersOf(c *config.Config) (all []placed) {
 		all = append(all, placed{strings.TrimSuffix(l.Block, "_listener"), *l.Place})
 	}
 	for _, l := range c.Apps {
+		l.Switch = strings.Join(l.Served(), ", ")
 		all = append(all, placed{app, l.Place})
 	}
 	for _, l := range c.IVRs {

@@ -44,6 +44,7 @@ type Call struct {
 	LinkageIDs      []string          `json:"linkage_ids,omitempty"`
 	Data            map[string]string `json:"data,omitempty"`
 	UserData        []byte            `json:"user_data,omitempty"`
+	Switch          string            `json:"switch"`
 }
 
 // Party is a device that is or was in a call.
@@ -118,7 +119,7 @@ func (w Viewer) Call(v *fsm.State, c *fsmpb.CallRecord) *Call {
 		ID: CallID(v.PublicCallID(c.Id)), Sequence: c.Sequence, State: stateOf(c), Direction: strings.ToLower(c.Direction.String()),
 		CallingWithheld: c.CallingWithheld || slices.Contains(c.Withheld, c.Calling), Called: name(c.Called), Queue: name(c.Queue),
 		Parties: []Party{}, AnsweredBy: name(c.AnsweredBy), Began: Time(c.BeganMs), Answered: Time(c.AnsweredMs),
-		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap,
+		WaitMS: c.WaitMs, TalkMS: c.TalkMs, HoldMS: c.HoldMs, Gap: c.Gap, Switch: c.Switch,
 		ConsultedFrom: CallID(v.PublicCallID(c.ConsultedFrom)), SwitchCallIDs: c.SwitchCallIds, LinkageIDs: c.LinkageIds,
 	}
 	for _, x := range c.Visits {

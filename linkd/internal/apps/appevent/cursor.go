@@ -42,3 +42,39 @@ func ParseCursor(text string) (c Cursor, ok bool) {
 	c.Number, errNumber = strconv.ParseUint(number, 10, 63)
 	return c, errOrigin == nil && errNumber == nil
 }
+
+// CursorSeparator joins the cursors of several switches.
+const CursorSeparator = "."
+
+// Cursors is a place in the journals of one or more switches. That of one switch is written as its Cursor.
+type Cursors []Cursor
+
+func (all Cursors) String() string {
+	var texts []string
+	for _, c := range all {
+		texts = append(texts, c.String())
+	}
+	return strings.Join(texts, CursorSeparator)
+}
+
+// ParseCursors reads what String wrote.
+func ParseCursors(text string) (all Cursors, ok bool) {
+	for part := range strings.SplitSeq(text, CursorSeparator) {
+		c, ok := ParseCursor(part)
+		if !ok {
+			return nil, false
+		}
+		all = append(all, c)
+	}
+	return all, true
+}
+
+// Of returns the cursor with an origin, or the zero Cursor, which no journal has.
+func (all Cursors) Of(origin uint64) Cursor {
+	for _, c := range all {
+		if c.Origin == origin {
+			return c
+		}
+	}
+	return Cursor{}
+}

@@ -70,6 +70,7 @@ type Agent struct {
 	Unavailable bool         `json:"unavailable,omitempty"`
 	Since       string       `json:"since,omitempty"`
 	Queues      []Membership `json:"queues"`
+	Switch      string       `json:"switch"`
 }
 
 // Membership is an agent's place in one queue.
@@ -96,17 +97,18 @@ func (w Viewer) Events(v *fsm.State, at Cursor, x *fsmpb.JournalEvent) []*Event 
 		if !w.Has(v, x.Device, x.Agent.AgentId) {
 			return nil
 		}
-		e.Agent = agentOf(x.Device, x.Agent)
+		e.Agent = agentOf(w.Switch, x.Device, x.Agent)
 	case e.Type == Reset:
 		e.Reason = ReasonOutage
 	}
 	e.ID, e.Time = at.String(), Time(x.TimeMs)
-	if first <= 1 || e.Sequence != first {
+	joins := first > 1 && e.Sequence == first
+	if missedStart := x.MissedFrom != 0 && first >= x.MissedFrom; !joins && !missedStart {
 		return []*Event{e}
 	}
 	start := *e
 	start.ID, start.Type = Cursor{Origin: at.Origin, Number: at.Number - 1, Started: true}.String(), Started
-	start.Sequence, start.Device = first-1, ""
+	start.Sequence, start.Device = e.Sequence-1, ""
 	return []*Event{&start, e}
 }
 
@@ -115,8 +117,8 @@ var agentStates = map[fsmpb.AgentState]string{
 	fsmpb.AgentState_AGENT_BUSY: "busy", fsmpb.AgentState_AGENT_WORKING_AFTER_CALL: "wrap_up",
 }
 
-func agentOf(device string, a *fsmpb.Agent) *Agent {
-	out := &Agent{DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off", Unavailable: a.Unavailable, Since: Time(a.SinceMs), Queues: []Membership{}}
+func agentOf(sw, device string, a *fsmpb.Agent) *Agent {
+	out := &Agent{Switch: sw, DN: device, Agent: a.AgentId, Group: a.Group, State: "logged_off", Unavailable: a.Unavailable, Since: Time(a.SinceMs), Queues: []Membership{}}
 	for _, m := range a.Queues {
 		out.Queues = append(out.Queues, Membership{Queue: m.Queue, Paused: m.Paused, Reason: m.Reason})
 	}

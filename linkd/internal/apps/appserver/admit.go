@@ -20,13 +20,15 @@ import (
 // request is an admitted request.
 type request struct {
 	*http.Request
-	v       *fsm.State
-	sw      string
-	journal *fsmpb.Journal
-	peer    clients.Peer
-	token   *fsm.Token // nil: it has none; for a short-lived token, its parent
-	grant   *grant     // nil: it has no short-lived token
-	client  clients.Client
+	v *fsm.State
+	// permitted are the switches that its client may use here, and scope those that it is about.
+	permitted, scope []string
+	sw               string         // the first of scope
+	journal          *fsmpb.Journal // of sw
+	peer             clients.Peer
+	token            *fsm.Token // nil: it has none; for a short-lived token, its parent
+	grant            *grant     // nil: it has no short-lived token
+	client           clients.Client
 }
 
 // admit authenticates a request, and checks the right that its method needs.
@@ -60,24 +62,34 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) (*request, *probl
 	if !q.client.Stranger {
 		crowd.Keep(c)
 	}
-	q.journal, _ = q.v.Journal(q.sw)
+	if p := s.narrow(q, dnsInURL(r)...); p != nil {
+		return nil, p
+	}
 	return q, nil
 }
 
 // serving returns the reason why this node cannot serve, or nil.
 func (s *Server) serving(v *fsm.State) *problem {
 	node, _ := v.Node(s.d.Node)
-	_, hasSwitch := v.Switch(s.o.Switch)
-	switch _, hasJournal := v.Journal(s.o.Switch); {
+	switch {
 	case !s.d.Live():
 		return unavailable("node %s is partitioned or starting: try another node", s.d.Node)
 	case node.GetDrained():
 		return unavailable("node %s is drained: try another node", s.d.Node)
 	case v.Level() < fsm.LevelJournal:
 		return unavailable("the cluster runs as version 0.%d and this API needs 0.%d: upgrade all nodes", v.Level(), fsm.LevelJournal)
-	case !hasSwitch:
-		return unavailable("the cluster has no switch %s: add it with linkctl apply", s.o.Switch)
-	case !hasJournal:
+	case s.o.Switches == nil:
+		return s.servingSwitch(v, s.o.Switch)
+	}
+	return nil
+}
+
+// servingSwitch returns the reason why this node cannot serve a switch, or nil.
+func (s *Server) servingSwitch(v *fsm.State, sw string) *problem {
+	if _, ok := v.Switch(sw); !ok {
+		return unavailable("the cluster has no switch %s: add it with linkctl apply", sw)
+	}
+	if _, ok := v.Journal(sw); !ok {
 		return unavailable("node %s is starting: try again", s.d.Node)
 	}
 	return nil
@@ -132,6 +144,9 @@ func (s *Server) authorise(q *request, credential string) (p *problem) {
 		return forbidden("no client block admits token %s from %s: list it in a client's tokens, and run linkctl apply", q.token.Name, q.peer)
 	case q.client.Stranger && s.o.Strangers != clients.ServeStrangers:
 		return unauthorised("unknown client %s: send a token, or add its address to a client block", q.peer)
+	}
+	if p := s.findScope(q); p != nil {
+		return p
 	}
 	if refusal := q.client.May(q.v, q.sw, right); refusal != nil {
 		return forbidden("%s", refusal.Text)

@@ -52,6 +52,9 @@ type done struct {
 func (s *Server) control(build plan) handler {
 	return func(q *request) (any, *problem) {
 		key, body, p := readControl(q)
+		if p == nil {
+			p = s.narrow(q, dnInBody(body))
+		}
 		if p != nil {
 			return nil, p
 		}

@@ -29,6 +29,9 @@ type grant struct {
 	ExpiresMS int64  `json:"expires_ms"`
 }
 
+// device tells the grant's DN from one with its number on another switch.
+func (g *grant) device() string { return g.Switch + "\t" + g.DN }
+
 // current reports whether a grant is within its life, by this node's clock.
 func (g *grant) current() bool {
 	now := time.Now()

@@ -3,6 +3,7 @@ package appserver
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -21,23 +22,23 @@ const (
 // the response. A cursor from another epoch, such as an island's, does not compare and is ignored.
 func (s *Server) awaitSeen(w http.ResponseWriter, q *request) *problem {
 	if text := q.Header.Get(cursorHeader); text != "" {
-		seen, ok := appevent.ParseCursor(text)
+		seen, ok := appevent.ParseCursors(text)
 		if !ok {
 			return invalid("the %s header must have a value that a response or an event's ID had", cursorHeader)
 		}
 		ctx, cancel := context.WithTimeout(q.Context(), lagWait)
 		defer cancel()
 		_, err := replica.WaitFor(ctx, s.d.Replica, func(v *fsm.State) bool {
-			j, ok := v.Journal(q.sw)
-			if ok {
-				q.v, q.journal = v, j
+			if !slices.ContainsFunc(q.scope, func(sw string) bool { return s.servingSwitch(v, sw) != nil }) {
+				q.v = v
+				q.setScope(q.scope)
 			}
-			return seen.Origin != q.cursor(0).Origin || seen.Number <= q.journal.Events.Last
+			return !slices.ContainsFunc(q.end(), func(own appevent.Cursor) bool { return seen.Of(own.Origin).Number > own.Number })
 		})
 		if err != nil {
 			return unavailable("node %s is behind the %s header: try another node", s.d.Node, cursorHeader)
 		}
 	}
-	w.Header().Set(cursorHeader, q.cursor(q.journal.Events.Last).String())
+	w.Header().Set(cursorHeader, q.end().String())
 	return nil
 }

@@ -1,6 +1,9 @@
 package appserver
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // PublicURL is where applications reach the listener. address is the host and port that the node
 // advertises for it.
@@ -23,17 +26,25 @@ type listenerURL struct {
 type nodeList struct {
 	Node      string        `json:"node"` // that responds
 	Listeners []listenerURL `json:"listeners"`
+	Switches  []string      `json:"switches,omitempty"` // on a listener of several
 }
 
-// nodes is GET /v1/nodes: the listeners of the switch on all nodes, whether they run or not.
+// nodes is GET /v1/nodes: the listeners for the whole scope on all nodes, whether they run or not.
 func (s *Server) nodes(q *request) (any, *problem) {
 	if _, p := q.query(); p != nil {
 		return nil, p
 	}
 	list := nodeList{Node: s.d.Node, Listeners: []listenerURL{}}
+	if s.o.Switches != nil {
+		list.Switches = q.scope
+	}
 	for n := range q.v.Nodes() {
+		served := make(map[string]int) // switches of the scope, by URL
 		for _, x := range q.v.Subscriptions(n.Id).GetItems() {
-			if x.Switch == q.sw && x.Url != "" {
+			if x.Url == "" || !slices.Contains(q.scope, x.Switch) {
+				continue
+			}
+			if served[x.Url]++; served[x.Url] == len(q.scope) {
 				list.Listeners = append(list.Listeners, listenerURL{n.Id, x.Url})
 			}
 		}

@@ -50,11 +50,19 @@ func (s *Server) queues(q *request) (any, *problem) {
 	if q.v.Level() < fsm.LevelVisits {
 		return nil, unavailable("the cluster runs as version 0.%d and queue figures need 0.%d: upgrade all nodes", q.v.Level(), fsm.LevelVisits)
 	}
-	figures, err := s.index.Queues(q.v, s.nowMS(q.v), question)
-	if err != nil {
-		return nil, invalid("%v", err)
+	var all *report.Queues
+	nowMS := s.nowMS(q.v)
+	for _, sw := range q.scope {
+		switch figures, err := s.sources.of(sw).index.Queues(q.v, nowMS, question); {
+		case err != nil:
+			return nil, invalid("%v", err)
+		case all == nil:
+			all = figures
+		default:
+			all.Add(figures)
+		}
 	}
-	return figures, nil
+	return all, nil
 }
 
 // nowMS is the cluster's wall time.

@@ -40,10 +40,12 @@ type rig struct {
 }
 
 // inBubble runs a test on virtual time.
-func inBubble(t *testing.T, test func(*rig)) {
+func inBubble(t *testing.T, test func(*rig)) { inBubbleWith(t, func(*Options) {}, test) }
+
+func inBubbleWith(t *testing.T, change func(*Options), test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		pipes := instant.NewPipes()
-		r := newRig(t, pipes)
+		r := newRig(t, pipes, change)
 		r.base, r.http = "http://10.0.0.1", &http.Client{Transport: &http.Transport{
 			DisableKeepAlives: true,
 			DialContext:       func(context.Context, string, string) (net.Conn, error) { return pipes.Dial("10.0.0.9"), nil },
@@ -60,7 +62,13 @@ func newRig(t testing.TB, l net.Listener, changes ...func(*Options)) *rig {
 	for _, change := range changes {
 		change(&o)
 	}
-	subscriptions := subscriber.New("n1", []*fsmpb.Subscription{{Switch: o.Switch}}, r.Member, r.Member, hclog.NewNullLogger())
+	needs := func(v *fsm.State) (all []*fsmpb.Subscription) {
+		for _, sw := range clients.SwitchesIn(v, o.Served()) {
+			all = append(all, &fsmpb.Subscription{Switch: sw})
+		}
+		return all
+	}
+	subscriptions := subscriber.New("n1", needs, r.Member, r.Member, hclog.NewNullLogger())
 	var err error
 	if r.s, err = New(o, Deps{
 		Node: "n1", Replica: r.Member, Log: r.Member, Live: func() bool { return !r.cutOff.Load() }, Hold: subscriptions.Hold,

@@ -21,7 +21,6 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/access"
 	"github.com/holdline/holdline/linkd/clients"
-	"github.com/holdline/holdline/linkd/internal/apps/report"
 	"github.com/holdline/holdline/linkd/internal/apps/wallboard"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/transport/crowd"
@@ -32,6 +31,8 @@ import (
 // Options are one listener's settings.
 type Options struct {
 	clients.Place `hcl:",inline"`
+	// Switches are served in place of Place.Switch, to the clients that have switches.
+	Switches []string `hcl:"switches" form:"switch" instead:"switch"`
 	// URL is where browsers reach this node's listener; empty: at its advertised address.
 	URL string `hcl:"url" form:"origin"`
 	// Strangers says whether clients that match no client block may read.
@@ -44,6 +45,14 @@ type Options struct {
 	DataPerSecond       int           `hcl:"data_per_second" range:"1024..16777216" default:"16384"` // bytes, of one client
 	WriteTimeout        time.Duration `hcl:"write_timeout" range:"100ms..5m" default:"10s"`
 	TLS                 *clients.TLS  `hcl:"tls,block"`
+}
+
+// Served lists the listener's switches. It may have clients.AllSwitches.
+func (o Options) Served() []string {
+	if o.Switches != nil {
+		return o.Switches
+	}
+	return []string{o.Switch}
 }
 
 // Limits that are no setting.
@@ -77,19 +86,18 @@ type Deps struct {
 	Logger  hclog.Logger
 }
 
-// Server serves one switch at one address.
+// Server serves one switch or several at one address.
 type Server struct {
 	o     Options
 	d     Deps
 	log   hclog.Logger
 	known []*fsm.Client
 	tls   *tlsfiles.Latest[*tls.Config] // nil: plain HTTP
-	hub   *hub
-	rates *lru.Cache // rated → *rate.Limiter
+	rates *lru.Cache                    // rated → *rate.Limiter
 
 	connections *connections
 
-	index   *report.Index
+	sources sources
 	reports chan struct{} // has an item for each report that is being computed
 
 	mu      sync.Mutex
@@ -107,8 +115,8 @@ var description []byte
 func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
 	s := &Server{
-		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", o.Switch), hub: newHub(o.Switch, d.Replica), streams: make(map[string][]*stream),
-		index: report.NewIndex(o.Switch), reports: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
+		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", strings.Join(o.Served(), ",")), streams: make(map[string][]*stream),
+		sources: sources{replica: d.Replica, bySwitch: make(map[string]source)}, reports: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "holdline", Subsystem: "app", Name: "requests_total", ConstLabels: labels, Help: "Requests of applications, by HTTP status.",
 		}, []string{"status"}),
@@ -157,6 +165,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
+	defer s.sources.wait()
 	defer running.Wait()
 	defer cancel()
 	server := &http.Server{
@@ -170,8 +179,10 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
-	running.Go(func() { s.hub.run(ctx) })
-	running.Go(func() { s.index.Run(ctx, s.d.Replica.View) })
+	s.sources.ctx = ctx
+	if s.o.Switches == nil {
+		s.sources.of(s.o.Switch) // so that its index is warm
+	}
 	running.Go(func() {
 		<-ctx.Done()
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)

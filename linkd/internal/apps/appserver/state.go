@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 )
@@ -24,8 +25,8 @@ func (q *request) query(known ...string) (url.Values, *problem) {
 		return nil, invalid("the query is malformed")
 	}
 	for name := range values {
-		if !slices.Contains(known, name) {
-			return nil, invalid("unknown parameter %.40q: this request takes %q", name, known)
+		if name != "switch" && !slices.Contains(known, name) {
+			return nil, invalid("unknown parameter %.40q: this request takes %q", name, append(slices.Clip(known), "switch"))
 		}
 	}
 	return values, nil
@@ -63,20 +64,27 @@ func (q *request) cursor(number uint64) appevent.Cursor {
 	return appevent.Cursor{Origin: appevent.Origin(q.v, q.sw, q.journal.Epoch), Number: number}
 }
 
-func (s *Server) calls(q *request) (any, *problem) {
-	w, p := q.viewer()
-	if p != nil {
-		return nil, p
+// gather lists what a viewer sees on each switch of a request's scope.
+func gather[T any](q *request, list func(appevent.Viewer, *fsm.State) []T) ([]T, *problem) {
+	all := []T{}
+	for q := range q.each() {
+		w, p := q.viewer()
+		if p != nil {
+			return nil, p
+		}
+		all = append(all, list(w, q.v)...)
 	}
-	return map[string]any{"calls": w.Calls(q.v), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+	return all, nil
+}
+
+func (s *Server) calls(q *request) (any, *problem) {
+	calls, p := gather(q, appevent.Viewer.Calls)
+	return map[string]any{"calls": calls, "cursor": q.end().String()}, p
 }
 
 func (s *Server) agents(q *request) (any, *problem) {
-	w, p := q.viewer()
-	if p != nil {
-		return nil, p
-	}
-	return map[string]any{"agents": w.LoggedOn(q.v), "time": appevent.Time(s.nowMS(q.v)), "cursor": q.cursor(q.journal.Events.Last).String()}, nil
+	agents, p := gather(q, appevent.Viewer.LoggedOn)
+	return map[string]any{"agents": agents, "time": appevent.Time(s.nowMS(q.v)), "cursor": q.end().String()}, p
 }
 
 func (s *Server) call(q *request) (any, *problem) {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -29,12 +30,16 @@ const (
 	catchUpBatch = 2000             // entries read from one view, so that a slow reader pins no old state
 )
 
-// stream is one open GET /v1/events.
+// stream is one switch's part of an open GET /v1/events.
 type stream struct {
 	s      *Server
 	q      *request
 	w      http.ResponseWriter
 	cancel context.CancelFunc // ends it
+	hub    *hub
+	merger *merger
+	part   int    // its number in merger
+	reset  string // the reason for a reset that is due
 	viewer appevent.Viewer
 	topics []topic
 	at     appevent.Cursor // how far it has read the journal
@@ -47,17 +52,16 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, p := s.admit(w, r)
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	t := &stream{s: s, q: q, w: w, cancel: cancel}
 	if p == nil {
 		p = s.limitRate(q, openings)
 	}
-	var reset string
+	var parts []*stream
 	if p == nil {
-		reset, p = t.prepare()
+		parts, p = s.prepare(q, w, cancel)
 	}
 	if p == nil {
 		var release func()
-		if release, p = s.reserve(t); p == nil {
+		if release, p = s.reserve(parts); p == nil {
 			defer release()
 		}
 	}
@@ -69,16 +73,36 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Accel-Buffering", "no")
 	w.Header().Set("Connection", "close") // so that a load balancer chooses a node again
 	s.begin(w, http.StatusOK, eventStream)
-	t.write(fmt.Appendf(nil, "retry: %d\n\n", retryMS))
+	preamble := &stream{s: s, w: w, merger: new(merger)}
+	preamble.write(fmt.Appendf(nil, "retry: %d\n\n", retryMS))
 	if p != nil { // an EventSource gives up for good on an error status, but reconnects after this
-		t.write(fmt.Appendf(nil, ": %s\n\n", p.Detail))
+		preamble.write(fmt.Appendf(nil, ": %s\n\n", p.Detail))
 		return
 	}
-	t.flush()
-	t.run(ctx, reset)
-	if errors.Is(t.err, os.ErrDeadlineExceeded) {
+	preamble.flush()
+	var others sync.WaitGroup
+	for _, t := range parts[1:] {
+		others.Go(func() { t.run(ctx) })
+	}
+	parts[0].run(ctx)
+	others.Wait()
+	if slices.ContainsFunc(parts, func(t *stream) bool { return errors.Is(t.err, os.ErrDeadlineExceeded) }) {
 		s.dropped.Inc()
 	}
+}
+
+// prepare returns a stream for each switch of a request's scope. They end together.
+func (s *Server) prepare(q *request, w http.ResponseWriter, cancel context.CancelFunc) (parts []*stream, p *problem) {
+	m := new(merger)
+	for q := range q.each() {
+		t := &stream{s: s, q: q, w: w, cancel: cancel, hub: s.sources.of(q.sw).hub, wrote: time.Now()}
+		if t.reset, p = t.prepare(); p != nil {
+			return nil, p
+		}
+		m.join(t)
+		parts = append(parts, t)
+	}
+	return parts, nil
 }
 
 // prepare reads the filter and the cursor. It returns the reason for an initial reset, if there is one.
@@ -106,9 +130,9 @@ func (t *stream) prepare() (reset string, p *problem) {
 	}
 	// An EventSource reconnects to its first URL, so the header is the newer cursor.
 	header, parameter := t.q.Header.Get("Last-Event-ID"), t.q.URL.Query().Get("after")
-	var ok bool
-	switch t.at, ok = appevent.ParseCursor(cmp.Or(header, parameter)); {
+	switch all, ok := appevent.ParseCursors(cmp.Or(header, parameter)); {
 	case ok:
+		t.at = all.Of(t.q.cursor(0).Origin)
 		t.sent = t.at
 		return "", nil
 	case header != "":
@@ -128,8 +152,10 @@ func (t *stream) mayBeDN(device string) bool {
 	return known || isExtension(device) || len(t.viewer.Rights) > 0 // the filter is within them
 }
 
-// reserve counts a stream against the limits, and holds monitors on its unprovisioned DNs.
-func (s *Server) reserve(t *stream) (release func(), p *problem) {
+// reserve counts a request's streams as one against the limits, and holds monitors on its unprovisioned DNs.
+// With several switches there are none: a DN may exist on only one.
+func (s *Server) reserve(parts []*stream) (release func(), p *problem) {
+	t := parts[0]
 	share := t.q.share()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +172,7 @@ func (s *Server) reserve(t *stream) (release func(), p *problem) {
 		}
 	}
 	for _, topic := range t.topics {
-		if d, _ := t.q.v.Device(t.q.sw, topic.device); topic.device != "" && !d.GetProvisioned() {
+		if d, _ := t.q.v.Device(t.q.sw, topic.device); len(parts) == 1 && topic.device != "" && !d.GetProvisioned() {
 			f, ok := s.d.Hold(share, t.q.sw, topic.device)
 			if !ok {
 				letGo()
@@ -197,19 +223,20 @@ func (s *Server) forget(share string, t *stream) {
 }
 
 // run alternates between reading the journal and following the hub, until the stream ends.
-func (t *stream) run(ctx context.Context, reset string) {
-	if reset == "" {
+func (t *stream) run(ctx context.Context) {
+	defer t.cancel()
+	if t.reset == "" {
 		t.awaitCursor(ctx)
-		reset = t.unmonitoredSinceCursor(t.s.d.Replica.View())
+		t.reset = t.unmonitoredSinceCursor(t.s.d.Replica.View())
 	}
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
-	for ; t.err == nil && ctx.Err() == nil; reset = "" {
-		tap, v := t.s.hub.open(t.topics)
-		if t.check(v) && t.catchUp(v, reset) {
+	for ; t.err == nil && ctx.Err() == nil; t.reset = "" {
+		tap, v := t.hub.open(t.topics)
+		if t.check(v) && t.catchUp(v, t.reset) {
 			t.follow(ctx, tap, tick.C)
 		}
-		t.s.hub.leave(tap)
+		t.hub.leave(tap)
 	}
 }
 
@@ -235,7 +262,7 @@ func (t *stream) unmonitoredSinceCursor(v *fsm.State) (reset string) {
 	}
 	for _, p := range t.topics {
 		d, _ := v.Device(t.q.sw, p.device)
-		if p.device != "" && !d.GetProvisioned() && (!v.Wanted(d) && !v.Reported(d) || t.at.Number < d.JournalStart) {
+		if p.device != "" && len(t.merger.places) == 1 && !d.GetProvisioned() && (!v.Wanted(d) && !v.Reported(d) || t.at.Number < d.JournalStart) {
 			return appevent.ReasonOutage
 		}
 	}
@@ -246,7 +273,7 @@ var errStale = errors.New("the node is lagging or no longer serving clients, or 
 
 // check reports whether the stream may go on. If not, its reader reconnects and is admitted again.
 func (t *stream) check(v *fsm.State) bool {
-	q, ok := t.q, t.s.serving(v) == nil
+	q, ok := t.q, t.s.serving(v) == nil && t.s.servingSwitch(v, t.q.sw) == nil
 	if q.token != nil {
 		token, _ := v.Token(q.token.Name)
 		ok = ok && bytes.Equal(token.GetHash(), q.token.Hash) && t.s.valid(token) && (q.grant == nil || q.grant.current())
@@ -316,7 +343,11 @@ func (t *stream) follow(ctx context.Context, tap *tap, tick <-chan time.Time) {
 				t.flush()
 			}
 		case <-tick:
-			if t.check(t.s.d.Replica.View()) && time.Since(t.wrote) >= heartbeat {
+			v := t.s.d.Replica.View()
+			if !slices.Equal(t.s.permitted(v, t.q), t.q.permitted) { // the cluster has another switch
+				t.err = cmp.Or(t.err, errStale)
+			}
+			if t.check(v) && time.Since(t.wrote) >= heartbeat {
 				t.beat(tap)
 			}
 		case <-ctx.Done():
@@ -327,7 +358,7 @@ func (t *stream) follow(ctx context.Context, tap *tap, tick <-chan time.Time) {
 
 // beat shows that the stream is alive, and advances the cursor of a reader whose DNs are idle.
 func (t *stream) beat(tap *tap) {
-	if at, ok := t.s.hub.passed(tap); ok && at.Number > t.sent.Number {
+	if at, ok := t.hub.passed(tap); ok && at.Number > t.sent.Number {
 		t.at, t.sent = at, at
 		t.write(frame(nil, &appevent.Event{ID: at.String(), Type: "cursor", Time: appevent.Time(t.s.nowMS(t.s.d.Replica.View())), Switch: t.q.sw}))
 	} else {
@@ -369,7 +400,9 @@ func frame(b []byte, e *appevent.Event) []byte {
 
 // write fails the stream if its reader takes nothing for the write timeout.
 func (t *stream) write(b []byte) {
-	for chunk := range slices.Chunk(b, 64<<10) {
+	t.merger.mu.Lock()
+	defer t.merger.mu.Unlock()
+	for chunk := range slices.Chunk(t.merger.relabel(t.part, b), 64<<10) {
 		if t.err == nil {
 			t.wrote = time.Now()
 			_ = http.NewResponseController(t.w).SetWriteDeadline(t.wrote.Add(t.s.o.WriteTimeout))
@@ -379,6 +412,8 @@ func (t *stream) write(b []byte) {
 }
 
 func (t *stream) flush() {
+	t.merger.mu.Lock()
+	defer t.merger.mu.Unlock()
 	if rc := http.NewResponseController(t.w); t.err == nil {
 		_ = rc.SetWriteDeadline(time.Now().Add(t.s.o.WriteTimeout))
 		t.err = rc.Flush()

@@ -214,9 +214,10 @@ func TestScreenPopFollowsTheCluster(t *testing.T) {
 	t.Cleanup(func() { _ = cmd.Wait() })
 	awaitTaps := func(n int) {
 		for limit := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-			r.s.hub.mu.Lock()
-			have := len(r.s.hub.taps)
-			r.s.hub.mu.Unlock()
+			hub := r.s.sources.of("pbx").hub
+			hub.mu.Lock()
+			have := len(hub.taps)
+			hub.mu.Unlock()
 			if have == n {
 				return
 			}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -53,6 +54,9 @@ type createdToken struct {
 // createToken is POST /v1/tokens.
 func (s *Server) createToken(q *request) (any, *problem) {
 	b, p := readTokenRequest(q)
+	if p == nil {
+		p = s.narrow(q, b.DN)
+	}
 	if p != nil {
 		return nil, p
 	}
@@ -172,10 +176,10 @@ func (s *Server) findGrant(q *request, text string) *problem {
 		return unauthorised("token %s, which created this token, is revoked, expired or invalidated by a secret rotation", parent.Name)
 	case !g.current():
 		return unauthorised("the token for DN %s is valid from %s to %s: create a new one with POST %s", g.DN, appevent.Time(g.CreatedMS), appevent.Time(g.ExpiresMS), tokensPath)
-	case g.Switch != q.sw:
-		return forbidden("the token is for switch %s, and this listener serves %s", g.Switch, q.sw)
+	case !clients.ListsSwitch(s.o.Served(), g.Switch):
+		return forbidden("the token is for switch %s, and this listener serves %s", g.Switch, strings.Join(s.o.Served(), ", "))
 	default:
-		q.token, q.grant = parent, g
+		q.token, q.grant, q.sw = parent, g, g.Switch
 		return nil
 	}
 }
@@ -214,7 +218,7 @@ func (q *request) ownKey(key string) string {
 	if q.grant == nil {
 		return key
 	}
-	return fmt.Sprintf("\tdn %x", sha256.Sum256([]byte(q.grant.DN+"\t"+key)))
+	return fmt.Sprintf("\tdn %x", sha256.Sum256([]byte(q.grant.device()+"\t"+key)))
 }
 
 // limitDN charges the DN of a request's short-lived token for n of a rate of its client.
@@ -223,7 +227,7 @@ func (s *Server) limitDN(q *request, of rateKind, perSecond, burst, n int) *prob
 		return nil
 	}
 	perSecond, burst = max(1, perSecond/dnRatePart), max(1, burst/dnRatePart)
-	if s.limiter(rated{q.share() + "\t" + q.grant.DN, of}, perSecond, burst).AllowN(time.Now(), min(n, burst)) {
+	if s.limiter(rated{q.share() + "\t" + q.grant.device(), of}, perSecond, burst).AllowN(time.Now(), min(n, burst)) {
 		return nil
 	}
 	return fail(http.StatusTooManyRequests, "too_many_requests", "rate limit exceeded: the tokens of one DN have 1/%d of their client's requests_per_second and data_per_second", dnRatePart)
@@ -237,7 +241,7 @@ func (s *Server) limitDNStreams(q *request) *problem {
 	}
 	open := 0
 	for _, t := range s.streams[q.share()] {
-		if g := t.q.grant; g != nil && g.DN == q.grant.DN {
+		if g := t.q.grant; g != nil && g.device() == q.grant.device() {
 			open++
 		}
 	}

@@ -49,6 +49,7 @@ type Queue struct {
 	Backlog
 	Agents Staff `json:"agents"`
 	Figures
+	Switch string `json:"switch"`
 }
 
 // Total has the figures of all listed queues.
@@ -113,6 +114,7 @@ func (x *Index) Queues(v *fsm.State, nowMS int64, q Question) (*Queues, error) {
 		d, _ := v.Device(x.sw, name)
 		if queue := b[name]; d.GetProvisioned() || len(q.Queues) > 0 || queue.Offered+queue.Waiting > 0 {
 			queue.finish()
+			queue.Switch = x.sw
 			r.Queues = append(r.Queues, queue)
 		}
 	}

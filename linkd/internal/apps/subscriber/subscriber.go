@@ -27,7 +27,7 @@ const (
 // Subscriber proposes a node's subscriptions whenever the state has others.
 type Subscriber struct {
 	node    string
-	fixed   []*fsmpb.Subscription
+	fixed   Needs
 	log     proposer.Log
 	state   replica.Changing
 	logger  hclog.Logger
@@ -46,8 +46,11 @@ type hold struct {
 	released time.Time
 }
 
-// New returns the Subscriber of a node whose file asks for fixed.
-func New(node string, fixed []*fsmpb.Subscription, log proposer.Log, state replica.Changing, logger hclog.Logger) *Subscriber {
+// Needs returns new subscriptions for a node's file, which depend on the cluster's switches.
+type Needs func(*fsm.State) []*fsmpb.Subscription
+
+// New returns the Subscriber of a node. fixed is nil if its file asks for nothing.
+func New(node string, fixed Needs, log proposer.Log, state replica.Changing, logger hclog.Logger) *Subscriber {
 	return &Subscriber{node: node, fixed: fixed, log: log, state: state, logger: logger, changed: make(chan struct{}, 1), devices: make(map[device]*hold), held: make(map[string]int)}
 }
 
@@ -83,7 +86,7 @@ func (s *Subscriber) Run(ctx context.Context) {
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	for err == nil {
-		if stored := s.propose(ctx); stored && len(s.fixed) == 0 {
+		if stored := s.propose(ctx); stored && s.fixed == nil {
 			return // it has no listener, so nothing can change
 		}
 		select {
@@ -124,11 +127,13 @@ func (s *Subscriber) wanted(v *fsm.State) []*fsmpb.Subscription {
 		}
 	}
 	var all []*fsmpb.Subscription
-	for _, x := range s.fixed {
-		if x = proto.CloneOf(x); v.Level() < fsm.LevelListenerURLs {
+	if s.fixed != nil {
+		all = s.fixed(v)
+	}
+	for _, x := range all {
+		if v.Level() < fsm.LevelListenerURLs {
 			x.Url = ""
 		}
-		all = append(all, x)
 	}
 	for _, d := range slices.SortedFunc(maps.Keys(s.devices), func(a, b device) int { return cmp.Or(cmp.Compare(a.sw, b.sw), cmp.Compare(a.id, b.id)) }) {
 		all = append(all, &fsmpb.Subscription{Switch: d.sw, Device: v.DeviceID(d.sw, d.id)})

@@ -15,7 +15,9 @@ import (
 func TestSubscriptionsWaitForTheLevelAndTheSwitch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := instant.NewPBX(t, 0, fsm.LevelJournal-1)
-		fixed := []*fsmpb.Subscription{{Switch: instant.Switch}, {Switch: "later"}}
+		fixed := func(*fsm.State) []*fsmpb.Subscription {
+			return []*fsmpb.Subscription{{Switch: instant.Switch}, {Switch: "later"}}
+		}
 		go New("n1", fixed, p.Member, p.Member, hclog.NewNullLogger()).Run(t.Context())
 		want := func(n int) {
 			t.Helper()

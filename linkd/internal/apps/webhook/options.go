@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
@@ -21,6 +22,7 @@ import (
 type Options struct {
 	Name        string        `hcl:"name,label" form:"name"`
 	Switch      string        `hcl:"switch,required" form:"name"`
+	Switches    []string      `hcl:"switches" form:"switch" instead:"switch"`
 	URL         string        `hcl:"url,required" secret:"true"`
 	Format      string        `hcl:"format" oneof:"standard|zammad" default:"standard"`
 	SecretFile  string        `hcl:"secret_file" form:"text"`
@@ -32,13 +34,35 @@ type Options struct {
 	Timeout     time.Duration `hcl:"timeout" range:"1s..1m" default:"15s"`
 }
 
+// Parts returns the webhook itself, or for one of several switches a webhook for each that the cluster has.
+// A part's queue is named after both, unless the webhook had one for that switch alone.
+func (o *Options) Parts(v *fsm.State) []Options {
+	if o.Switches == nil {
+		return []Options{*o}
+	}
+	var parts []Options
+	for _, sw := range clients.SwitchesIn(v, o.Switches) {
+		part := *o
+		if earlier, _ := v.Webhook(o.Name); earlier.GetSwitch() != sw {
+			part.Name += "@" + sw
+		}
+		part.Switch, part.Switches = sw, nil
+		parts = append(parts, part)
+	}
+	return parts
+}
+
 // Subscription is what the cluster stores of the webhook.
 func (o *Options) Subscription() *fsmpb.Subscription {
 	return &fsmpb.Subscription{Switch: o.Switch, Webhook: o.Name, Backlog: uint32(o.Backlog)}
 }
 
 // Hold has the single DNs of dns monitored for good, provisioned or not: see subscriber.Subscriber.Hold.
+// It does nothing for several switches, because a DN may exist on only one of them.
 func (o *Options) Hold(hold func(client, sw, device string) (release func(), ok bool)) error {
+	if o.Switches != nil {
+		return nil
+	}
 	for _, dn := range slices.DeleteFunc(slices.Clone(o.DNs), clients.IsPattern) {
 		if _, ok := hold("webhook "+o.Name, o.Switch, dn); !ok {
 			return fmt.Errorf("webhook %q lists too many DNs: provision those from %s on", o.Name, dn)

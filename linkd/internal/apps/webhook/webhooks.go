@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/clients"
+	"github.com/holdline/holdline/linkd/clock"
 	"github.com/holdline/holdline/linkd/proposer"
 	"github.com/holdline/holdline/linkd/replica"
 	"github.com/prometheus/client_golang/prometheus"
@@ -24,6 +26,9 @@ const (
 	alarmAfter = 10 * time.Second
 	maxDelay   = 5 * time.Minute
 )
+
+// switchPoll is how often the leader looks for new switches of its webhooks.
+const switchPoll = time.Second
 
 // Deps is what Webhooks needs of its node.
 type Deps struct {
@@ -38,20 +43,28 @@ type Deps struct {
 type Webhooks struct {
 	all        []Options
 	d          Deps
-	failures   []atomic.Pointer[report]
 	deliveries *prometheus.CounterVec
+
+	mu       sync.Mutex
+	failures map[string]*atomic.Pointer[report] // by queue
 }
 
 // New registers the webhooks' metrics.
 func New(all []Options, d Deps) (*Webhooks, error) {
-	w := &Webhooks{all: all, d: d, failures: make([]atomic.Pointer[report], len(all)), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
+	w := &Webhooks{all: all, d: d, failures: make(map[string]*atomic.Pointer[report]), deliveries: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "holdline", Subsystem: "webhook", Name: "attempts_total", Help: "Attempts to deliver a webhook, by result.",
 	}, []string{"webhook", "result"})}
 	err := d.Metrics.Register(w.deliveries)
 	for _, o := range all {
 		err = errors.Join(err, d.Metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: "holdline", Subsystem: "webhook", Name: "backlog", ConstLabels: prometheus.Labels{"webhook": o.Name}, Help: "Events queued for a webhook's receiver.",
-		}, func() float64 { return float64(backlog(d.Replica.View(), o.Name)) })))
+		}, func() (events float64) {
+			v := d.Replica.View()
+			for _, part := range o.Parts(v) {
+				events += float64(backlog(v, part.Name))
+			}
+			return events
+		})))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("set up webhook metrics: %w", err)
@@ -86,19 +99,38 @@ func BacklogMemory(v *fsm.State) (total uint64) {
 // Lead sends the webhooks until ctx ends. It is a duty of the leader of a term.
 func (w *Webhooks) Lead(ctx context.Context, term uint64) error {
 	var running sync.WaitGroup
-	for i := range w.all {
-		o := &w.all[i]
-		running.Go(func() {
-			for ctx.Err() == nil {
-				deliveries := w.deliveries.MustCurryWith(prometheus.Labels{"webhook": o.Name})
-				s := &sender{o: o, d: w.d, log: w.d.Logger.With("webhook", o.Name), deliveries: deliveries, report: &w.failures[i]}
-				s.run(ctx, term)
+	defer running.Wait()
+	started := make(map[string]bool) // by queue
+	for ; ctx.Err() == nil; clock.Sleep(ctx, switchPoll) {
+		for _, o := range w.all {
+			for _, part := range o.Parts(w.d.Replica.View()) {
+				if !started[part.Name] {
+					started[part.Name] = true
+					running.Go(func() { w.send(ctx, term, o.Name, &part) })
+				}
 			}
-		})
+		}
 	}
-	running.Wait()
-	<-ctx.Done()
 	return nil
+}
+
+// send delivers one part of a webhook until ctx ends.
+func (w *Webhooks) send(ctx context.Context, term uint64, name string, part *Options) {
+	deliveries := w.deliveries.MustCurryWith(prometheus.Labels{"webhook": name})
+	for ctx.Err() == nil {
+		s := &sender{o: part, d: w.d, log: w.d.Logger.With("webhook", part.Name), deliveries: deliveries, report: w.failure(part.Name)}
+		s.run(ctx, term)
+	}
+}
+
+// failure is where a queue's sender reports its failing lanes.
+func (w *Webhooks) failure(queue string) *atomic.Pointer[report] {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.failures[queue] == nil {
+		w.failures[queue] = new(atomic.Pointer[report])
+	}
+	return w.failures[queue]
 }
 
 // Trouble is a webhook that needs a person.
@@ -107,11 +139,21 @@ type Trouble struct{ Webhook, Condition, Remedy string }
 // Troubles lists the webhooks that this node cannot deliver, or could not if it led.
 func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 	v := w.d.Replica.View()
-	for i, o := range w.all {
+	var own []Options
+	for _, o := range w.all {
+		own = append(own, o.Parts(v)...)
+		for _, sw := range o.Switches {
+			if _, ok := v.Switch(sw); !ok && sw != clients.AllSwitches {
+				o.Switch = sw
+				own = append(own, o)
+			}
+		}
+	}
+	for _, o := range own {
 		_, err := o.CheckFiles()
 		_, hasSwitch := v.Switch(o.Switch)
 		q, _ := v.Webhook(o.Name)
-		switch f := w.failures[i].Load(); {
+		switch f := w.failure(o.Name).Load(); {
 		case err != nil:
 			all = append(all, Trouble{o.Name, "cannot use " + err.Error(), "correct the file; it is reloaded without a restart"})
 		case !hasSwitch && v.ClusterID() != "" && !v.Seeding():
@@ -137,7 +179,7 @@ func (w *Webhooks) Troubles(leading bool) (all []Trouble) {
 		}
 	}
 	for q := range v.Webhooks() {
-		if leading && !slices.ContainsFunc(w.all, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
+		if leading && !slices.ContainsFunc(own, func(o Options) bool { return o.Name == q.Name && o.Switch == q.Switch }) {
 			all = append(all, Trouble{q.Name, fmt.Sprintf("(leader) lacks webhook %s, which other nodes have, so its events are not delivered", q.Name),
 				"put the webhook block into every voter's file, or remove it from all, and restart those nodes"})
 		}

@@ -43,9 +43,12 @@ type appClient struct {
 	ended    map[string]bool
 	streamed map[string]string // body by ID, until the webhook has brought the same
 	hooked   map[string]string
-	sequence map[string]uint32 // by call, of the webhook's events
-	requests int
-	outages  int // resets of this episode
+	// endedHere are the calls whose ends the webhook must still receive, and hookedEnds the IDs of those events.
+	endedHere  map[string]bool
+	hookedEnds map[string]string
+	sequence   map[string]uint32 // by call, of the webhook's events
+	requests   int
+	outages    int // resets of this episode
 	// What the journal had at a recent time, and the stream and the webhook must reach.
 	goal  appevent.Cursor
 	since time.Time
@@ -57,6 +60,7 @@ func newAppClient(w *world) attachment {
 	a := &appClient{
 		w: w, sockets: &stack{network: w.net, ip: appIP}, calls: map[string]*appevent.Call{}, ended: map[string]bool{},
 		streamed: map[string]string{}, hooked: map[string]string{}, sequence: map[string]uint32{},
+		endedHere: map[string]bool{}, hookedEnds: map[string]string{},
 	}
 	a.observed.name, a.observed.IDsPerLink = "the event stream", w.o.has(LinkIDs)
 	a.observed.FollowsCalls = w.o.Protocol == Asterisk
@@ -174,6 +178,9 @@ func (a *appClient) streamEvent(body string) {
 	err := json.Unmarshal([]byte(body), &e)
 	at, _ := appevent.ParseCursor(e.ID)
 	follows := at == appevent.Cursor{Origin: a.cursor.Origin, Number: a.cursor.Number + 1}
+	if at.Started { // the next event has the next number
+		follows = at.Origin == a.cursor.Origin && at.Number == a.cursor.Number
+	}
 	if a.cursor = at; a.observed.comparison != nil {
 		a.observed.AddApplicationEvent(body)
 	}
@@ -194,11 +201,14 @@ func (a *appClient) streamEvent(body string) {
 	case c != nil:
 		known := a.calls[c.ID]
 		starts := known == nil && (!a.ended[c.ID] || a.w.o.Island)
-		if starts != (e.Type == appevent.Started) || known != nil && e.Sequence != known.Sequence+1 || (e.Type == appevent.Ended) != (c.Outcome != "") {
+		inOrder := known == nil || e.Sequence == known.Sequence+1 || a.w.o.Island && e.Sequence > known.Sequence
+		// The start of an island's call has its whole record.
+		if starts != (e.Type == appevent.Started) || !inOrder || (e.Type == appevent.Ended) != (c.Outcome != "") && !(starts && a.w.o.Island) {
 			a.w.fail("the stream's event does not follow %+v: %s", known, body)
 		}
+		c.Sequence = e.Sequence // such a start has the record's of the next event
 		if a.calls[c.ID], a.streamed[e.ID] = c, body; e.Type == appevent.Ended {
-			a.ended[c.ID] = true
+			a.ended[c.ID], a.endedHere[c.ID] = true, true
 			delete(a.calls, c.ID)
 		}
 	}
@@ -218,8 +228,13 @@ func (a *appClient) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if e.Call == nil {
 		return
 	}
-	if e.Sequence > a.sequence[e.Call.ID]+1 {
+	if e.Sequence > a.sequence[e.Call.ID]+1 && (!a.w.o.Island || a.sequence[e.Call.ID] == 0 && e.Type != appevent.Started) {
 		a.w.fail("the webhook skipped an event before %s", body)
+	}
+	if first := a.hookedEnds[e.Call.ID]; e.Type == appevent.Ended {
+		if a.hookedEnds[e.Call.ID] = e.ID; first != "" && first != e.ID {
+			a.w.fail("the webhook has a second end in %s", body)
+		}
 	}
 	a.sequence[e.Call.ID], a.hooked[e.ID] = max(a.sequence[e.Call.ID], e.Sequence), string(body)
 }
@@ -269,8 +284,14 @@ func (a *appClient) disagreement() string {
 	if differs := a.liveCallsDiffer(); differs != "" {
 		return differs
 	}
+	for id := range a.endedHere {
+		if a.hookedEnds[id] == "" {
+			return "the webhook lacks the end of call " + id
+		}
+		delete(a.endedHere, id)
+	}
 	for id, body := range a.streamed {
-		if hooked, ok := a.hooked[id]; hooked == body || !ok && a.w.o.Island { // an island sends no webhooks
+		if hooked, ok := a.hooked[id]; hooked == body || !ok && a.w.o.Island { // an island hands over only its records
 			delete(a.streamed, id)
 			a.w.count(func(r *Result) { r.AppEvents++ })
 		} else {

@@ -11,8 +11,9 @@ import (
 var layouts = map[string]Options{
 	"plain":          {},
 	"witness":        {Witness: true},
-	"island":         {Island: true},
+	"island":         {Island: true, With: []ClientKind{AppClient}},
 	"witness+island": {Witness: true, Island: true},
+	"asterisk":       {Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}},
 }
 
 // cutEpisodes puts each variant into an episode of its own. Transfers in between vary the leader.
@@ -45,7 +46,7 @@ func TestEveryCut(t *testing.T) {
 			runSeeds(t, uint64(first), more, func(seed uint64) Options {
 				round, part := seed/(Cuts/perRun), seed%(Cuts/perRun)
 				variants := rand.New(rand.NewPCG(round, 3)).Perm(Cuts)[part*perRun:][:perRun]
-				o.Seed, o.Strict, o.Relay, o.Delay = seed, true, round%2 == 1, time.Duration((seed+round/2)%2)*15*time.Millisecond
+				o.Seed, o.Strict, o.Relay, o.Delay = seed, true, round%2 == 1 && o.Protocol == "", time.Duration((seed+round/2)%2)*15*time.Millisecond
 				o.Episodes = cutEpisodes(rand.New(rand.NewPCG(o.Seed, 4)), variants)
 				return o
 			}, func(_ Options, r Result) {
@@ -69,6 +70,7 @@ func TestLeadershipPlacement(t *testing.T) {
 		"to the node that reaches both others":    {Options{Episodes: []Episode{{{Cut, 0, 0, 15000, 1}}}}, "reaches more members"},
 		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "closer to the switches"},
 		"an island forms and heals":               {Options{Island: true, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
+		"an island serves Asterisk":               {Options{Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"a firewall forgets its connections":      {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Firewall, 0, 0, 15000, 0}}}}, "replacing silent connections"},
 	} {
 		t.Run(name, func(t *testing.T) {
