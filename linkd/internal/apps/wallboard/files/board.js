@@ -30,8 +30,8 @@ export class Board {
     this.calls = new Map(); // live ones, by ID
     this.memberships = new Map(); // the API's agents; CSTA has one per group
     this.figures = null; // the last response of /v1/queues
-    this.missed = {calls: [], more: false};
-    this.plot = null;
+    this.missed = null;
+    this.plot = null; // without buckets on a day without calls
     this.offset = null; // the cluster's time minus performance.now()
     this.updated = 0; // the cluster's time of the last figures
     this.lastEvent = 0; // and of the last event
@@ -51,6 +51,11 @@ export class Board {
 
   midnight() {
     return new Date(this.now()).setHours(0, 0, 0, 0);
+  }
+
+  /** loaded is true once all parts have arrived. Until then an empty list would be a false statement. */
+  loaded() {
+    return Boolean(this.switch && this.figures && this.missed && this.plot);
   }
 
   stale() {
@@ -109,12 +114,12 @@ export class Board {
     const midnight = this.midnight();
     const began = this.plot && this.plot.began >= midnight ? this.plot.began : await firstBusy(midnight, 5 * minute);
     if (!began) {
-      this.plot = null;
+      this.plot = {buckets: []};
       return;
     }
     const step = [1, 2, 5, 10, 15, 30].map(n => n * minute).find(ms => this.now() - began < (maxBars - 1) * ms) || hour;
     const buckets = await series(began - (began - midnight) % step, step), first = buckets.findIndex(b => b.offered > 0);
-    this.plot = first < 0 ? null : {began, step, buckets: buckets.slice(first)};
+    this.plot = first < 0 ? {buckets: []} : {began, step, buckets: buckets.slice(first)};
   }
 
   /** waiting lists the callers in the shown queues, the longest wait first. */

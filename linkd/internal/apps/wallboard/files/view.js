@@ -72,8 +72,8 @@ function drawAgents(agents, now, name) {
 
 /** drawPlot stacks each interval's answered, abandoned and other calls. */
 function drawPlot(plot) {
-  setText($("plot-title"), plot ? `Calls/${plot.step > 60000 ? plot.step / 60000 + " " : ""}min` : "Calls today");
-  if (!plot) return fill($("plot"), [el("p", "none", "No call has entered a queue today.")]);
+  setText($("plot-title"), plot.step ? `Calls/${plot.step > 60000 ? plot.step / 60000 + " " : ""}min` : "Calls today");
+  if (!plot.buckets.length) return fill($("plot"), [el("p", "none", "No call has entered a queue today.")]);
   const {buckets, step} = plot, from = Date.parse(buckets[0].from), columns = Math.max(minBars, buckets.length);
   const most = Math.max(1, ...buckets.map(b => b.offered)), unit = 10 ** Math.floor(Math.log10(most)), top = Math.ceil(most / unit) * unit;
   const part = (classes, n) => {

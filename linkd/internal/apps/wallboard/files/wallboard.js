@@ -41,7 +41,7 @@ function setStatus(level, text) {
 /** statusOf returns the level and the text of the status line. error is the last one. */
 function statusOf(board, cluster, error) {
   const cause = error instanceof Problem ? error.message : "no node responds";
-  if (!board.figures) return error ? ["stale", "Not connected: " + cause] : ["starting", "Connecting"];
+  if (!board.loaded()) return error ? ["stale", "Not connected: " + cause] : ["starting", "Connecting"];
   if (board.stale()) return ["stale", `Data is stale for ${duration(board.now() - board.updated)}: ${cause}`];
   if (!board.figures.switch_up) return ["down", "The switch is disconnected: calls and agents may be out of date"];
   return ["live", "Live from " + cluster.node];
@@ -63,14 +63,18 @@ function start(token, options) {
     const [level, text] = statusOf(board, cluster, error);
     const rejected = error instanceof Problem && [401, 403].includes(error.status);
     setStatus(level, text);
-    if (level != "stale" || rejected) $("login").hidden = !(level == "stale" && rejected);
-    $("board").hidden = $("footer").hidden = !board.figures || !$("login").hidden;
-    if (!board.figures) return;
+    if (level != "stale") $("login").hidden = true;
+    else if (rejected) $("login").hidden = false; // it stays while the next node is tried
+    $("board").hidden = $("footer").hidden = !board.loaded() || !$("login").hidden;
+    if (!board.loaded()) return;
     setText($("title"), options.title || board.switch);
     setText($("clock"), new Date(board.now()).toLocaleTimeString());
     draw(board, options);
   }, drawMS);
-  setInterval(() => document.querySelectorAll(".paged").forEach(turnPage), pageMS);
+  setInterval(() => {
+    const fillsTheScreen = getComputedStyle($("board")).display == "grid"; // else its user scrolls
+    if (fillsTheScreen) document.querySelectorAll(".paged").forEach(turnPage);
+  }, pageMS);
 }
 
 addEventListener("hashchange", () => location.reload());
@@ -89,6 +93,7 @@ try {
   const options = readOptions(), token = readToken();
   $("login").hidden = /^[!-~]+$/.test(token || "");
   if ($("login").hidden) start(token, options);
+  else setStatus("starting", "");
 } catch (error) {
   setStatus("stale", error.message);
 }
