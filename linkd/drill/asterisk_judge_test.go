@@ -118,25 +118,46 @@ func (j *logJudge) outcome(c *call) {
 	if !slices.Contains(r.SwitchCallIDs, caller.ID) || r.Calling != caller.Number || r.Gap {
 		j.differs(c, "identity", "want the caller %s, the ID %s and no gap", caller.Number, caller.ID)
 	}
-	if r.AnsweredBy != caller.AnsweredBy || (r.Outcome == "answered") != (caller.AnsweredBy != "") {
-		j.differs(c, "answer", "the record is %s by %q, and the CDR has %q", r.Outcome, r.AnsweredBy, caller.AnsweredBy)
+	if r.AnsweredBy != caller.AnsweredBy {
+		j.differs(c, "answer", "the record has %q, and the CDR %q", r.AnsweredBy, caller.AnsweredBy)
 	}
-	if caller.AnsweredBy != "" || !isExternal(caller) || caller.LastApp == "WaitExten" { // the logs call no hang-up in a menu abandoned, nor anything else
-		return
+	if want := possibleOutcomes(c); !slices.Contains(want, r.Outcome) {
+		j.differs(c, "outcome", "the record is %s, and the logs allow %q", r.Outcome, want)
 	}
-	abandoned := caller.LastApp == "Dial" && caller.DialStatus == "CANCEL" || len(caller.Visits) > 0 && caller.Visits[len(caller.Visits)-1].Result == "ABANDON"
-	if (r.Outcome == "abandoned") != abandoned || (r.Outcome == "voicemail") != (caller.LastApp == "VoiceMail") {
-		j.differs(c, "outcome", "the record is %s; abandoned in the logs: %t, after %s", r.Outcome, abandoned, caller.LastApp)
+}
+
+// possibleOutcomes returns the outcomes that agree with the logs. A caller who gives up in a queue has
+// abandoned, also after an agent has transferred it there.
+func possibleOutcomes(c *call) []string {
+	switch caller, visits := c.callers[0], c.loggedVisits(); {
+	case len(visits) > 0 && visits[len(visits)-1].Result == "ABANDON":
+		return []string{"abandoned"}
+	case caller.AnsweredBy != "":
+		return []string{"answered"}
+	case caller.LastApp == "VoiceMail":
+		return []string{"voicemail"}
+	case caller.DialStatus == "BUSY":
+		return []string{"busy"}
+	case caller.LastApp == "Dial" && caller.DialStatus == "CANCEL" && isExternal(caller):
+		return []string{"abandoned"}
+	case caller.LastApp == "WaitExten": // the logs have no word for a hang-up in a menu
+		return []string{"abandoned", "no_answer"}
 	}
+	return []string{"no_answer"}
+}
+
+// loggedVisits returns the visits of a call's callers in queue_log's order.
+func (c *call) loggedVisits() (visits []asterisk.Visit) {
+	for _, caller := range c.callers {
+		visits = append(visits, caller.Visits...)
+	}
+	slices.SortFunc(visits, func(a, b asterisk.Visit) int { return a.Order - b.Order })
+	return visits
 }
 
 // visitsOf checks a call's visits to queues. queue_log has whole seconds, so the records' are rounded.
 func (j *logJudge) visitsOf(c *call) {
-	var logged []asterisk.Visit
-	for _, caller := range c.callers {
-		logged = append(logged, caller.Visits...)
-	}
-	slices.SortFunc(logged, func(a, b asterisk.Visit) int { return a.Order - b.Order })
+	logged := c.loggedVisits()
 	var got, want []string
 	for _, v := range logged {
 		want = append(want, v.Queue+" "+visitResults[v.Result]+" "+v.Member)

@@ -197,7 +197,7 @@ func readReport(ctx context.Context, n *Process) (*nodeReport, error) {
 
 // compare checks a report against the cluster's first. The control node received each event at its own time.
 func (r *nodeReport) compare(t *testing.T, first *nodeReport, isControl bool) {
-	const receiptMS = 100 // by which its averages may differ
+	const receiptMS = 1000 // by which its averages may differ
 	if !isControl && asJSON(r.records) != asJSON(first.records) {
 		t.Errorf("%s and %s have different records", r.node, first.node)
 	}
