@@ -43,7 +43,8 @@ func (c Client) Delegate(v *fsm.State, sw string, d Delegation) (Client, error) 
 	if len(may) == 0 { // an empty list would allow everything
 		return Client{}, fmt.Errorf("%s may not %s", c.Name, strings.Join(d.May, " or "))
 	}
-	c.Setup = &fsm.Client{Name: "the token for DN " + d.DN, May: may, Dns: []string{d.DN}, Destinations: c.Setup.Destinations, Groups: c.groups(v)}
+	c.Name = "the token for DN " + d.DN
+	c.Setup = &fsm.Client{Name: c.Name, May: may, Dns: []string{d.DN}, Destinations: c.Setup.Destinations, Groups: c.groups(v)}
 	return c, nil
 }
 

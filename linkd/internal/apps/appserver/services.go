@@ -2,11 +2,14 @@ package appserver
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,13 +20,16 @@ import (
 
 const maxText = 255 // bytes of a destination, a name or a reason
 
+// jsonTypes names the types of a body's fields.
+var jsonTypes = map[reflect.Kind]string{reflect.String: "a string", reflect.Bool: "true or false", reflect.Int64: "an integer", reflect.Slice: "a list"}
+
 // decode reads a body that has only the fields of a value.
 func decode(body []byte, into any) *problem {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	err := d.Decode(into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return invalid("the JSON %s at byte %d of the body has the wrong type for its field: see /v1/openapi.json", wrong.Value, wrong.Offset)
+		return invalid("%.70s must be %s, not a JSON %.40s: see /v1/openapi.json", cmp.Or(wrong.Field, fmt.Sprint("the value at byte ", wrong.Offset)), cmp.Or(jsonTypes[wrong.Type.Kind()], "an object"), wrong.Value)
 	} else if err != nil {
 		return invalid("the body is invalid: %.200s", strings.TrimPrefix(err.Error(), "json: "))
 	}

@@ -86,6 +86,8 @@ func TestTokenRequestStaysWithinItsParent(t *testing.T) {
 			`{}`:                               "400 dn is required",
 			`{"dn":"1001","expires_in":43201}`: "400 expires_in",
 			`{"dn":"1001","expires_in":0}`:     "400 expires_in",
+			`{"dn":1001}`:                      "400 dn must be a string, not a JSON number",
+			`{"dn":"1001","expires_in":"1h"}`:  "400 expires_in must be an integer",
 			`{"dn":"1001","may":[]}`:           "400 may",
 			`{"dn":"1001","may":["delegate"]}`: "400 may",
 			`{"dn":"1001","dns":["1002"]}`:     "400 dns",
@@ -108,7 +110,7 @@ func TestShortLivedTokenHasOneDN(t *testing.T) {
 		r.event(fsmpb.EventType_DELIVERED, "y", "1001")
 		r.wantEvents(events, "reset:start started:2 ringing:2")
 		r.want(r.do("GET /v1/calls", ada), `"id":"2"`, `!"id":"1"`)
-		r.want(r.do("GET /v1/calls?dn=1002", ada), "403")
+		r.want(r.do("GET /v1/calls?dn=1002", ada), "403", "DNs of the token for DN 1001")
 		r.want(r.sent("POST /v1/calls/1/answer", ada), "404", "!ANSWER_CALL")
 		r.want(r.sent("POST /v1/calls/2/answer", ada), "ANSWER_CALL 1001, 200")
 		r.want(r.sent(`PUT /v1/agents/1002 {"state":"ready"}`, ada), "403")
