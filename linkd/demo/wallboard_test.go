@@ -53,6 +53,7 @@ func TestPage_Wallboard(t *testing.T) {
 	run("failover", followsTheCluster)
 	run("sizes", fitsATVAndAPhone)
 	run("token", asksForAToken)
+	run("options", namesAWrongOption)
 	for _, complaint := range b.complaints() {
 		if !strings.Contains(complaint, `"source":"network"`) {
 			t.Errorf("the console has an error: %s", complaint)
@@ -209,4 +210,13 @@ func asksForAToken(t *testing.T, _ *drill.Scene, b *browser) {
 	b.until(statusText + `.includes("linkctl token create")`)
 	enter(token)
 	b.until(isLive + " && " + totalOffered + " > 0")
+}
+
+func namesAWrongOption(_ *testing.T, _ *drill.Scene, b *browser) {
+	for query, want := range map[string]string{
+		"switch=pbx&queue=7001": "Live from", "switch=west": `"west"`, "queue=7999": "7999", "threshold=soon": "threshold", "colour=red": `"colour"`,
+	} {
+		b.eval(fmt.Sprintf("location.search = %q", query))
+		b.until(fmt.Sprintf("location.search == %q && %s.includes(%q)", "?"+query, statusText, want))
+	}
 }

@@ -143,10 +143,10 @@ export class Board {
     return [...agents.values()].sort((a, b) => away(b) - away(a) || names.compare(a.agent || a.dn, b.agent || b.dn));
   }
 
-  /** missedCallers lists each abandoned number once, the latest first. Withheld numbers share an entry. */
+  /** missedCallers lists each abandoned number once, the latest first. A caller without a number cannot be called back. */
   missedCallers() {
     const callers = new Map();
-    for (const call of [...this.missed.calls].reverse().filter(c => !c.into)) {
+    for (const call of [...this.missed.calls].reverse().filter(c => c.calling && !c.into)) {
       const caller = callers.get(call.calling) || {call, attempts: 0};
       caller.attempts++;
       callers.set(call.calling, caller);

@@ -15,8 +15,9 @@ export class Problem extends Error {
 export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
 export class Cluster {
-  /** origin is the URL of any node's listener, or of a load balancer. */
-  constructor(origin, token) {
+  /** origin is the URL of any node's listener, or of a load balancer. A listener of several switches needs a switch's name. */
+  constructor(origin, token, switchName) {
+    this.switch = switchName;
     this.origin = origin;
     this.token = token;
     this.urls = [origin];
@@ -47,7 +48,8 @@ export class Cluster {
   }
 
   async findNodes(get) {
-    const {node, listeners} = await get("/v1/nodes");
+    const {node, listeners, switches = []} = await get("/v1/nodes");
+    if (switches.length > 1) throw new Problem(400, `add ?switch=NAME to the address, with one of ${switches.join(", ")}`);
     this.node = node;
     this.urls = [...new Set([this.origin, ...listeners.map(l => l.url)])];
   }
@@ -59,8 +61,9 @@ export class Cluster {
     }
   }
 
-  async open(url, session, headers) {
-    const response = await fetch(url, {headers: {Authorization: "Bearer " + this.token, ...headers}, signal: session.signal});
+  async open(url, query, session, headers) {
+    const parameters = new URLSearchParams(Object.entries({...query, switch: this.switch}).filter(([, value]) => value));
+    const response = await fetch(`${url}?${parameters}`, {headers: {Authorization: "Bearer " + this.token, ...headers}, signal: session.signal});
     if (!response.ok) {
       const problem = await response.json().catch(() => ({})); // a proxy's error is no JSON
       throw new Problem(response.status, problem.detail || "status " + response.status);
@@ -69,11 +72,10 @@ export class Cluster {
   }
 
   /** get returns a response's body. The cursor keeps a lagging node from responding with older data. */
-  async get(url, session, path, query = {}) {
+  async get(url, session, path, query) {
     const timeout = setTimeout(() => session.abort(), requestMS);
     try {
-      const parameters = new URLSearchParams(Object.entries(query).filter(([, value]) => value));
-      const response = await this.open(`${url}${path}?${parameters}`, session, this.cursor && {"Holdline-Cursor": this.cursor});
+      const response = await this.open(url + path, query, session, this.cursor && {"Holdline-Cursor": this.cursor});
       const body = await response.json();
       this.cursor = response.headers.get("Holdline-Cursor") || "";
       return body;
@@ -86,19 +88,20 @@ export class Cluster {
   async stream(url, session, onEvent) {
     let timeout = setTimeout(() => session.abort(), requestMS);
     try {
-      const response = await this.open(url + "/v1/events", session, this.eventID && {"Last-Event-ID": this.eventID});
+      const response = await this.open(url + "/v1/events", {}, session, this.eventID && {"Last-Event-ID": this.eventID});
       const reader = response.body.getReader(), decoder = new TextDecoder();
-      for (let rest = ""; ; ) {
+      for (let rest = "", id = ""; ; ) {
         const {value, done} = await reader.read();
         if (done) throw new Error("the event stream ended");
         clearTimeout(timeout);
         timeout = setTimeout(() => session.abort(), silenceMS);
         const lines = (rest + decoder.decode(value, {stream: true})).split("\n");
         rest = lines.pop();
-        for (const line of lines.filter(l => l.startsWith("data: "))) {
-          const event = JSON.parse(line.slice("data: ".length));
-          this.eventID = event.id;
-          onEvent(event);
+        for (const line of lines) {
+          if (line.startsWith("id: ")) id = line.slice("id: ".length);
+          if (!line.startsWith("data: ")) continue;
+          this.eventID = id;
+          onEvent(JSON.parse(line.slice("data: ".length)));
         }
       }
     } finally {

@@ -9,7 +9,7 @@ const storageKey = "holdline-wallboard-token";
 
 /** readOptions reads ?queue=7000:Sales,7001&threshold=30s&target=90&title=Support. */
 function readOptions() {
-  const query = new URLSearchParams(location.search), known = ["queue", "threshold", "target", "title"];
+  const query = new URLSearchParams(location.search), known = ["switch", "queue", "threshold", "target", "title"];
   const unknown = [...query.keys()].find(name => !known.includes(name)), target = Number(query.get("target") || 80);
   if (unknown) throw new Error(`Unknown option "${unknown}": the options are ${known.join(", ")}`);
   if (!(target >= 0 && target <= 100)) throw new Error("The option target must be a percentage, such as 80");
@@ -17,7 +17,7 @@ function readOptions() {
     const [queue, ...name] = entry.split(":");
     return [queue, name.join(":")];
   }));
-  return {names, target, title: query.get("title"), filter: {queue: [...names.keys()].join(","), threshold: query.get("threshold")}};
+  return {switch: query.get("switch"), names, target, title: query.get("title"), filter: {queue: [...names.keys()].join(","), threshold: query.get("threshold")}};
 }
 
 /** readToken moves a token from the URL's fragment, which no server receives, to the browser's storage. */
@@ -48,7 +48,7 @@ function statusOf(board, cluster, error) {
 }
 
 function start(token, options) {
-  const board = new Board(options.filter), cluster = new Cluster(location.origin, token);
+  const board = new Board(options.filter), cluster = new Cluster(location.origin, token, options.switch);
   let error = null, failedAt = 0;
   cluster.run({
     onEvent: event => board.apply(event),
