@@ -63,6 +63,18 @@ func (r *rig) fetch(ctx context.Context, path string) {
 	}
 }
 
+// poll fetches a path after a first pause, and then at an interval, until ctx ends.
+func (r *rig) poll(ctx context.Context, path string, pause, every time.Duration) {
+	for ; ; pause = every {
+		select {
+		case <-time.After(pause):
+			r.fetch(ctx, path)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // BenchmarkReports measures requests over a full journal, and the time from applying a call's Delivered
 // to its reader at 50 calls per second, with and without 100 wallboards. Run it with -benchtime 300x.
 func BenchmarkReports(b *testing.B) {
@@ -90,14 +102,9 @@ func BenchmarkReports(b *testing.B) {
 			defer stop()
 			for i := range boards {
 				running.Go(func() { r.fetch(ctx, "/v1/events") })
-				running.Go(func() {
-					for pause := 2 * time.Second * time.Duration(i) / time.Duration(boards); ctx.Err() == nil; pause = 2 * time.Second {
-						time.Sleep(pause)
-						for _, path := range board {
-							r.fetch(ctx, path)
-						}
-					}
-				})
+				for n, every := range []time.Duration{2 * time.Second, 15 * time.Second, 6 * time.Second} { // as the page polls
+					running.Go(func() { r.poll(ctx, board[n], every*time.Duration(i)/time.Duration(boards), every) })
+				}
 			}
 			body := r.send("GET /v1/events?dn=1001").Body
 			defer body.Close()
