@@ -21,7 +21,7 @@ func eraseCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "only the calls of this switch"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "dry-run", Usage: "only show what would be erased"},
-			&cli.BoolFlag{DisableDefaultText: true, Name: "force", Usage: "erase the calls even if NUMBER is a DN"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "force", Usage: "erase the calls even if NUMBER is a DN, or matches different numbers"},
 		},
 		Action: do(erase),
 	}
@@ -39,6 +39,10 @@ func erase(ctx context.Context, c *cmd) error {
 	}
 	o := object{{"dry_run", q.DryRun}, {"calls", r.Calls}, {"events", r.Events}, {"numbers", append([]string{}, r.Numbers...)}, {"active", append([]uint64{}, r.Active...)}}
 	err = c.out.show(reply{o, func(s *screen) {
+		if len(r.Numbers) == 0 {
+			s.linef("no call has the number %s", q.Number)
+			return
+		}
 		s.linef("%s %s and %s of %s", verb, plural(int(r.Calls), "call"), plural(int(r.Events), "event"), or(strings.Join(r.Numbers, ", "), q.Number))
 	}})
 	if err == nil && len(r.Active) > 0 {

@@ -13,7 +13,7 @@ import (
 func (f *fake) EraseCalls(_ context.Context, q *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
 	r := &apipb.EraseCallsResponse{Calls: 3, Events: 14, Numbers: []string{"+4930123456", "9030123456"}}
 	if q.Msg.Number == "5550100" {
-		r = &apipb.EraseCallsResponse{Active: []uint64{4711}}
+		r = &apipb.EraseCallsResponse{Numbers: []string{"5550100"}, Active: []uint64{4711}}
 	}
 	return answer(r, f.enter("EraseCalls"))
 }

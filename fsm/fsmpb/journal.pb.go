@@ -1109,7 +1109,7 @@ func (x *Span) GetBytes() uint64 {
 }
 
 // JournalEntry keeps an event encoded, which takes a fifth of the memory.
-// uncounted, level 13: its bytes that Span.bytes leaves out.
+// Level 13: uncounted are its bytes that Span.bytes leaves out, and stored_ms is the log time from which it ages.
 type JournalEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Switch        string                 `protobuf:"bytes,1,opt,name=switch,proto3" json:"switch,omitempty"`
@@ -1118,6 +1118,7 @@ type JournalEntry struct {
 	Event         []byte                 `protobuf:"bytes,4,opt,name=event,proto3" json:"event,omitempty"`
 	Before        []byte                 `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
 	Uncounted     uint32                 `protobuf:"varint,6,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
+	StoredMs      int64                  `protobuf:"varint,7,opt,name=stored_ms,json=storedMs,proto3" json:"stored_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1190,6 +1191,13 @@ func (x *JournalEntry) GetBefore() []byte {
 func (x *JournalEntry) GetUncounted() uint32 {
 	if x != nil {
 		return x.Uncounted
+	}
+	return 0
+}
+
+func (x *JournalEntry) GetStoredMs() int64 {
+	if x != nil {
+		return x.StoredMs
 	}
 	return 0
 }
@@ -1355,6 +1363,7 @@ type EndedCall struct {
 	Call          uint64                 `protobuf:"varint,3,opt,name=call,proto3" json:"call,omitempty"`
 	Record        []byte                 `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`
 	Uncounted     uint32                 `protobuf:"varint,5,opt,name=uncounted,proto3" json:"uncounted,omitempty"`
+	StoredMs      int64                  `protobuf:"varint,6,opt,name=stored_ms,json=storedMs,proto3" json:"stored_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1420,6 +1429,13 @@ func (x *EndedCall) GetRecord() []byte {
 func (x *EndedCall) GetUncounted() uint32 {
 	if x != nil {
 		return x.Uncounted
+	}
+	return 0
+}
+
+func (x *EndedCall) GetStoredMs() int64 {
+	if x != nil {
+		return x.StoredMs
 	}
 	return 0
 }
@@ -2025,14 +2041,15 @@ const file_journal_proto_rawDesc = "" +
 	"\x04Span\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\xa0\x01\n" +
+	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\"\xbd\x01\n" +
 	"\fJournalEntry\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x14\n" +
 	"\x05event\x18\x04 \x01(\fR\x05event\x12\x16\n" +
 	"\x06before\x18\x05 \x01(\fR\x06before\x12\x1c\n" +
-	"\tuncounted\x18\x06 \x01(\rR\tuncounted\"\x9b\x01\n" +
+	"\tuncounted\x18\x06 \x01(\rR\tuncounted\x12\x1b\n" +
+	"\tstored_ms\x18\a \x01(\x03R\bstoredMs\"\x9b\x01\n" +
 	"\x06Before\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x1b.holdline.fsm.v1.CallRecordH\x00R\x04call\x127\n" +
 	"\x06agents\x18\x02 \x01(\v2\x1d.holdline.fsm.v1.DeviceAgentsH\x00R\x06agents\x12\x1d\n" +
@@ -2040,13 +2057,14 @@ const file_journal_proto_rawDesc = "" +
 	"\x04kind\"V\n" +
 	"\fDeviceAgents\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12.\n" +
-	"\x06agents\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AgentR\x06agents\"\x85\x01\n" +
+	"\x06agents\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AgentR\x06agents\"\xa2\x01\n" +
 	"\tEndedCall\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\x04R\x04call\x12\x16\n" +
 	"\x06record\x18\x04 \x01(\fR\x06record\x12\x1c\n" +
-	"\tuncounted\x18\x05 \x01(\rR\tuncounted\"X\n" +
+	"\tuncounted\x18\x05 \x01(\rR\tuncounted\x12\x1b\n" +
+	"\tstored_ms\x18\x06 \x01(\x03R\bstoredMs\"X\n" +
 	"\rSubscriptions\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x123\n" +
 	"\x05items\x18\x02 \x03(\v2\x1d.holdline.fsm.v1.SubscriptionR\x05items\"\x84\x01\n" +

@@ -809,6 +809,11 @@ func (m *JournalEntry) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.StoredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.StoredMs))
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.Uncounted != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Uncounted))
 		i--
@@ -1026,6 +1031,11 @@ func (m *EndedCall) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.StoredMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.StoredMs))
+		i--
+		dAtA[i] = 0x30
 	}
 	if m.Uncounted != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Uncounted))
@@ -1801,6 +1811,9 @@ func (m *JournalEntry) SizeVT() (n int) {
 	if m.Uncounted != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Uncounted))
 	}
+	if m.StoredMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.StoredMs))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1893,6 +1906,9 @@ func (m *EndedCall) SizeVT() (n int) {
 	}
 	if m.Uncounted != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Uncounted))
+	}
+	if m.StoredMs != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.StoredMs))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -24,7 +24,7 @@ func TestEraseReachesEveryNodeAndStaysOutOfTheAuditLog(t *testing.T) {
 		r.say(t)
 		eventually(t, "the call in the history", func() bool { return listed(follower) })
 		for _, c := range []struct{ args, want string }{
-			{"1900", "is a DN"}, {"--dry-run 9" + caller[1:], "would erase 1 call"}, {callee, "have not ended"}, {caller, "erased 1 call"}, {caller, "erased 0 calls"},
+			{"1900", "is a DN"}, {"--dry-run 9" + caller[1:], "would erase 1 call"}, {callee, "have not ended"}, {caller, "erased 1 call"}, {caller, "no call has"},
 		} {
 			if got := ctl(follower, strings.Fields("calls erase "+c.args)...); !strings.Contains(got, c.want) {
 				t.Errorf("erase %s: %q, want %q", c.args, got, c.want)

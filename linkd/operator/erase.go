@@ -52,6 +52,9 @@ func (s *Service) EraseCalls(ctx context.Context, req *connect.Request[apipb.Era
 	if r.Numbers = slices.Compact(r.Numbers); q.DryRun {
 		return connect.NewResponse(r), nil
 	}
+	if !q.Force && erasure.Ambiguous(number, r.Numbers) {
+		return nil, api.Refused("the number matches different ones, which --dry-run lists: give it with + and its country code, or add --force to erase them all")
+	}
 	for _, c := range commands {
 		if _, err := s.o.Log.Propose(ctx, &fsmpb.Command{Kind: &fsmpb.Command_Erase{Erase: c}}); err != nil {
 			return nil, connect.NewError(connect.CodeFailedPrecondition, fmt.Errorf("the erasure is incomplete, so repeat it: %w", err))

@@ -154,7 +154,7 @@ func notOver(v *fsm.State, id uint64, sinceMS int64) error {
 	if v.IsUnmonitored(id) {
 		return fmt.Errorf("call %d is still active, at no monitored device", id)
 	}
-	return fmt.Errorf("unknown call %d: the feed reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
+	return fmt.Errorf("unknown call %d: it was erased, or is older than the feed, which reaches back to %s", id, time.UnixMilli(sinceMS).Format(time.DateTime))
 }
 
 // endedCall is put together from a call's records.
@@ -174,7 +174,7 @@ func (e *endedCall) happened(x *fsm.Record, mask trace.Mask) {
 		return
 	}
 	e.EndedMs, e.last = fsm.RecordWallMS(x), fsm.PositionOf(x.Position)
-	if c.Named != nil && c.Call == e.Id {
+	if c.Named != nil && c.Call == e.Id && e.BeganMs == 0 { // a followed call is named again when it reaches a DN
 		e.BeganMs = fsm.RecordWallMS(x)
 		e.Names = append(e.Names, &apipb.CallName{Link: c.Named.Link, Call: c.Named.Call})
 	}

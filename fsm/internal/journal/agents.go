@@ -73,11 +73,23 @@ func (t *Journals) publishAgents(sw, device string) {
 	}
 }
 
-// adoptAgents brings a switch's agents up to date without events, where a reset takes their place.
+// adoptAgents brings a switch's agents up to date without events.
 func (t *Journals) adoptAgents(sw string) {
 	if t.Level >= state.LevelJournalAgents {
 		outdated := func(d *fsmpb.Device) bool { return !slices.Equal(d.JournalAgents, t.deriveAgents(d)) }
 		t.devices.EditEach(sw, outdated, func(d *fsmpb.Device) { d.JournalAgents = t.deriveAgents(d) })
+	}
+}
+
+// publishCorrectedAgents follows adoptAgents when the feature level rises, which no reset does. Readers
+// have the switch's states so far. An event for every agent could flush the journal.
+func (t *Journals) publishCorrectedAgents(sw string) {
+	for d := range t.DevicesOf(sw) {
+		for _, a := range d.JournalAgents {
+			if a.Unavailable || a.State != findAgent(d.Agents, a).GetState() {
+				t.append(sw, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_AGENT, Device: d.Id, Agent: a}, nil)
+			}
+		}
 	}
 }
 

@@ -71,17 +71,24 @@ func TestAgentFollowsItsCallsServiceAndQueues(t *testing.T) {
 }
 
 func TestUpgradeTakesTheAgentsAsTheyAre(t *testing.T) {
-	r := fsmtest.NewRig(t, "A")
+	r := fsmtest.NewRig(t, "A", "B")
 	r.Raise(12)
 	r.Apply(fsmtest.Subscribe("n1", &fsmpb.Subscription{Switch: "pbx"})...)
 	r.Agent("AgentReady", "ada", "Q")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_READY_EVENT, Device: "B"}}})
+	r.Change("B", func(d *fsmpb.Device) { d.Service = fsmpb.ServiceState_SERVICE_OUT })
 	r.Now += 5000
 	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "n1", Level: fsm.MaxLevel}}}},
 		&fsmpb.Command{Kind: &fsmpb.Command_RaiseLevel{RaiseLevel: &fsmpb.RaiseLevel{Level: fsm.MaxLevel}}})
 	v := r.M.View()
 	d, _ := v.Device("pbx", "A")
 	j, _ := v.Journal("pbx")
-	if agents := v.JournalAgents(d); len(agents) != 1 || describeAgent(agents[0], r.Now) != "READY since 0 Q" || j.Events.Last != 1 || j.CoveredMs != r.Now {
+	if agents := v.JournalAgents(d); len(agents) != 1 || describeAgent(agents[0], r.Now) != "READY since 0 Q" || j.Events.Last != 3 || j.CoveredMs != r.Now {
 		t.Errorf("agents %v, journal %v", agents, j)
+	}
+	for x := range v.JournalAfter("pbx", 2) {
+		if e := fsm.EventOf(x); e.Device != "B" || describeAgent(e.Agent, r.Now) != "NOT_READY since 0 unavailable" {
+			t.Errorf("the event of the corrected agent is %v", e)
+		}
 	}
 }

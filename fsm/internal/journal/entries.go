@@ -38,7 +38,7 @@ func exceeds(s *fsmpb.Span, items uint64) bool {
 func (t *Journals) append(sw string, e *fsmpb.JournalEvent, before *fsmpb.Before) {
 	e.TimeMs = t.Now().WallMS
 	j := t.Journals.At(sw)
-	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e), Uncounted: uncountedOf(e.Call)}
+	x := &fsmpb.JournalEntry{Switch: j.Switch, Number: j.Events.Last + 1, Epoch: j.Epoch, Event: state.AppendEncoded(nil, e), Uncounted: uncountedOf(e.Call), StoredMs: t.storedMS()}
 	if before != nil && state.KeepsGap(j) {
 		x.Before = state.AppendEncoded(nil, before)
 	}
@@ -85,9 +85,12 @@ func (t *Journals) oldestNeeded(sw string, s *fsmpb.Span) bool {
 // keep stores the record of an ended call.
 func (t *Journals) keep(c *fsmpb.CallRecord) {
 	j := copyJournal(t.Journals.At(c.Switch))
-	x := &fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Last + 1, Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c)}
+	x := &fsmpb.EndedCall{Switch: j.Switch, Number: j.Ended.Last + 1, Call: c.Id, Record: state.AppendEncoded(nil, c), Uncounted: uncountedOf(c), StoredMs: t.storedMS()}
 	j.Ended = &fsmpb.Span{Floor: j.Ended.Floor, Last: x.Number, Bytes: j.Ended.Bytes + sizeOfCall(x)}
 	t.tables.EndedCalls.Put(x)
+	if j.CoveredMs > t.Now().WallMS+state.Minute { // a clock that was ahead has set it
+		j.CoveredMs = c.BeganMs
+	}
 	for exceeds(j.Ended, keptCalls) {
 		t.dropOldestCall(j)
 	}
@@ -103,7 +106,7 @@ func (t *Journals) dropOldestCall(j *fsmpb.Journal) {
 		return // it was erased
 	}
 	if t.Level >= state.LevelVisits {
-		j.CoveredMs = max(j.CoveredMs, RecordOf(c).ChangedMs+1)
+		j.CoveredMs = max(j.CoveredMs, min(RecordOf(c).ChangedMs, t.Now().WallMS)+1)
 	}
 	j.Ended.Bytes -= sizeOfCall(c)
 	t.tables.EndedCalls.Delete(key)

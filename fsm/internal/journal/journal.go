@@ -121,6 +121,7 @@ func (t *Journals) followLevel() {
 	for _, j := range slices.Collect(t.Journals.Values()) {
 		if j.CoveredMs == 0 && t.Level >= state.LevelVisits {
 			t.begin(j.Switch)
+			t.publishCorrectedAgents(j.Switch)
 			t.requestQueues(j.Switch)
 		}
 	}

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -17,6 +18,15 @@ const retentionEvery = state.Minute
 // MaxErased bounds each list of an Erase.
 const MaxErased = state.BatchLimit
 
+// storedMS is the time from which a new row ages. It is log time, which a step of the wall clock does
+// not move. Below LevelRetention a row has none, and the times in it are log times.
+func (t *Journals) storedMS() int64 {
+	if t.Level < state.LevelRetention {
+		return 0
+	}
+	return t.TimeMS
+}
+
 // scheduleRetention makes sure that DeleteOld runs while the setting is on.
 func (t *Journals) scheduleRetention() {
 	if t.Settings.CallRetentionMs > 0 && !t.HasDeadline(fsmpb.DeadlineKind_RETENTION, "") {
@@ -29,15 +39,15 @@ func (t *Journals) DeleteOld() {
 	if t.Settings.CallRetentionMs == 0 {
 		return
 	}
-	limitMS, room := t.Now().WallMS-t.Settings.CallRetentionMs, state.BatchLimit
+	limitMS, room := t.TimeMS-t.Settings.CallRetentionMs, state.BatchLimit
 	for _, j := range slices.Collect(t.Journals.Values()) {
 		oldCall := func(j *fsmpb.Journal) bool {
 			c, ok := t.EndedCalls.Get(state.JournalKey(j.Switch, j.Ended.Floor+1))
-			return j.Ended.Floor < j.Ended.Last && (!ok || RecordOf(c).ChangedMs <= limitMS)
+			return j.Ended.Floor < j.Ended.Last && (!ok || cmp.Or(c.StoredMs, RecordOf(c).ChangedMs) <= limitMS)
 		}
 		oldEntry := func(j *fsmpb.Journal) bool {
 			x, ok := t.JournalEntries.Get(state.JournalKey(j.Switch, j.Events.Floor+1))
-			return ok && EventOf(x).TimeMs <= limitMS
+			return ok && cmp.Or(x.StoredMs, EventOf(x).TimeMs) <= limitMS
 		}
 		t.tables.Journals.Edit(j, func(j *fsmpb.Journal) {
 			for ; room > 0 && oldCall(j); room-- {
@@ -54,7 +64,7 @@ func (t *Journals) DeleteOld() {
 	}
 }
 
-// countOldRecords counts the feed's records up to a wall time, as far as every session has received them.
+// countOldRecords counts the feed's records up to a log time, as far as every session has received them.
 func (t *Journals) countOldRecords(limitMS int64, most int) (n int) {
 	delivered := t.Feed.Last()
 	for s := range t.Sessions.Values() {
@@ -63,7 +73,7 @@ func (t *Journals) countOldRecords(limitMS int64, most int) (n int) {
 		}
 	}
 	_ = t.Feed.After(t.Feed.Floor(), func(x *fsmpb.Record) bool { // the floor is always valid
-		if n == most || state.InstantOf(x).WallMS > limitMS || delivered.Before(state.PositionOf(x.Position)) {
+		if n == most || x.TimeMs > limitMS || delivered.Before(state.PositionOf(x.Position)) {
 			return false
 		}
 		n++
@@ -115,6 +125,6 @@ func (t *Journals) eraseEntry(j *fsmpb.Journal, number uint64) {
 	if e := EventOf(x); e.Call != nil && t.get(e.Call.Id) == nil {
 		empty := state.AppendEncoded(nil, &fsmpb.JournalEvent{Type: fsmpb.JournalEvent_ERASED, TimeMs: e.TimeMs})
 		j.Events.Bytes += uint64(len(empty)) - sizeOf(x)
-		t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: x.Switch, Number: x.Number, Epoch: x.Epoch, Event: empty})
+		t.tables.Entries.Put(&fsmpb.JournalEntry{Switch: x.Switch, Number: x.Number, Epoch: x.Epoch, Event: empty, StoredMs: x.StoredMs})
 	}
 }

@@ -65,6 +65,28 @@ func TestRetentionDeletesByAgeInBatches(t *testing.T) {
 	}
 }
 
+func TestStepOfTheWallClockChangesNoAge(t *testing.T) {
+	r := subscribed(t)
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{CallRetentionMs: state.Hour}}}})
+	setClock := func(aheadMS int64) {
+		r.Index++
+		if _, err := r.M.ApplyEntry(r.Index, 1, &fsmpb.Entry{TimeMs: r.Now, WallMs: r.Now + aheadMS}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	endCalls(r, "before", 1)
+	setClock(365 * 24 * state.Hour)
+	endCalls(r, "ahead", 1)
+	if r.Pass(state.Minute); kept(t, r) != "2 calls, 8 events" {
+		t.Errorf("while the clock is ahead: %s", kept(t, r))
+	}
+	setClock(0)
+	r.Pass(state.Hour)
+	if j, _ := r.M.View().Journal("pbx"); kept(t, r) != "0 calls, 0 events" || j.CoveredMs > r.Now+1 {
+		t.Errorf("an hour later: %s in %v", kept(t, r), j)
+	}
+}
+
 func TestEraseIsIdempotentAndSparesLiveCallsAndViews(t *testing.T) {
 	r := subscribed(t)
 	endCalls(r, "c", 2)

@@ -2,6 +2,7 @@ package phone
 
 import (
 	"hash/fnv"
+	"regexp"
 	"strings"
 )
 
@@ -50,42 +51,62 @@ func Key(number string) uint32 {
 	return h.Sum32()
 }
 
-// digits returns a number without punctuation, or "" if it has anything else.
+// digits returns a number without punctuation, tel: and the (0) of a letterhead, or "" if it has anything else.
 func digits(number string) string {
 	d := strings.Map(func(r rune) rune {
 		if strings.ContainsRune(" -./()", r) {
 			return -1
 		}
 		return r
-	}, number)
+	}, strings.Replace(strings.TrimPrefix(number, "tel:"), "(0)", "", 1))
 	if rest := strings.TrimPrefix(d, "+"); rest == "" || strings.Trim(rest, "0123456789") != "" {
 		return ""
 	}
 	return d
 }
 
+// otherCountry matches a prefix that ends in a country code, which may follow an international access code.
+var otherCountry = regexp.MustCompile(`^[2-7]\d+$|(00|011)[1-9]\d*$`)
+
 // dials reports whether dialled is number behind a prefix.
 func dials(dialled, number string) bool {
-	endsWith := func(significant string) bool {
+	prefixOf := func(significant string) (string, bool) {
 		prefix, ok := strings.CutSuffix(dialled, significant)
-		return ok && len(significant) >= minSignificant && len(prefix) <= maxPrefix
+		return prefix, ok && len(significant) >= minSignificant && len(prefix) <= maxPrefix
 	}
-	if international, ok := strings.CutPrefix(number, "+"); ok {
-		return endsWith(national(international))
+	if _, ok := prefixOf(strings.TrimLeft(number, "0")); ok {
+		return true
 	}
-	mayHaveCode := len(number) >= minInternational && number[0] != '0' && number[0] != '9' && dialled[0] != '+'
-	return endsWith(strings.TrimLeft(number, "0")) || mayHaveCode && endsWith(national(number))
+	code, national := split(international(number))
+	prefix, ok := prefixOf(national)
+	return ok && (strings.HasSuffix(prefix, code) || !strings.HasPrefix(prefix, "+") && !otherCountry.MatchString(prefix))
 }
 
-// national returns an international number without its country code.
-func national(number string) string {
-	switch {
-	case len(number) < 3:
-		return ""
-	case number[0] == '1' || number[0] == '7':
-		return number[1:]
-	case strings.Contains(twoDigitCodes, " "+number[:2]+" "):
-		return number[2:]
+// international returns the digits of a number from its country code on, or "" if it has none.
+func international(number string) string {
+	if rest, ok := strings.CutPrefix(number, "+"); ok {
+		return rest
 	}
-	return number[3:]
+	rest, hasAccess := strings.CutPrefix(number, "00")
+	if !hasAccess {
+		rest, hasAccess = strings.CutPrefix(number, "011")
+	}
+	if len(rest) < minInternational || rest[0] == '0' || rest[0] == '9' && !hasAccess { // 9 is an outside line
+		return ""
+	}
+	return rest
+}
+
+// split separates the country code of an international number.
+func split(number string) (code, national string) {
+	n := 3
+	switch {
+	case len(number) < n:
+		return "", ""
+	case number[0] == '1' || number[0] == '7':
+		n = 1
+	case strings.Contains(twoDigitCodes, " "+number[:2]+" "):
+		n = 2
+	}
+	return number[:n], number[n:]
 }

@@ -279,3 +279,29 @@ func TestErasureLeavesNoTraceOfANumber(t *testing.T) {
 		}
 	})
 }
+
+func TestErasureFollowsAttachedData(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		attach := func(value string) func(*fsmpb.CallEvent) {
+			return func(e *fsmpb.CallEvent) { e.Data = &fsmpb.CallData{UserData: []byte(value)} }
+		}
+		customer := between("+49301234567", "1001")
+		r.event(fsmpb.EventType_DELIVERED, "customer", "1001", customer, attach("Ada"))
+		r.event(fsmpb.EventType_ESTABLISHED, "customer", "1001", customer)
+		r.event(fsmpb.EventType_HELD, "customer", "1001", customer)
+		r.event(fsmpb.EventType_ORIGINATED, "consultation", "1001", between("1001", "1002"), func(e *fsmpb.CallEvent) { e.Cause = "consultation" })
+		r.event(fsmpb.EventType_CONNECTION_CLEARED, "consultation", "1001", between("1001", "1002"))
+		r.event(fsmpb.EventType_CONNECTION_CLEARED, "customer", "1001", customer)
+		for _, c := range [][2]string{{"5550103", "call back on tel:+49301234567."}, {"5550104", "order 1234567"}, {"+33301234567", "Paris"}} {
+			r.event(fsmpb.EventType_DELIVERED, c[0], "1003", between(c[0], "1003"), attach(c[1]))
+			r.event(fsmpb.EventType_CONNECTION_CLEARED, c[0], "1003", between(c[0], "1003"))
+		}
+		if p := erasure.Find(r.View(), "pbx", "0301234567"); !erasure.Ambiguous("0301234567", p.Spellings) {
+			t.Errorf("%q are one number", p.Spellings)
+		}
+		for _, c := range erasure.Find(r.View(), "pbx", "0049301234567").Commands {
+			r.Must(&fsmpb.Command{Kind: &fsmpb.Command_Erase{Erase: c}})
+		}
+		r.wantFound(map[string]string{"": "45"})
+	})
+}

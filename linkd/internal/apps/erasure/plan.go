@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,6 +17,9 @@ import (
 // commandBytes is the size at which a command takes no further feed record. It suits the least entry_bytes.
 const commandBytes = 2 << 10
 
+// inText matches what may be a number within other text. A shorter one could be an order's.
+var inText = regexp.MustCompile(`\+?\d{9,}`)
+
 // Plan is the erasure of a number on one switch.
 type Plan struct {
 	Calls     int      // ended ones
@@ -23,6 +27,14 @@ type Plan struct {
 	Spellings []string // of the number, sorted
 	Active    []uint64 // calls that have the number and are left, by ID
 	Commands  []*fsmpb.Erase
+}
+
+// Ambiguous reports whether a number that lacks its country code has matched different numbers.
+func Ambiguous(number string, spellings []string) bool {
+	differs := func(a string) bool {
+		return slices.ContainsFunc(spellings, func(b string) bool { return !phone.Same(a, b) })
+	}
+	return !strings.Contains(number, "+") && slices.ContainsFunc(spellings, differs)
 }
 
 // finder collects the calls that have a number.
@@ -65,7 +77,11 @@ func Find(v *fsm.State, sw, number string) Plan {
 }
 
 func (f *finder) findCalls() {
+	var consultations []*fsmpb.CallRecord // that may have inherited attached data
 	note := func(c *fsmpb.CallRecord) {
+		if c.GetConsultedFrom() != 0 && c.Data != nil && c.Switch == f.sw {
+			consultations = append(consultations, c)
+		}
 		if c.GetSwitch() == f.sw && f.hasNumber(c) {
 			f.calls[c.Id] = true
 		}
@@ -90,6 +106,12 @@ func (f *finder) findCalls() {
 			}
 		}
 	})
+	slices.SortFunc(consultations, func(a, b *fsmpb.CallRecord) int { return cmp.Compare(a.Id, b.Id) }) // one can follow another
+	for _, c := range consultations {
+		if f.calls[c.ConsultedFrom] {
+			f.calls[c.Id] = true
+		}
+	}
 }
 
 func (f *finder) active(id uint64) bool {
@@ -111,7 +133,7 @@ func (f *finder) eachFeedRecord(visit func(*fsm.Record)) {
 	})
 }
 
-// hasNumber reports whether the number is one of a message's values, and notes its spellings.
+// hasNumber reports whether the number is in one of a message's values, and notes its spellings.
 func (f *finder) hasNumber(m interface {
 	proto.Message
 	MarshalVT() ([]byte, error)
@@ -120,8 +142,10 @@ func (f *finder) hasNumber(m interface {
 		return false
 	}
 	rewrite(m.ProtoReflect(), func(text string) string {
-		if phone.Same(strings.TrimSpace(text), f.number) {
-			f.spellings[strings.TrimSpace(text)], found = true, true
+		for _, candidate := range append(inText.FindAllString(text, -1), strings.TrimSpace(text)) {
+			if phone.Same(candidate, f.number) {
+				f.spellings[strings.TrimPrefix(candidate, "tel:")], found = true, true
+			}
 		}
 		return text
 	})
