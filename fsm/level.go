@@ -35,6 +35,7 @@ const (
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
 	LevelHeldLanes         = state.LevelHeldLanes         // a webhook's failed calls wait outside its window
 	LevelApplicationRights = state.LevelApplicationRights // clients have tokens and destinations
+	LevelExtendedSignOns   = state.LevelExtendedSignOns   // an IVR's channel can have heartbeats
 	LevelClientGroups      = state.LevelClientGroups      // clients have groups
 	LevelDelegation        = state.LevelDelegation        // clients can create short-lived tokens
 	LevelListenerURLs      = state.LevelListenerURLs      // subscriptions have the URLs of application listeners
@@ -97,7 +98,12 @@ func Needs(c *fsmpb.Command) uint32 {
 			return state.LevelIslandRecords
 		}
 		return state.LevelSites
-	case *fsmpb.Command_SignOns, *fsmpb.Command_NodesReached, *fsmpb.Command_AgentReport,
+	case *fsmpb.Command_SignOns:
+		if slices.ContainsFunc(k.SignOns.GetItems(), (*fsmpb.SignOns_Item).GetExtends) {
+			return state.LevelExtendedSignOns
+		}
+		return state.LevelSites
+	case *fsmpb.Command_NodesReached, *fsmpb.Command_AgentReport,
 		*fsmpb.Command_BeginIsland, *fsmpb.Command_EndIsland:
 		return state.LevelSites
 	}

@@ -4436,6 +4436,7 @@ type SignOns_Item struct {
 	Site          string                 `protobuf:"bytes,4,opt,name=site,proto3" json:"site,omitempty"`
 	LifeMs        int64                  `protobuf:"varint,5,opt,name=life_ms,json=lifeMs,proto3" json:"life_ms,omitempty"`                // from now on; 0: it ended
 	From          ServiceFrom            `protobuf:"varint,6,opt,name=from,proto3,enum=holdline.fsm.v1.ServiceFrom" json:"from,omitempty"` // FROM_REGISTER or FROM_CLIENT: DNs that take their service from elsewhere stay as they are
+	Extends       bool                   `protobuf:"varint,7,opt,name=extends,proto3" json:"extends,omitempty"`                            // level 13: it only extends a sign-on that exists, at that one's site
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4510,6 +4511,13 @@ func (x *SignOns_Item) GetFrom() ServiceFrom {
 		return x.From
 	}
 	return ServiceFrom_FROM_SWITCH
+}
+
+func (x *SignOns_Item) GetExtends() bool {
+	if x != nil {
+		return x.Extends
+	}
+	return false
 }
 
 var File_command_proto protoreflect.FileDescriptor
@@ -4824,16 +4832,17 @@ const file_command_proto_rawDesc = "" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12,\n" +
 	"\x05raise\x18\x02 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x05raise\x12\x14\n" +
 	"\x05clear\x18\x03 \x03(\x04R\x05clear\x12*\n" +
-	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\"\xe6\x01\n" +
+	"\x04told\x18\x04 \x03(\v2\x16.holdline.fsm.v1.AlarmR\x04told\"\x80\x02\n" +
 	"\aSignOns\x123\n" +
-	"\x05items\x18\x01 \x03(\v2\x1d.holdline.fsm.v1.SignOns.ItemR\x05items\x1a\xa5\x01\n" +
+	"\x05items\x18\x01 \x03(\v2\x1d.holdline.fsm.v1.SignOns.ItemR\x05items\x1a\xbf\x01\n" +
 	"\x04Item\x12\x16\n" +
 	"\x06switch\x18\x01 \x01(\tR\x06switch\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\tR\x06device\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x12\n" +
 	"\x04site\x18\x04 \x01(\tR\x04site\x12\x17\n" +
 	"\alife_ms\x18\x05 \x01(\x03R\x06lifeMs\x120\n" +
-	"\x04from\x18\x06 \x01(\x0e2\x1c.holdline.fsm.v1.ServiceFromR\x04from\"J\n" +
+	"\x04from\x18\x06 \x01(\x0e2\x1c.holdline.fsm.v1.ServiceFromR\x04from\x12\x18\n" +
+	"\aextends\x18\a \x01(\bR\aextends\"J\n" +
 	"\fNodesReached\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\tR\x04lost\x12\x12\n" +

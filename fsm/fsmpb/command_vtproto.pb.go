@@ -3993,6 +3993,16 @@ func (m *SignOns_Item) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Extends {
+		i--
+		if m.Extends {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if m.From != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.From))
 		i--
@@ -6158,6 +6168,9 @@ func (m *SignOns_Item) SizeVT() (n int) {
 	}
 	if m.From != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.From))
+	}
+	if m.Extends {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/holdline/holdline/fsm"
@@ -34,6 +35,22 @@ func (s *Shared) queues() (all []*fsm.Device) {
 			from, _ := strconv.Atoi(r.From)
 			for i := 0; r.Kind == "acd" && i < r.Size(); i++ {
 				all = append(all, &fsm.Device{Id: fmt.Sprintf("%0*d", len(r.From), from+i)})
+			}
+		}
+	}
+	return all
+}
+
+// SwitchWarnings warns of clients that list a switch which does not exist.
+func (s *Shared) SwitchWarnings() (all []string) {
+	var names []string
+	for _, sw := range s.Switches {
+		names = append(names, sw.Name)
+	}
+	for _, k := range s.Clients {
+		for _, sw := range k.Switches {
+			if sw != clients.AllSwitches && !slices.Contains(names, sw) {
+				all = append(all, fmt.Sprintf("client %q lists switch %q, which does not exist%s", k.Name, sw, hint(sw, names)))
 			}
 		}
 	}

@@ -117,7 +117,7 @@ func (s *Server) channel(w http.ResponseWriter, a *asked) {
 		refused.answer(w)
 		return
 	}
-	interval, refused := heartbeatOf(a.r)
+	interval, refused := heartbeatOf(a)
 	if refused != nil {
 		refused.answer(w)
 		return

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/signon"
 )
 
@@ -22,10 +23,18 @@ const (
 )
 
 // heartbeatOf reads the interval at which the IVR promises heartbeats; 0 if it does not.
-func heartbeatOf(r *http.Request) (time.Duration, *Refused) {
-	query := r.URL.Query()
-	if !query.Has("heartbeat") {
+func heartbeatOf(a *asked) (time.Duration, *Refused) {
+	query := a.r.URL.Query()
+	for name := range query { // other parameters are ignored, but this mistake would go unnoticed until the IVR hangs
+		if name != "heartbeat" && strings.HasPrefix(strings.ToLower(name), "heart") {
+			return 0, no(http.StatusBadRequest, "unknown parameter %.20q: write heartbeat", name)
+		}
+	}
+	switch {
+	case !query.Has("heartbeat"):
 		return 0, nil
+	case a.v.Level() < fsm.LevelExtendedSignOns:
+		return 0, no(http.StatusServiceUnavailable, "channels cannot have heartbeats until every node is upgraded")
 	}
 	interval, err := time.ParseDuration(query.Get("heartbeat"))
 	if err != nil || interval < minInterval || interval > maxInterval {
@@ -69,7 +78,7 @@ func (s *Server) heartbeat(w http.ResponseWriter, a *asked) {
 	for o := range a.v.SignOns(a.dn) {
 		if intervalOf(o.By) > 0 {
 			found = true
-			s.d.Desk.On(signon.Who{Switch: s.o.Switch, DN: a.dn.Id, By: o.By, From: a.dn.ServiceFrom, Site: o.Site}, lifeOf(o.By))
+			s.d.Desk.On(signon.Who{Switch: s.o.Switch, DN: a.dn.Id, By: o.By, From: a.dn.ServiceFrom, Extends: true}, lifeOf(o.By))
 		}
 	}
 	if !found {

@@ -12,6 +12,7 @@ func TestHungIVRGoesOutOfService(t *testing.T) {
 		for _, bad := range []string{"", "5", "100ms", "1h"} {
 			r.want(ivr, "POST", "/agent/2000?heartbeat="+bad, "ready", 400, "from 1s to 5m")
 		}
+		r.want(ivr, "POST", "/agent/2000?heartbeats=1s", "ready", 400, "write heartbeat")
 		r.want(ivr, "POST", "/agent/2000/heartbeat", "", 409, "no channel with heartbeats")
 		answer, hangUp := r.open(ivr, "POST", "/agent/2000?heartbeat=2s", "ready")
 		defer hangUp()
@@ -33,5 +34,16 @@ func TestHungIVRGoesOutOfService(t *testing.T) {
 			t.Errorf("the channel said %s", all)
 		}
 		r.want(ivr, "POST", "/agent/2000/heartbeat", "", 409, "no channel with heartbeats")
+	})
+}
+
+func TestLateHeartbeatDoesNotReviveAClosedChannel(t *testing.T) {
+	inCluster(t, func(r *rig) {
+		_, hangUp := r.open(ivr, "POST", "/agent/2000?heartbeat=1m", "ready")
+		r.after(time.Second)
+		hangUp()
+		r.want(ivr, "POST", "/agent/2000/heartbeat", "", 200, "") // the end is not committed yet
+		r.after(time.Second)
+		r.wantService("SERVICE_OUT ready")
 	})
 }

@@ -192,7 +192,7 @@ func (s *Server) questions() http.Handler {
 }
 
 func unknown(w http.ResponseWriter, a *asked) {
-	no(http.StatusNotFound, "unknown request %s %s: use GET /active, GET /available/DN or POST /agent/DN", a.r.Method, a.r.URL.Path).answer(w)
+	no(http.StatusNotFound, "unknown request %s %s: use GET /active, GET /available/DN, POST /agent/DN or POST /agent/DN/heartbeat", a.r.Method, a.r.URL.Path).answer(w)
 }
 
 // counted remembers how a request was answered.

@@ -78,12 +78,12 @@ func (s *Service) review(ctx context.Context, v *fsm.State, q *apipb.ApplyReques
 			r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 		}
 	}
-	for _, text := range provision.DeferTLS(v, to) {
+	for _, text := range append(provision.DeferTLS(v, to), provision.DeferHabits(v, to)...) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	now := provision.Of(v)
 	to = to.Over(now)
-	for _, text := range to.GroupWarnings() {
+	for _, text := range append(to.GroupWarnings(), to.SwitchWarnings()...) {
 		r.Warnings = append(r.Warnings, q.Name+": warning: "+text)
 	}
 	if to.Timers.CallRetention != 0 && v.Level() < fsm.LevelRetention {

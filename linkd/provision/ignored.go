@@ -39,6 +39,25 @@ func DeferTLS(v *fsm.State, file *config.Shared) (warnings []string) {
 	return warnings
 }
 
+// levelClientHabits is the version from which nodes obey the settings that DeferHabits removes.
+const levelClientHabits = 13
+
+// DeferHabits removes the settings for vendors' clients from a file while a node may still ignore them,
+// and returns a warning for each such switch. A profile sets them in a file that has not changed.
+func DeferHabits(v *fsm.State, file *config.Shared) (warnings []string) {
+	for i := range file.Switches {
+		own := file.Switches[i].CSTA()
+		if own == nil || v.Level() >= levelClientHabits {
+			continue
+		}
+		was := *own
+		if own.StatusInterval, own.CrossReferences, own.SessionEscapes, own.EscapeReplies = 0, "", false, ""; *own != was {
+			warnings = append(warnings, fmt.Sprintf("status_interval, cross_references, session_escapes and escape_replies of switch %q have no effect before version 0.%d: upgrade every node, and apply the file again", file.Switches[i].Name, levelClientHabits))
+		}
+	}
+	return warnings
+}
+
 // Ignored lists the settings of a stored switch that have no effect on a node with some files.
 func Ignored(v *fsm.State, sw *fsm.Switch, files map[string]string) []config.Ignored {
 	one := switchOf(v, sw)

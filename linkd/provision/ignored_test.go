@@ -192,3 +192,18 @@ func TestStoredTLSWaitsForApply(t *testing.T) {
 		}
 	}
 }
+
+func TestNewSettingsWaitForTheUpgrade(t *testing.T) {
+	m := fsm.New()
+	store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: fsm.DefaultSettings(), Level: 12}}})
+	file := parsed(t, switchFile("csta", `profile = "hipath-3000"`, ""))
+	if warnings := DeferHabits(m.View(), file); len(warnings) != 1 || file.Switches[0].CSTA().SessionEscapes {
+		t.Errorf("warnings %q, settings %+v", warnings, file.Switches[0].CSTA())
+	}
+	for protocol, rejected := range map[string]bool{"csta": false, "asterisk": true} {
+		file = parsed(t, switchFile(protocol, `island = "n1"`, ""))
+		if err := checkLevel(m.View(), steps(m.View(), file.Over(Of(m.View())))); (err != nil) != rejected {
+			t.Errorf("an island on %s at level 12: %v", protocol, err)
+		}
+	}
+}

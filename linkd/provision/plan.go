@@ -61,12 +61,15 @@ func (s *Setup) PutDevices(ctx context.Context, v *fsm.State, put *fsmpb.PutDevi
 	return s.carry(ctx, v, storing(put.Switch, append(givingUp(have, put.Devices), put.Devices...)))
 }
 
-// checkLevel rejects a client that an older node would store without understanding it. The proposer
+// checkLevel rejects what an older node would store without understanding it. The proposer
 // cannot see the commands within a plan.
 func checkLevel(v *fsm.State, steps []step) error {
 	for _, c := range slices.Concat(steps...) {
 		if client := c.GetPutClient().GetClient(); client != nil && fsm.Needs(c) > v.Level() {
 			return fmt.Errorf("the rights of client %s need feature level %d: upgrade all nodes first", client.Name, fsm.Needs(c))
+		}
+		if sw := c.GetPutSwitch().GetSwitch(); sw != nil && fsm.Needs(c) > v.Level() {
+			return fmt.Errorf("the island of switch %s needs feature level %d: upgrade all nodes first", sw.Name, fsm.Needs(c))
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package signon
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -34,7 +33,8 @@ type Who struct {
 	DN     string            // or one of its aliases
 	By     string            // tells those of one DN apart: a phone's contact, an agent's channel
 	From   fsmpb.ServiceFrom // FROM_REGISTER or FROM_CLIENT
-	Site   string            // empty: the desk's
+	// Extends makes On extend a sign-on that exists, wherever it began, and start none.
+	Extends bool
 }
 
 // word is the last that was said of somebody.
@@ -176,7 +176,7 @@ func (d *Desk) command(some []waiting) *fsmpb.Command {
 	c := new(fsmpb.SignOns)
 	for _, w := range some {
 		c.Items = append(c.Items, &fsmpb.SignOns_Item{
-			Switch: w.who.Switch, Device: w.who.DN, By: w.who.By, Site: cmp.Or(w.who.Site, d.site), From: w.who.From,
+			Switch: w.who.Switch, Device: w.who.DN, By: w.who.By, Site: d.site, Extends: w.who.Extends, From: w.who.From,
 			LifeMs: max(0, time.Until(w.until).Milliseconds()),
 		})
 	}

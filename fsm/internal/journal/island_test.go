@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // withIsland is a cluster in which only another node than the island's has a listener.
@@ -108,4 +109,16 @@ func TestIslandsNotesReplaceTheClusters(t *testing.T) {
 	if fmt.Sprint(got) != "[changed=2 new=3]" {
 		t.Errorf("notes %v", got)
 	}
+}
+
+func TestRecordWaitsForALongIsland(t *testing.T) {
+	r := withIsland(t)
+	play(r, "52", rings)
+	i := goAlone(r, false)
+	r.Reaches([]string{"n-west"}, nil)
+	play(i, "52", answers, ends)
+	r.Wait(fsm.DefaultLinger)
+	r.Wait(5 * state.Hour)
+	r.Heal(i)
+	wantEnded(t, r, "52 ANSWERED talk=1 missed=3")
 }

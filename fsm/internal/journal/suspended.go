@@ -13,7 +13,7 @@ import (
 //   - ends into the call that the resync finds in its place (successor.go),
 //   - continues if an island returns its call,
 //   - ends as lost when the resync is complete, or
-//   - ends as unknown after suspensionLimit.
+//   - ends as unknown after suspensionLimit, unless its switch's island is still cut off.
 //
 // In the last two cases its times stop at the suspension, because the end was never seen.
 
@@ -61,7 +61,10 @@ func (t *Journals) hasSuspended(sw string) bool {
 
 // SuspensionExpired ends a record that no resync has decided in time.
 func (t *Journals) SuspensionExpired(id uint64) {
-	if c := t.get(id); c.GetSuspended() {
+	c := t.get(id)
+	if island := t.Nodes.At(t.Switches.At(c.GetSwitch()).GetIsland()); island.GetCutOff() && t.Island == nil { // it may have the call's true record
+		t.SetDeadline(fsmpb.DeadlineKind_SUSPENDED_RECORD, state.Decimal(id), t.TimeMS+suspensionLimit)
+	} else if c.GetSuspended() {
 		r := edit(t.Data, c, lastChange(c))
 		if r.HungUpBy == "" {
 			r.Outcome = fsmpb.CallRecord_UNKNOWN

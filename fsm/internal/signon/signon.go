@@ -47,6 +47,11 @@ func (t *SignOns) Apply(c *fsmpb.SignOns) state.Result {
 			continue
 		}
 		o := &fsmpb.SignOn{Switch: d.Switch, Device: d.Id, By: i.By, Site: i.Site, DueMs: t.TimeMS + min(i.LifeMs, maxLife)}
+		if old := t.SignOns.At(state.SignOnKey(o)); i.Extends && old == nil {
+			continue
+		} else if i.Extends {
+			o.Site = old.Site
+		}
 		if i.LifeMs > 0 {
 			t.refresh(o)
 		} else {

@@ -169,6 +169,9 @@ const (
 	// LevelCallIDRanges: applications' call IDs start from the time of forming or of a recovery.
 	LevelCallIDRanges = 13
 
+	// LevelExtendedSignOns: a sign-on can be extended without the risk of starting it again.
+	LevelExtendedSignOns = 13
+
 	// LevelClientSwitches: clients have switches.
 	LevelClientSwitches = 13
 

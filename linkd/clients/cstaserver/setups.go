@@ -37,6 +37,12 @@ type setup struct {
 	lost    bool   // the link has changed since the last request
 }
 
+// stopping is a request that ends set-ups, if it succeeds.
+type stopping struct {
+	setups []*setup
+	ref    string // that it has for the switch
+}
+
 // noteSetup follows a relayed request that starts or stops a set-up. in is the request as the client wrote it.
 func (c *conn) noteSetup(in inbound, asked *clients.Request, r *fsmpb.Request, body []byte) {
 	kind := relay.SetupOf(asked.Name)
@@ -46,9 +52,8 @@ func (c *conn) noteSetup(in inbound, asked *clients.Request, r *fsmpb.Request, b
 	s := &setup{kind: kind, device: kind.Device(in.body), pending: true}
 	if asked.Name == kind.Stop {
 		ref := relay.HandleOf(r.Relay.Handles, kind.Ref)
-		c.dropSetups(func(o *setup) bool {
-			return o.kind == kind && o.device == s.device && o.now == ref && (o.started || kind.Ref == "")
-		})
+		other := func(o *setup) bool { return o.kind != kind || o.device != s.device || o.now != ref }
+		asked.Asked = &stopping{slices.DeleteFunc(slices.Clone(c.relay.setups), other), ref}
 		return
 	}
 	if kind.Renewal == relay.Repeated {
@@ -115,9 +120,12 @@ func (c *conn) repeatSetups() {
 	}
 }
 
-// setupAnswered takes the outcome of a request that starts a set-up; k is nil if it was never committed.
+// setupAnswered takes the outcome of a request that starts or stops a set-up; k is nil if it was never committed.
 // It reports whether the request was a repetition, whose response the client does not expect.
 func (c *conn) setupAnswered(r clients.Request, k *fsmpb.Reply) (repetition bool) {
+	if stop, ok := r.Asked.(*stopping); ok && k != nil && k.Category == "" {
+		c.stopped(stop)
+	}
 	s, ok := r.Asked.(*setup)
 	if !ok {
 		return false
@@ -147,6 +155,16 @@ func (c *conn) setupAnswered(r clients.Request, k *fsmpb.Reply) (repetition bool
 		c.repeatSetups()
 	}
 	return repetition
+}
+
+// stopped forgets the set-ups that the client has ended.
+func (c *conn) stopped(stop *stopping) {
+	c.dropSetups(func(o *setup) bool { return slices.Contains(stop.setups, o) })
+	for _, s := range stop.setups {
+		if s.kind.Ref == relay.RecordsRef && s.now != stop.ref { // it was repeated meanwhile
+			c.stopSuperseded(s.now)
+		}
+	}
 }
 
 // endSetup tells the client that a set-up has ended.

@@ -91,7 +91,12 @@ func TestSetupsAreRepeatedOnEachLink(t *testing.T) {
 		r.ask(vendors(terminal, "<device>1002</device>"), "<code>63773</code>")
 		r.ask(r.c.full("<Escape><privateData><string>00</string></privateData></Escape>"), "")
 		r.wantRepeated(characteristics, terminal, terminal)
-		r.ask(vendors("UnregisterTerminalRequest", "<device>1001:CM1::0</device>"), "")
+		unregister := vendors("UnregisterTerminalRequest", "<device>1001:CM1::0</device>")
+		r.c.raw(frameOf("0001", unregister))
+		r.cl.Done(&fsmpb.Outcome{Result: fsmpb.OutcomeResult_REFUSED, Category: "operation", Value: "generic"})
+		r.c.nextWith("CSTAErrorCode")
+		r.wantRepeated(characteristics, terminal, terminal)
+		r.ask(unregister, "")
 		r.wantRepeated(characteristics, terminal)
 	})
 }

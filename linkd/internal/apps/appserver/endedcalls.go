@@ -58,6 +58,9 @@ func (s *Server) endedCalls(q *request) (any, *problem) {
 		x.run = func(limit int) { x.Found = s.sources.of(q.sw).index.Search(q.v, own, x.at, forward, limit) }
 		searches, page.CursorTooOld = append(searches, x), page.CursorTooOld || x.tooOld
 	}
+	if cursors != nil && !slices.ContainsFunc(searches, func(x *endedSearch) bool { return x.known }) { // of another cluster or epoch
+		page.CursorTooOld = true
+	}
 	if page.CursorTooOld && asCSV && forward { // it has no place to say so
 		p.reject("calls after the cursor in after are no longer kept: start again without it")
 	}
@@ -78,6 +81,7 @@ type endedSearch struct {
 	origin uint64
 	kept   *fsmpb.Span
 	at     uint64
+	known  bool // the request has its cursor
 	tooOld bool
 	taken  int // of its calls, for the page
 }
@@ -86,8 +90,8 @@ type endedSearch struct {
 func newEndedSearch(q *request, cursors appevent.Cursors) *endedSearch {
 	// These cursors count calls, not events, so they have an origin of their own.
 	x := &endedSearch{origin: q.cursor(0).Origin + 1, kept: q.journal.Ended, at: q.journal.Ended.Last}
-	if at := cursors.Of(x.origin); cursors != nil {
-		x.at, x.tooOld = max(at.Number, x.kept.Floor), at.Origin != x.origin || at.Number < x.kept.Floor
+	if at := cursors.Of(x.origin); cursors != nil { // a switch that they lack is new, and starts at 0
+		x.at, x.known, x.tooOld = max(at.Number, x.kept.Floor), at.Origin == x.origin, at.Number < x.kept.Floor
 	}
 	return x
 }

@@ -60,10 +60,10 @@ func (s *Server) permitted(v *fsm.State, q *request) []string {
 	switch {
 	case q.grant != nil:
 		return []string{q.grant.Switch}
-	case s.o.Switches == nil:
+	case s.o.Switches == nil && q.client.MayUse(s.o.Switch) == nil:
 		return []string{s.o.Switch}
 	}
-	return slices.DeleteFunc(clients.SwitchesIn(v, s.o.Switches), func(sw string) bool { return !clients.ListsSwitch(q.client.Setup.GetSwitches(), sw) })
+	return slices.DeleteFunc(clients.SwitchesIn(v, s.o.Served()), func(sw string) bool { return !clients.ListsSwitch(q.client.Setup.GetSwitches(), sw) })
 }
 
 // findScope gives a request whose client is known its scope.
@@ -75,7 +75,7 @@ func (s *Server) findScope(q *request) *problem {
 	case len(q.permitted) == 0 && len(q.client.Setup.GetSwitches()) == 0:
 		return forbidden("this listener serves several switches, and only clients that name theirs: set switches in the client block of %s", q.client.Name)
 	case len(q.permitted) == 0:
-		return forbidden("%s may use none of this listener's switches", q.client.Name)
+		return forbidden("%s may use none of this listener's switches: correct the switches of its client block", q.client.Name)
 	case p.problem != nil:
 		return p.problem
 	case i >= 0:
@@ -140,7 +140,7 @@ func (s *Server) narrow(q *request, dns ...string) *problem {
 			return !known
 		})
 	})
-	const remedy = "name the switch with the parameter switch"
+	const remedy = "add ?switch=NAME to the URL"
 	switch refusal := q.client.May(q.v, q.sw, neededRight(q.Request), clients.Object{Device: dns[0]}); {
 	case len(having) == 1:
 		q.setScope(having)

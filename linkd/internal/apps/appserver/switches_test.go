@@ -72,7 +72,7 @@ func TestClientsGetOnlyTheirSwitches(t *testing.T) {
 		s.want(s.do("GET /v1/events", s.client(&fsm.Client{Name: "far", Switches: []string{"far"}})), "403", "none of")
 	})
 	inBubble(t, func(r *rig) {
-		r.want(r.do("GET /v1/calls", r.client(&fsm.Client{Name: "far", Switches: []string{"far"}})), "403", "may not use switch pbx")
+		r.want(r.do("GET /v1/calls", r.client(&fsm.Client{Name: "far", Switches: []string{"far"}})), "403", "none of")
 		r.want(r.do("GET /v1/calls?switch=pbx", r.client(&fsm.Client{Name: "near", Switches: []string{"pbx"}})), "200")
 	})
 }
@@ -166,6 +166,10 @@ func TestEndedCallsOfSeveralSwitchesComeInPages(t *testing.T) {
 		}
 		if f, b := strings.Join(forward, " "), strings.Join(backward, " "); f != "12 34 5" || b != "45 23 1" {
 			t.Errorf("pages %q, and backwards %q", f, b)
+		}
+		s.addSwitch("north")
+		if page, ids := get("&after=" + first.Cursor); page.CursorTooOld || ids != "12" {
+			t.Errorf("with a new switch: %+v", page)
 		}
 	})
 }

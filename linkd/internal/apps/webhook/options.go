@@ -34,16 +34,18 @@ type Options struct {
 	Timeout     time.Duration `hcl:"timeout" range:"1s..1m" default:"15s"`
 }
 
-// Parts returns the webhook itself, or for one of several switches a webhook for each that the cluster has.
-// A part's queue is named after both, unless the webhook had one for that switch alone.
-func (o *Options) Parts(v *fsm.State) []Options {
-	if o.Switches == nil {
-		return []Options{*o}
+// Parts returns a webhook for each of this one's switches. A part's name is that of its queue: the
+// webhook's, and for several switches also the switch's. A queue that exists keeps its name, so a change
+// between switch and switches loses no backlog.
+func (o *Options) Parts(v *fsm.State) (parts []Options) {
+	switches := []string{o.Switch}
+	if o.Switches != nil {
+		switches = clients.SwitchesIn(v, o.Switches)
 	}
-	var parts []Options
-	for _, sw := range clients.SwitchesIn(v, o.Switches) {
+	plain, _ := v.Webhook(o.Name)
+	for _, sw := range switches {
 		part := *o
-		if earlier, _ := v.Webhook(o.Name); earlier.GetSwitch() != sw {
+		if _, exists := v.Webhook(o.Name + "@" + sw); plain.GetSwitch() != sw && (exists || o.Switches != nil) {
 			part.Name += "@" + sw
 		}
 		part.Switch, part.Switches = sw, nil

@@ -40,6 +40,9 @@ func TestWebhookOfAllSwitchesKeepsItsQueueAndGainsOthers(t *testing.T) {
 		if got := fmt.Sprint(count, queues, r.hooks.Troubles(true)); got != "map[pbx:1 west:1] crm crm@west[]" {
 			t.Errorf("got %s", got)
 		}
+		if parts := (&Options{Name: "crm", Switch: "west"}).Parts(r.View()); parts[0].Name != "crm@west" {
+			t.Errorf("for one switch again, it has the queue %s", parts[0].Name)
+		}
 	})
 }
 
