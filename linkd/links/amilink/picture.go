@@ -73,7 +73,7 @@ var handlers = map[string]func(*picture, *ami.Message){
 	"UnParkedCall":       func(p *picture, m *ami.Message) { p.Unpark(p.seen(m, "Retriever"), p.seen(m, "Parkee")) },
 	"ParkedCall":         func(p *picture, m *ami.Message) { p.Park(p.seen(m, "Parkee"), m.Get("ParkingSpace")) },
 	"QueueCallerJoin":    (*picture).callerJoins,
-	"QueueCallerAbandon": func(p *picture, m *ami.Message) { p.GiveUpQueue(p.known(m)) },
+	"QueueCallerAbandon": func(p *picture, m *ami.Message) { p.GiveUpQueue(p.Successor(p.known(m))) },
 	"QueueCallerLeave":   func(p *picture, m *ami.Message) { p.LeaveQueue(p.seen(m, "")) },
 	"AgentConnect":       func(p *picture, m *ami.Message) { p.ConnectAgent(p.deviceOf(keyOf(m)), p.seen(m, "Dest")) },
 	"AgentComplete":      func(p *picture, m *ami.Message) { p.CompleteAgent(p.deviceOf(keyOf(m)), keyOf(m), p.known(m)) },

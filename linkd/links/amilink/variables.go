@@ -45,6 +45,9 @@ func variable(m *ami.Message, name string) string {
 
 func (p *picture) varSet(m *ami.Message) {
 	c := p.known(m)
+	if m.Get("Variable") == queueStatusVariable {
+		c = p.Successor(c)
+	}
 	if !c.InCall() {
 		return
 	}

@@ -101,9 +101,8 @@ func (g *Graph) See(s Sighting) *Channel {
 		return nil
 	}
 	c := g.Touch(s.ID)
-	if c != nil && c.successor != nil && g.Channels[c.successor.ID] != nil {
-		g.changed.channel(c.successor)
-		return c.successor // until the transfer is complete, the application's events name c
+	if successor := g.Successor(c); successor != c {
+		return successor
 	}
 	if c == nil {
 		c = &Channel{ID: strings.Clone(s.ID), Name: strings.Clone(s.Name)}
@@ -125,6 +124,16 @@ func (g *Graph) See(s Sighting) *Channel {
 	}
 	c.noteName(s.CallerName)
 	return c
+}
+
+// Successor returns the channel that has taken another's place in its application, or else that one, which
+// may be nil. Until the transfer is complete, the application's events name the old channel.
+func (g *Graph) Successor(c *Channel) *Channel {
+	if c == nil || c.successor == nil || g.Channels[c.successor.ID] == nil {
+		return c
+	}
+	g.changed.channel(c.successor)
+	return c.successor
 }
 
 // InCall reports whether a channel, which may be nil, is in a call.
