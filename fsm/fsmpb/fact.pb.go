@@ -2023,11 +2023,13 @@ func (x *Hearer) GetState() ConnectionState {
 	return ConnectionState_NULL
 }
 
-// FollowedCalls lists all calls that a driver follows. Any other has ended unseen. Level 13.
+// FollowedCalls lists the calls that a driver follows, for one range of the switch's IDs. Any other call in
+// that range has ended unseen. Events without a type precede it for the calls that no device snapshot shows. Level 13.
 type FollowedCalls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Monitored     []string               `protobuf:"bytes,1,rep,name=monitored,proto3" json:"monitored,omitempty"`     // the switch's IDs of those that device snapshots describe
-	Unmonitored   []*CallEvent           `protobuf:"bytes,2,rep,name=unmonitored,proto3" json:"unmonitored,omitempty"` // the others, as events without a type
+	Calls         []string               `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`     // the range begins with this ID
+	Before        string                 `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"` // and ends before this one; empty: it has no end
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2062,18 +2064,25 @@ func (*FollowedCalls) Descriptor() ([]byte, []int) {
 	return file_fact_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *FollowedCalls) GetMonitored() []string {
+func (x *FollowedCalls) GetCalls() []string {
 	if x != nil {
-		return x.Monitored
+		return x.Calls
 	}
 	return nil
 }
 
-func (x *FollowedCalls) GetUnmonitored() []*CallEvent {
+func (x *FollowedCalls) GetFrom() string {
 	if x != nil {
-		return x.Unmonitored
+		return x.From
 	}
-	return nil
+	return ""
+}
+
+func (x *FollowedCalls) GetBefore() string {
+	if x != nil {
+		return x.Before
+	}
+	return ""
 }
 
 // Characteristics of a call: bits in the order of ECMA-323's CallCharacteristics.
@@ -4141,10 +4150,11 @@ const file_fact_proto_rawDesc = "" +
 	"\bINTERNAL\x10\x02\"X\n" +
 	"\x06Hearer\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x126\n" +
-	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"k\n" +
-	"\rFollowedCalls\x12\x1c\n" +
-	"\tmonitored\x18\x01 \x03(\tR\tmonitored\x12<\n" +
-	"\vunmonitored\x18\x02 \x03(\v2\x1a.holdline.fsm.v1.CallEventR\vunmonitored\"=\n" +
+	"\x05state\x18\x02 \x01(\x0e2 .holdline.fsm.v1.ConnectionStateR\x05state\"W\n" +
+	"\rFollowedCalls\x12\x14\n" +
+	"\x05calls\x18\x01 \x03(\tR\x05calls\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12\x16\n" +
+	"\x06before\x18\x04 \x01(\tR\x06beforeJ\x04\b\x02\x10\x03\"=\n" +
 	"\x0fCharacteristics\x12\x18\n" +
 	"\apresent\x18\x01 \x01(\rR\apresent\x12\x10\n" +
 	"\x03set\x18\x02 \x01(\rR\x03set\"\x9b\x02\n" +
@@ -4515,49 +4525,48 @@ var file_fact_proto_depIdxs = []int32{
 	20, // 45: holdline.fsm.v1.Course.parties:type_name -> holdline.fsm.v1.Hearer
 	6,  // 46: holdline.fsm.v1.Course.direction:type_name -> holdline.fsm.v1.Course.Direction
 	1,  // 47: holdline.fsm.v1.Hearer.state:type_name -> holdline.fsm.v1.ConnectionState
-	18, // 48: holdline.fsm.v1.FollowedCalls.unmonitored:type_name -> holdline.fsm.v1.CallEvent
-	14, // 49: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
-	14, // 50: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 51: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
-	1,  // 52: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
-	0,  // 53: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
-	3,  // 54: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
-	25, // 55: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
-	26, // 56: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
-	0,  // 57: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
-	28, // 58: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
-	31, // 59: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
-	44, // 60: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
-	28, // 61: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
-	25, // 62: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
-	1,  // 63: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
-	13, // 64: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
-	33, // 65: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
-	13, // 66: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
-	13, // 67: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
-	15, // 68: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
-	32, // 69: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
-	1,  // 70: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
-	35, // 71: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
-	35, // 72: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
-	35, // 73: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
-	4,  // 74: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
-	14, // 75: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
-	23, // 76: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
-	30, // 77: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
-	14, // 78: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
-	13, // 79: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
-	13, // 80: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
-	15, // 81: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
-	13, // 82: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
-	3,  // 83: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
-	3,  // 84: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
-	26, // 85: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	14, // 48: holdline.fsm.v1.ListItem.new_connection:type_name -> holdline.fsm.v1.SwitchConn
+	14, // 49: holdline.fsm.v1.ListItem.old_connection:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 50: holdline.fsm.v1.ListItem.endpoint:type_name -> holdline.fsm.v1.Party
+	1,  // 51: holdline.fsm.v1.ListItem.state:type_name -> holdline.fsm.v1.ConnectionState
+	0,  // 52: holdline.fsm.v1.AgentEvent.type:type_name -> holdline.fsm.v1.EventType
+	3,  // 53: holdline.fsm.v1.AgentEvent.pending:type_name -> holdline.fsm.v1.AgentState
+	25, // 54: holdline.fsm.v1.AgentEvent.queues:type_name -> holdline.fsm.v1.Memberships
+	26, // 55: holdline.fsm.v1.Memberships.items:type_name -> holdline.fsm.v1.Membership
+	0,  // 56: holdline.fsm.v1.FeatureEvent.type:type_name -> holdline.fsm.v1.EventType
+	28, // 57: holdline.fsm.v1.FeatureEvent.forward:type_name -> holdline.fsm.v1.Forward
+	31, // 58: holdline.fsm.v1.DeviceSnapshot.calls:type_name -> holdline.fsm.v1.SnapshotCall
+	44, // 59: holdline.fsm.v1.DeviceSnapshot.agents:type_name -> holdline.fsm.v1.Agent
+	28, // 60: holdline.fsm.v1.DeviceSnapshot.forwarding:type_name -> holdline.fsm.v1.Forward
+	25, // 61: holdline.fsm.v1.DeviceSnapshot.queues:type_name -> holdline.fsm.v1.Memberships
+	1,  // 62: holdline.fsm.v1.SnapshotCall.state:type_name -> holdline.fsm.v1.ConnectionState
+	13, // 63: holdline.fsm.v1.SnapshotCall.far:type_name -> holdline.fsm.v1.Party
+	33, // 64: holdline.fsm.v1.SnapshotCall.parties:type_name -> holdline.fsm.v1.SnapshotParty
+	13, // 65: holdline.fsm.v1.SnapshotCall.calling:type_name -> holdline.fsm.v1.Party
+	13, // 66: holdline.fsm.v1.SnapshotCall.called:type_name -> holdline.fsm.v1.Party
+	15, // 67: holdline.fsm.v1.SnapshotCall.data:type_name -> holdline.fsm.v1.CallData
+	32, // 68: holdline.fsm.v1.SnapshotCall.recordings:type_name -> holdline.fsm.v1.Recording
+	1,  // 69: holdline.fsm.v1.SnapshotParty.state:type_name -> holdline.fsm.v1.ConnectionState
+	35, // 70: holdline.fsm.v1.UpstreamMonitor.calls:type_name -> holdline.fsm.v1.KnownCall
+	35, // 71: holdline.fsm.v1.Inheritance.calls:type_name -> holdline.fsm.v1.KnownCall
+	35, // 72: holdline.fsm.v1.Inheritance.relayed_calls:type_name -> holdline.fsm.v1.KnownCall
+	4,  // 73: holdline.fsm.v1.Outcome.result:type_name -> holdline.fsm.v1.OutcomeResult
+	14, // 74: holdline.fsm.v1.Outcome.connection:type_name -> holdline.fsm.v1.SwitchConn
+	23, // 75: holdline.fsm.v1.Outcome.connections:type_name -> holdline.fsm.v1.ListItem
+	30, // 76: holdline.fsm.v1.Outcome.reported:type_name -> holdline.fsm.v1.DeviceSnapshot
+	14, // 77: holdline.fsm.v1.RouteRequested.call:type_name -> holdline.fsm.v1.SwitchConn
+	13, // 78: holdline.fsm.v1.RouteRequested.calling:type_name -> holdline.fsm.v1.Party
+	13, // 79: holdline.fsm.v1.RouteRequested.current:type_name -> holdline.fsm.v1.Party
+	15, // 80: holdline.fsm.v1.RouteRequested.data:type_name -> holdline.fsm.v1.CallData
+	13, // 81: holdline.fsm.v1.RouteEnded.used:type_name -> holdline.fsm.v1.Party
+	3,  // 82: holdline.fsm.v1.Agent.state:type_name -> holdline.fsm.v1.AgentState
+	3,  // 83: holdline.fsm.v1.Agent.pending:type_name -> holdline.fsm.v1.AgentState
+	26, // 84: holdline.fsm.v1.Agent.queues:type_name -> holdline.fsm.v1.Membership
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_fact_proto_init() }

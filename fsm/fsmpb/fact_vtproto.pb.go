@@ -1628,23 +1628,25 @@ func (m *FollowedCalls) MarshalToSizedBufferVT(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.Unmonitored) > 0 {
-		for iNdEx := len(m.Unmonitored) - 1; iNdEx >= 0; iNdEx-- {
-			size, err := m.Unmonitored[iNdEx].MarshalToSizedBufferVT(dAtA[:i])
-			if err != nil {
-				return 0, err
-			}
-			i -= size
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
-			i--
-			dAtA[i] = 0x12
-		}
+	if len(m.Before) > 0 {
+		i -= len(m.Before)
+		copy(dAtA[i:], m.Before)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Before)))
+		i--
+		dAtA[i] = 0x22
 	}
-	if len(m.Monitored) > 0 {
-		for iNdEx := len(m.Monitored) - 1; iNdEx >= 0; iNdEx-- {
-			i -= len(m.Monitored[iNdEx])
-			copy(dAtA[i:], m.Monitored[iNdEx])
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Monitored[iNdEx])))
+	if len(m.From) > 0 {
+		i -= len(m.From)
+		copy(dAtA[i:], m.From)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.From)))
+		i--
+		dAtA[i] = 0x1a
+	}
+	if len(m.Calls) > 0 {
+		for iNdEx := len(m.Calls) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.Calls[iNdEx])
+			copy(dAtA[i:], m.Calls[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Calls[iNdEx])))
 			i--
 			dAtA[i] = 0xa
 		}
@@ -4222,17 +4224,19 @@ func (m *FollowedCalls) SizeVT() (n int) {
 	}
 	var l int
 	_ = l
-	if len(m.Monitored) > 0 {
-		for _, s := range m.Monitored {
+	if len(m.Calls) > 0 {
+		for _, s := range m.Calls {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
 	}
-	if len(m.Unmonitored) > 0 {
-		for _, e := range m.Unmonitored {
-			l = e.SizeVT()
-			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-		}
+	l = len(m.From)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	l = len(m.Before)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
 )
 
 // A softswitch reports its whole PBX, so its driver can follow a call from the first channel to the last
@@ -18,8 +19,8 @@ func (src *Source) followsCalls() bool { return src.Level >= state.LevelFollowed
 
 // followedEvent applies an event that has a course.
 func (src *Source) followedEvent(e *fsmpb.CallEvent) Verdict {
-	e, ok := src.resolveEvent(e)
-	if !ok || !validCourse(e.Course) {
+	e, ok := src.resolveEvent(withValidParties(e))
+	if !ok {
 		src.Counters.Illegal++
 		return Verdict{Class: Invalid}
 	}
@@ -48,8 +49,16 @@ func (src *Source) followedEvent(e *fsmpb.CallEvent) Verdict {
 	return v
 }
 
-func validCourse(c *fsmpb.Course) bool {
-	return len(c.Parties) <= state.MaxParties && !slices.ContainsFunc(c.Parties, func(h *fsmpb.Hearer) bool { return !state.ValidName(h.GetDevice()) })
+// withValidParties returns an event whose course has only parties that a record can hold.
+func withValidParties(e *fsmpb.CallEvent) *fsmpb.CallEvent {
+	invalid := func(h *fsmpb.Hearer) bool { return !state.ValidName(h.GetDevice()) }
+	if len(e.Course.Parties) <= state.MaxParties && !slices.ContainsFunc(e.Course.Parties, invalid) {
+		return e
+	}
+	e = proto.CloneOf(e)
+	parties := slices.DeleteFunc(e.Course.Parties, invalid)
+	e.Course.Parties = parties[:min(len(parties), state.MaxParties)]
+	return e
 }
 
 // followedCall returns the live call with a driver's ID, which is also its linkage ID, or nil. A call
@@ -188,23 +197,21 @@ func (d *draft) lose() {
 	d.unfollow()
 }
 
-// FollowedCalls is the resync of the calls that no device snapshot shows.
+// FollowedCalls ends the followed calls that the driver no longer has.
 func (src *Source) FollowedCalls(list *fsmpb.FollowedCalls) {
 	if !src.followsCalls() {
 		return
 	}
 	listed := make(map[uint64]bool) // never ranged over
-	for _, name := range list.GetMonitored() {
+	for _, name := range list.GetCalls() {
 		listed[src.follow(name).GetId()] = true
 	}
-	for _, e := range list.GetUnmonitored() {
-		if e, ok := src.resolveEvent(e); ok && e.Course != nil && validCourse(e.Course) {
-			src.applyUnmonitored(src.follow(e.Subject.Call), e)
-			listed[src.followedCall(e.Subject.Call).GetId()] = true
-		}
-	}
 	for _, c := range state.OfSwitch(src.Calls.Values(), src.Switch) {
-		if c.Followed && !listed[c.Id] {
+		name := c.Linkage
+		if name == "" && len(c.Names) > 0 { // a response has announced it
+			name = c.Names[0].Call
+		}
+		if c.Followed && !listed[c.Id] && name >= list.GetFrom() && (list.GetBefore() == "" || name < list.GetBefore()) {
 			src.edit(c).lose()
 		}
 	}

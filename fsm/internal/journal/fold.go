@@ -42,6 +42,8 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 			r := open(ch.Call)
 			if event, ok := r.apply(ch); ok {
 				calls.publish(r, event, ch.Device)
+			} else if r.Sequence == 0 && x.GetUnmonitored().GetType() == fsmpb.EventType_ORIGINATED { // a trunk need not give the dialled number
+				calls.publish(r, fsmpb.JournalEvent_STARTED, "")
 			} else {
 				calls.put(r)
 			}

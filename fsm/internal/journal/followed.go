@@ -119,9 +119,15 @@ func foldListed(calls store, ch *fsmpb.CallChange, open func(uint64) record) {
 	}
 	r.identify(ch)
 	r.takeDirection(ch.Course)
+	for _, p := range presentParties(r.CallRecord) {
+		if p.State == fsmpb.ConnectionState_QUEUED_STATE { // a queue that is no DN
+			r.Queue, r.Offered = p.Device, true
+			r.enter(p.Device)
+		}
+	}
 	r.merged(false)
 	for _, p := range presentParties(r.CallRecord) {
-		if r.talking() > 1 && p.State != fsmpb.ConnectionState_ALERTING && p.Device != r.Calling {
+		if r.talking() > 1 && p.State == fsmpb.ConnectionState_CONNECTED && p.Device != r.Calling {
 			r.answer(p.Device)
 		}
 	}

@@ -60,7 +60,12 @@ func (r softswitch) event(line string, parties ...string) {
 }
 
 func (r softswitch) list(calls ...*fsmpb.CallEvent) {
-	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Followed{Followed: &fsmpb.FollowedCalls{Unmonitored: calls}}})
+	list := new(fsmpb.FollowedCalls)
+	for _, e := range calls {
+		r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
+		list.Calls = append(list.Calls, e.Subject.Call)
+	}
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Followed{Followed: list}})
 }
 
 // wantForClients checks the types of the call records since the last check, and the calls that clients see.
@@ -146,5 +151,16 @@ func TestDataOfAnUnmonitoredCallReachesOnlyItsRecord(t *testing.T) {
 	r.wantForClients("", 0)
 	if c, _ := r.M.View().CallRecord("pbx", 1); events(r.Rig) != "1:started 1:updated" || len(c.Data.GetNamed().GetVariables()) != 1 {
 		t.Errorf("events %s, record %v", events(r.Rig), c)
+	}
+}
+
+func TestCallerFoundInAQueueThatIsNoDNHasAVisit(t *testing.T) {
+	r := newSoftswitch(t)
+	r.list(r.followed("EventUnknown x/", "55:connected", "sales:queued_state"))
+	r.event("ConnectionCleared x/55", "55:null", "sales:queued_state")
+	r.event("ConnectionCleared x/sales", "sales:null")
+	r.event("CallCleared x/")
+	if c, _ := r.M.View().EndedCall("pbx", 1); c.GetOutcome() != fsmpb.CallRecord_ABANDONED || len(c.Visits) != 1 || c.Visits[0].Result != fsmpb.Visit_ABANDONED {
+		t.Errorf("record %v", c)
 	}
 }

@@ -104,8 +104,8 @@ func (c *Conn) listFollowedCalls() {
 	}
 	c.Go(func() {
 		_ = c.fence(func(err error) { // a failure ends the connection
-			if err == nil {
-				c.Tell(c.picture.FollowedCalls())
+			if err == nil && c.Sink != nil {
+				c.forward(c.picture.FollowedCalls())
 			}
 		})
 	})

@@ -31,6 +31,9 @@ func newestLevel() uint32 { return fsm.MaxLevel }
 func officeScene(t *testing.T) *scene {
 	s := newScene(t)
 	var devices []*fsmpb.DeviceSetup
+	for _, id := range []string{"1006", "7000"} {
+		devices = append(devices, &fsmpb.DeviceSetup{Id: id, Kind: everybody.Kind(id)})
+	}
 	for office := 1; office <= 6; office++ {
 		for _, format := range []string{"1%d01", "1%d02", "1%d03", "1%d04", "7%d00", "7%d01", "7%d02"} {
 			id := fmt.Sprintf(format, office)
@@ -157,6 +160,7 @@ var flows = map[string]string{
 	"flows/api-dials-and-own-phone-declines":      `outbound 1402>95554100 failed`,
 	"flows/api-takes-a-caller-from-the-queue":     `inbound 5551100>5559100 answered by 1102 (7100 diverted) "Pat Caller"`,
 	"flows/api-transfers-to-a-mobile":             `inbound 5555100>5559500 answered by 1501 "Pat Caller"`,
+	"flows/blind-transfer-reported-late":          `inbound 3055500342>7001 answered by 1014 (7001 answered) (7000 answered)`,
 	"flows/closed-announcement":                   `inbound 5552100>5559200 no_answer "Pat Caller"`,
 	"flows/conference-room":                       `internal 1601>8600 answered by 8600; inbound 5556100>5559600 transferred into #1 "Pat Caller"`,
 	"flows/dialler-sends-a-customer-to-a-queue":   `outbound 95552100>7200 answered by 1201 (7200 answered)`,
@@ -201,6 +205,7 @@ func TestEachCallerHasOneRecord(t *testing.T) {
 func TestClientsReceiveTheSameEventsOfFollowedCalls(t *testing.T) {
 	corrected := []string{
 		"flows/api-transfers-to-a-mobile",         // the mobile's part was a second call without a DN
+		"flows/blind-transfer-reported-late",      // the caller started another call, and the first stayed in the queue
 		"flows/number-normalised-by-the-dialplan", // the caller's number
 		"flows/outbound-wrong-number",             // Failed instead of Diverted
 	}
@@ -227,7 +232,9 @@ func (s *scene) failover() {
 		s.p.OmitUnmonitored(snapshot)
 		s.fact(driver.SnapshotFact(snapshot))
 	}
-	s.fact(s.p.FollowedCalls())
+	for _, f := range s.p.FollowedCalls() {
+		s.fact(f)
+	}
 }
 
 func TestFailoverAfterEachFactChangesNoRecord(t *testing.T) {
@@ -406,8 +413,8 @@ func TestWithheldCallerWhoReachesNoPhoneStaysWithheld(t *testing.T) {
 			i := indexOf(t, events, since, "")
 			k.play(events[:i]...)
 			k.values[events[0].Get("Uniqueid")+" "+presentationVariable] = "prohib"
-			if k.play(events[i]); since == "Newchannel" {
-				clear(k.values)
+			if k.play(events[i]); since == "Newchannel" { // and it is never answered
+				events = slices.DeleteFunc(events, func(m *ami.Message) bool { return m.Event() == "Newstate" })
 			}
 			k.play(events[i+1:]...)
 			s := followingScene(t, scope{})
@@ -424,5 +431,40 @@ func TestMembersPauseIsNoRegistration(t *testing.T) {
 	s.play([]*ami.Message{message("DeviceStateChange", map[string]string{"Device": "Queue:7001_pause_PJSIP/1004", "State": "INUSE"})})
 	if len(s.told) > 0 || !s.p.Unregistered["1004"] {
 		t.Errorf("an unregistered phone's pause gives %q", s.told)
+	}
+}
+
+func TestCallThatPredatesTheJournalIsNoMissedCall(t *testing.T) {
+	events, s := eventsOf(t, "flows/forwarded-to-a-mobile"), officeScene(t)
+	hangup := indexOf(t, events, "HangupRequest", "")
+	s.play(events[:hangup])
+	s.p.Level, s.p.Scope = newestLevel, scope{}
+	s.play(events[hangup:]).expectRecords("followed from its hang-up", `inbound 5551100>5559100 answered by 95551200 "Pat Caller" gap`)
+
+	events, s = eventsOf(t, "flows/closed-announcement"), officeScene(t)
+	hangup = indexOf(t, events, "SoftHangupRequest", "")
+	s.play(events[:hangup])
+	s.p.Level, s.p.Scope = newestLevel, scope{}
+	s.play(events[hangup:]).expectRecords("with an unknown presentation", "")
+}
+
+func TestLongListOfFollowedCallsIsDivided(t *testing.T) {
+	s := followingScene(t, scope{})
+	event := func(typ string, n int, phase string) *ami.Message {
+		id := fmt.Sprint("a-long-system-name-1798583511.", n)
+		return message(typ, map[string]string{"Uniqueid": id, "Linkedid": id, "Channel": "PJSIP/trunk-" + id, "CallerIDNum": "5550100", "ChannelStateDesc": phase, "Timestamp": fmt.Sprint("1798583511.", 100000+n)})
+	}
+	for n := range 200 {
+		if s.play([]*ami.Message{event("Newchannel", n, "Ring"), event("Newstate", n, "Up")}); n%10 == 0 {
+			s.p.Silently(func() { s.p.event(event("Hangup", n, "Up")) })
+		}
+	}
+	for _, f := range s.p.FollowedCalls() {
+		if s.fact(f); f.SizeVT() > 3<<10 {
+			t.Errorf("a fact has %d bytes", f.SizeVT())
+		}
+	}
+	if all := strings.Join(s.ended(), ";"); strings.Count(all, "live") != 180 || strings.Count(all, "unknown gap") != 20 {
+		t.Errorf("records %s", all)
 	}
 }

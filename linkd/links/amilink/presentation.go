@@ -55,6 +55,9 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 				c.event(m) // which produces no fact of an external caller
 			}
 			if x := c.picture.Touch(id); x != nil {
+				if err == nil && c.names.Follows() {
+					x.Withheld = false // the dialplan may have changed an earlier reading
+				}
 				x.Withheld = x.Withheld || err == nil && prohibited(answer.Response.Get("Value")) || unknown && !x.Phone
 			}
 			if !isNew {

@@ -8,22 +8,22 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Call is what ECMA-269 calls so: channels that belong together, however many bridges and Local
-// pairs are between them. It keeps its name, which is that of its first channel and so the same on
-// every connection, while channels come and go.
+// Call is a call in the sense of ECMA-269: channels that belong together, however many bridges and local
+// pairs are between them. It keeps its name while channels come and go. That is the ID of its first
+// channel, and so the same on every connection.
 type Call struct {
 	Name      string
 	Channels  []*Channel
-	Parts     []*Part  // that somebody may be told of, in their order
-	left      []string // devices whose part ended, at most maxLeft
+	Parts     []*Part // its connections, in the order of joining
 	Calling   string
 	Called    string
-	clicked   bool   // The PBX calls its caller first
-	ending    bool   // a party hung up, and nobody was dialled since
-	requested bool   // a client asked for it, and called is the client's destination
-	guest     bool   // an external party is in it, or was
-	parked    string // where it waits to be taken back
-	via       string // the last device for which it was told
+	left      []string // devices whose connection has ended, at most maxLeft
+	clicked   bool     // the PBX calls its caller first
+	ending    bool     // a party hung up, and no other was dialled since
+	requested bool     // a client requested it, and Called is the client's destination
+	guest     bool     // an external party is in it, or was
+	parked    string   // the space where it waits to be retrieved
+	via       string   // the monitored device of its last event; empty: it has had none
 
 	followed  bool // see course.go
 	tentative bool
@@ -34,7 +34,7 @@ type Call struct {
 	unsent    []string          // variables that no event has carried yet
 }
 
-// Part is a device's part in a call as it was last told.
+// Part is a device's connection in a call, as it was last reported.
 type Part struct {
 	Device string
 	State  fsmpb.ConnectionState
@@ -158,6 +158,8 @@ func (g *Graph) update(c *Call, device string, w detail) {
 	}
 	if len(c.Parts)+len(c.left) == 0 {
 		g.firstParty(c, device, typ)
+	} else if !c.tentative {
+		g.follow(c) // before the change
 	}
 	if x == nil {
 		x = &Part{Device: device}

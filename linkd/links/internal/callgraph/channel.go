@@ -12,65 +12,78 @@ import (
 // pair. Wire is never reported.
 type Channel struct {
 	ID, Name   string
-	parsed     NameParts
 	Endpoint   string // empty: wire
-	Device     string // whom it is told as; empty: wire
-	Phone      bool   // device is the endpoint's own, not the number of an external party
+	Device     string // the DN or external number under which it is reported; empty: wire
+	Phone      bool   // Device is the endpoint's own, not the number of an external party
 	Preset     bool   // it had a caller ID when it was first seen
-	callerName string
-	masked     bool   // the dialplan has replaced its caller ID with another party's
 	Withheld   bool   // its caller ID must not be presented
-	Context    string // its endpoint's context; empty if it was first seen in a list
 	Restricted bool   // the driver has barred it from transferring calls
-	exten      string // that it dialled
-	Phase      string // the PBX's state of it: one of the phases, or any other word before them
-	Dialled    bool   // The PBX called it
-	ringing    bool
-	Caller     bool   // it called, or the PBX called it first to make a call for it
-	Answered   bool   // it was called, and took the call
-	Held       bool   // its phone holds the call
-	resuming   bool   // it is back in a call that it held, and Unhold is still to come
-	heldPeer   string // the ID of the only other channel in its bridge when it began to hold
-	heldLine   string // its connected line number then
-	offHold    bool   // the list showed that no party holds it
-	Listed     bool   // it was first seen in a list
-	runs       bool   // the list showed it in an application that calls no other party
-	unsure     bool   // only the PBX's lists have told of it, and they don't know all who hold
-	Consulting bool   // it is in another call, too, which it holds
-	Hanging    bool   // its end was asked for
-	request    int    // the place of its hangup request in its call; 0: it made none
-	leftFirst  bool   // it left its last bridge while the other party was still in it
-	Abandoned  bool   // its dial ended without an answer
-	overdue    bool   // a list has lacked it before
-	released   bool   // its connection was cleared ahead of its Hangup
-	failed     string // the cause with which its dial has failed
-	refusal    string // the cause with which its party has refused the dial, until the dial ends
-	Bridge     string
-	place      int      // orders the channels of a bridge
-	Room       bool     // its bridge is a ConfBridge room
-	host       bool     // it was in its room before the customer, who is the only external party there
-	idle       bool     // it waits in a room for the next party
-	Pair       *Channel // the other half of a local pair
-	Dialler    *Channel // who called it, until one of the two leaves a bridge
+	Context    string // of its endpoint; empty if it was first seen in a list
+	Phase      string // one of the phases, or the PBX's word for another state
+	Call       *Call  // nil: it has left its call
+	parsed     NameParts
+	callerName string
+	masked     bool     // the dialplan has replaced its caller ID with another party's
+	exten      string   // that it dialled
+	private    []string // variables whose next value is not call data
+
+	// Set-up.
+	Caller    bool     // it called, or the PBX called it first to make a call for it
+	Dialled   bool     // the PBX called it
+	Answered  bool     // it was called, and took the call
+	Abandoned bool     // its dial ended without an answer
+	Dialler   *Channel // the channel that called it, until one of the two leaves a bridge
+	Pair      *Channel // the other half of a local pair
+	ringing   bool
+	awaits    *Channel // it has picked up, and this local channel has not joined the caller yet
+	refusal   string   // the cause with which its party has refused the dial
+	failed    string   // the cause with which its dial has failed
+
+	// Bridges.
+	Bridge string
+	Room   bool // its bridge is a conference room
+	place  int  // orders the channels of a bridge
+	host   bool // it was in its room before the customer, who is the only external party there
+	idle   bool // it waits in a room for the next party
+
+	// Hold, consultation and transfer.
+	Held       bool     // its phone holds the call
+	Consulting bool     // it is also in another call, which it holds
+	Swapped    bool     // it consults, and is back in the call that it consulted from
+	resuming   bool     // it is back in a call that it held, and the end of the hold is still to come
+	heldPeer   string   // the ID of the only other channel in its bridge when it began to hold
+	heldLine   string   // its connected line number then
 	successor  *Channel // the transferee that took over its application
-	awaits     *Channel // it has picked up, and this local channel has not joined the caller yet
 	recalls    string   // the call that it transferred to a ringing party
 	recalled   bool     // it rings because that transfer failed
-	Queue      string   // the device of the queue that it waits in
-	taken      bool     // a party that it dialled has answered since it joined the queue
-	gaveUp     bool     // its queue has counted it as not answered
-	exited     string   // the queue that it has left for a reason that is not known yet
-	announcing bool     // it has answered for a queue, which has not connected the caller yet
-	App        string   // the device of the dialplan application that answered it
-	agent      string   // whose call from a queue it is
-	Call       *Call    // nil: it has left its call
 
-	Visit             *Visit   // its stay at the route point in queue
-	Swapped           bool     // it is double, and back in the call that it consulted from
-	private           []string // variables whose next value is not call data
-	Listens           bool     // it is a supervisor's, and hears its call without a bridge
+	// Queues and the dialplan.
+	Queue      string // the device of the queue or route point where it waits
+	Visit      *Visit // its stay at that route point
+	App        string // the device of the dialplan application that answered it
+	taken      bool   // a party that it dialled has answered since it joined the queue
+	gaveUp     bool   // its queue has counted it as not answered
+	exited     string // the queue that it has left for a reason that is not known yet
+	announcing bool   // it has answered for a queue, which has not connected the caller yet
+	agent      string // the device of the agent that is busy with it
+
+	// Recording and listening.
+	Listens           bool // it is a supervisor's, and hears its call without a bridge
 	Tap               Tap
 	Records, Recorded *Recording // that it makes, and that is made of it
+
+	// Clearing.
+	Hanging   bool // its end was requested
+	request   int  // the place of its hangup request in its call; 0: it made none
+	leftFirst bool // it left its last bridge while the other party was still in it
+	released  bool // its connection was cleared ahead of its hang-up
+
+	// From lists.
+	Listed  bool // it was first seen in a list
+	offHold bool // the list showed that no party holds it
+	runs    bool // the list showed it in an application that calls no other party
+	unsure  bool // only lists have shown it, and they lack some holds
+	overdue bool // a list has lacked it before
 }
 
 // IsWire reports whether a channel only connects others.
@@ -227,6 +240,16 @@ func (g *Graph) leavesOthers(c *Channel) bool {
 		}
 	}
 	return false
+}
+
+// splitsOff reports whether a channel that goes on in the dialplan starts a call of its own. A single party
+// that it leaves behind is about to hang up, or has transferred it: that event can come later.
+func (g *Graph) splitsOff(c *Channel) bool {
+	if !g.leavesOthers(c) {
+		return false
+	}
+	othersStay := slices.ContainsFunc(c.Call.Channels, func(x *Channel) bool { return x.Room || x.Consulting }) || c.Held
+	return othersStay || len(c.Call.Talking("")) > 2 || !g.corrects()
 }
 
 // IsAlone tells whether a channel is in no bridge with another one.

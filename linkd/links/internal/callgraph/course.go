@@ -29,8 +29,23 @@ func (g *Graph) mayFollow(c *Call) bool {
 	return c.via != "" || slices.ContainsFunc(c.Parts, isDN) || g.owns(c)
 }
 
-// follow is mayFollow, and makes the decision final.
+// follow is mayFollow, and makes the decision final. A call that is already under way, as when the journal
+// has just been opened, is described first.
 func (g *Graph) follow(c *Call) bool {
+	if !c.followed && !c.isUnshown() && g.followFromStart(c) && g.isUnmonitored(c) {
+		g.Emit(g.listing(c))
+	}
+	return c.followed
+}
+
+// isUnshown reports whether a call's only party so far is a caller that no list or monitor has shown.
+// If it was not followed from its start, the driver may not know yet that the number is withheld.
+func (c *Call) isUnshown() bool {
+	return c.via == "" && len(c.Parts)+len(c.left) <= 1 && !slices.ContainsFunc(c.Channels, func(x *Channel) bool { return x.Listed })
+}
+
+// followFromStart is follow for a call of which applications have missed nothing.
+func (g *Graph) followFromStart(c *Call) bool {
 	if !c.followed && g.mayFollow(c) {
 		c.followed = true
 		g.changed.call(c)
@@ -93,13 +108,16 @@ func (g *Graph) begin(c *Call) {
 	age := g.Now.UnixMilli() - c.sinceMS
 	c.tentative, c.sinceMS = false, 0
 	g.changed.call(c)
-	if c.Part(c.Calling) != nil {
+	if c.Part(c.Calling) != nil && g.followFromStart(c) {
 		g.supplement(c, fsmpb.EventType_ORIGINATED, c.Calling, detail{more: func(e *fsmpb.CallEvent) { e.Course.AgeMs = age }})
 	}
 }
 
 // firstParty prepares the record of a call for the first connection, which a device gets by an event.
 func (g *Graph) firstParty(c *Call, device string, typ fsmpb.EventType) {
+	if !c.tentative {
+		g.followFromStart(c)
+	}
 	x := c.Find(func(x *Channel) bool { return x.Device == device })
 	switch {
 	case x == nil || !g.corrects():
@@ -200,21 +218,43 @@ func (g *Graph) reportEndings() {
 	g.endings = nil
 }
 
-// FollowedCalls returns the fact that lists all followed calls. A driver
-// sends it when its link becomes active and when lists have corrected the graph, because no device
-// snapshot shows a call at no DN.
-func (g *Graph) FollowedCalls() *fsmpb.Fact {
-	list := new(fsmpb.FollowedCalls)
+// listing returns an event without a type, which only describes a call to applications.
+func (g *Graph) listing(c *Call) *fsmpb.Fact {
+	e := g.event(c, fsmpb.EventType_EVENT_UNKNOWN, "", "", detail{})
+	e.Course, e.Calling = c.course(""), partyOr(cmp.Or(c.Calling, c.Parts[0].Device))
+	return &fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}}
+}
+
+// isUnmonitored reports whether a call has a record that no device snapshot would show.
+func (g *Graph) isUnmonitored(c *Call) bool {
+	return !c.tentative && len(c.Parts) > 0 && g.watched(c, "") == ""
+}
+
+// listBytes is the size at which the list of followed calls is continued in another fact. It fits the
+// smallest Raft log entry that can be configured.
+const listBytes = 2 << 10
+
+// FollowedCalls returns the facts that list all followed calls. A driver sends them when its link
+// becomes active, and when lists have corrected the graph.
+func (g *Graph) FollowedCalls() (facts []*fsmpb.Fact) {
+	lists, size := []*fsmpb.FollowedCalls{{}}, 0
 	for _, name := range slices.Sorted(maps.Keys(g.Calls)) {
-		switch c := g.Calls[name]; {
-		case !g.mayFollow(c):
-		case c.tentative || len(c.Parts) == 0 || g.watched(c, "") != "":
-			list.Monitored = append(list.Monitored, name)
-		default:
-			e := g.event(c, fsmpb.EventType_EVENT_UNKNOWN, "", "", detail{})
-			e.Course, e.Calling = c.course(""), partyOr(cmp.Or(c.Calling, c.Parts[0].Device))
-			list.Unmonitored = append(list.Unmonitored, e)
+		c := g.Calls[name]
+		if !g.mayFollow(c) || !c.followed && c.isUnshown() {
+			continue
 		}
+		if g.isUnmonitored(c) {
+			facts = append(facts, g.listing(c))
+		}
+		if size += len(name); size > listBytes {
+			lists[len(lists)-1].Before = name
+			lists, size = append(lists, &fsmpb.FollowedCalls{From: name}), len(name)
+		}
+		last := lists[len(lists)-1]
+		last.Calls = append(last.Calls, name)
 	}
-	return &fsmpb.Fact{Body: &fsmpb.Fact_Followed{Followed: list}}
+	for _, list := range lists {
+		facts = append(facts, &fsmpb.Fact{Body: &fsmpb.Fact_Followed{Followed: list}})
+	}
+	return facts
 }

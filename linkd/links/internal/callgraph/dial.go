@@ -141,7 +141,7 @@ func (g *Graph) BeginDial(from, to *Channel, exten string) {
 		g.enter(from, g.newCall(from.ID))
 	}
 	g.originates(from, exten)
-	if g.leavesOthers(from) {
+	if g.splitsOff(from) {
 		g.depart(from, g.newCall(to.ID))
 	}
 	from.Call.reached(exten, to.Device)

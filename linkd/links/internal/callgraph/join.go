@@ -57,6 +57,11 @@ func (g *Graph) depart(c *Channel, to *Call) {
 	}
 	c.Caller, c.exten = true, ""
 	g.take(c, to, "")
+	if c.Queue != "" && g.corrects() { // its queue goes with it
+		g.update(from, c.Queue, detail{})
+		g.refresh(to, detail{})
+		g.update(to, c.Queue, detail{})
+	}
 }
 
 // HeldCall is the call that a channel holds while it is in another one; nil: there is none.

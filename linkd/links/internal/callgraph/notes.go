@@ -29,7 +29,8 @@ type field struct {
 }
 
 // fields omits what only the lists set, and what must stay out of the Raft log: collected digits,
-// and the name of an external caller.
+// and the name of an external caller. That name is kept if the call's record has it, and no further
+// event will show it.
 func (c *Channel) fields() []field {
 	list := []field{
 		{"name", &c.Name}, {"endpoint", &c.Endpoint}, {"device", &c.Device}, {"phone", &c.Phone}, {"preset", &c.Preset},
@@ -44,7 +45,7 @@ func (c *Channel) fields() []field {
 		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
 		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
 	}
-	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed { // no event shows it again, and its record has it
+	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})
 	}
 	if v := c.Visit; v != nil {

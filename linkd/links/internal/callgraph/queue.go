@@ -93,7 +93,9 @@ func (g *Graph) settleExit(c *Channel) {
 
 // proceed precedes a channel's next step in the dialplan, and reports what applications still lack.
 func (g *Graph) proceed(c *Channel) {
-	g.begin(c.Call)
+	if g.begin(c.Call); c.Call != nil {
+		g.follow(c.Call)
+	}
 	g.settleExit(c)
 }
 

@@ -83,7 +83,7 @@ func (g *Graph) arrive(c *Channel, s Step) {
 		c.Caller = true
 		g.refresh(c.Call, detail{})
 	}
-	if g.leavesOthers(c) {
+	if g.splitsOff(c) {
 		g.depart(c, g.newCall(s.Visit))
 	}
 	c.Call.reached("", point)

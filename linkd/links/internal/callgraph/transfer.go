@@ -20,7 +20,9 @@ func (g *Graph) BlindTransfer(c *Channel, exten string) {
 	g.report(call, fsmpb.EventType_TRANSFERRED, c.Device, detail{cause: "singleStepTransfer", more: func(e *fsmpb.CallEvent) {
 		e.Other, e.Connections = party(to), call.items(nil)
 	}})
-	call.Called = to
+	if call.Called = to; g.corrects() {
+		g.endIfEmpty(call) // the transferred party may have left it already
+	}
 }
 
 // Conference joins the two calls of a consulting party, which stays. one is its channel in the held call
