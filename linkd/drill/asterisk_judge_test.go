@@ -63,6 +63,9 @@ func (j *logJudge) differs(c *call, kind, format string, args ...any) {
 func (j *logJudge) link(records []*appevent.Call) (calls []*call, of map[string]*call) {
 	of = make(map[string]*call)
 	for _, r := range records {
+		if r.State != "ended" {
+			j.differs(&call{records: []*appevent.Call{r}}, "stuck", "Asterisk has no calls left")
+		}
 		if r.Into == "" {
 			of[r.ID] = &call{records: []*appevent.Call{r}}
 			calls = append(calls, of[r.ID])

@@ -3,7 +3,6 @@ package drill
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"os"
@@ -164,17 +163,18 @@ func readReport(ctx context.Context, n *Process) (*nodeReport, error) {
 	get := func(path string, into any) error {
 		return ask(ctx, n.cluster.HTTP, http.MethodGet, "http://"+n.App+path, nil, into)
 	}
-	for {
-		var live struct{ Calls []*appevent.Call }
+	var live struct{ Calls []*appevent.Call }
+	for limit := time.Now().Add(15 * time.Second); ; {
+		live.Calls = nil
 		err := get("/v1/calls", &live)
-		if err == nil && len(live.Calls) == 0 {
+		if err == nil && (len(live.Calls) == 0 || time.Now().After(limit)) {
 			break
 		}
 		if sleep(ctx, 200*time.Millisecond) != nil {
-			return nil, fmt.Errorf("node %s has live calls, and Asterisk none: %v, %s", n.ID, err, asJSON(live.Calls))
+			return nil, cmp.Or(err, ctx.Err())
 		}
 	}
-	r := &nodeReport{node: n.ID, figures: make(map[string]queueFigures)}
+	r := &nodeReport{node: n.ID, records: live.Calls, figures: make(map[string]queueFigures)} // the judge rejects a live one
 	for query := ""; ; {
 		var page struct {
 			Calls []*appevent.Call
