@@ -11,13 +11,13 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Queues and who answers for them. The PBX knows a member for each queue, ECMA-269 an agent: who
-// is a member of any queue is logged on, and not ready if paused in all of them.
+// A PBX has a member for each queue, and ECMA-269 one agent. A member of any queue is logged on, and is
+// not ready if it is paused in all of them.
 
 // Agent is a device that is a member of some queue.
 type Agent struct {
 	Members    []*Member
-	state      fsmpb.AgentState // as it was last told
+	state      fsmpb.AgentState // as it was last reported
 	busy       map[string]bool  // IDs of the channels by which queues gave it calls
 	wrapsUp    int
 	ID, reason string // as they were last reported
@@ -224,7 +224,7 @@ func (a *Agent) State() (state fsmpb.AgentState, reason string) {
 	return fsmpb.AgentState_AGENT_READY, ""
 }
 
-// agentEvents are the events by which the states are told.
+// agentEvents are the events that report the states.
 var agentEvents = map[fsmpb.AgentState]fsmpb.EventType{
 	fsmpb.AgentState_AGENT_NULL:               fsmpb.EventType_AGENT_LOGGED_OFF,
 	fsmpb.AgentState_AGENT_READY:              fsmpb.EventType_AGENT_READY_EVENT,

@@ -74,12 +74,12 @@ func (c *Call) Part(device string) *Part {
 	return nil
 }
 
-// Caller is the channel of whom the call is; nil: the PBX's own, or not known.
+// Caller returns the calling party's channel; nil if the PBX itself calls, or if it is unknown.
 func (c *Call) Caller() *Channel {
 	return c.Find(func(x *Channel) bool { return x.Caller })
 }
 
-// Find finds the first channel that is somebody's and so; nil: there is none.
+// Find returns the first party's channel that satisfies a condition, or nil.
 func (c *Call) Find(is func(*Channel) bool) *Channel {
 	for _, x := range c.Channels {
 		if !x.IsWire() && is(x) {
@@ -89,12 +89,12 @@ func (c *Call) Find(is func(*Channel) bool) *Channel {
 	return nil
 }
 
-// alone tells whether nobody in the call but one channel called or was called and answered.
+// alone reports whether no channel of the call but one has called or answered.
 func (c *Call) alone(but *Channel) bool {
 	return c.Find(func(x *Channel) bool { return x != but && (x.Caller || x.Answered) }) == nil
 }
 
-// Talking are the devices that are connected or hold, but for one.
+// Talking returns the devices that are connected or hold, apart from one.
 func (c *Call) Talking(but string) (devices []string) {
 	for _, x := range c.Parts {
 		if x.Device != but && (x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD) {
@@ -128,16 +128,16 @@ func (c *Call) state(device string) (state fsmpb.ConnectionState) {
 	return state
 }
 
-// detail says more of a change than the states before and after it.
+// detail describes a change beyond the states before and after it.
 type detail struct {
 	cause string
-	by    string       // who did it, if it isn't the device itself
+	by    string       // the device that caused it, if not the subject
 	to    *fsmpb.Party // the call goes on there without the device
 	last  string       // the call came from there
 	more  func(e *fsmpb.CallEvent)
 }
 
-// update tells what has changed for a device in a call, if anything has.
+// update reports the change of a device's connection in a call, if there is one.
 func (g *Graph) update(c *Call, device string, w detail) {
 	if c == nil || device == "" {
 		return
@@ -171,7 +171,7 @@ func (g *Graph) update(c *Call, device string, w detail) {
 		c.unsent = slices.Sorted(maps.Keys(c.Variables))
 	}
 	if typ == fsmpb.EventType_ESTABLISHED && first {
-		// Nobody who listens knows of the call, so that it begins here for them.
+		// The call is new to all monitors, so it must begin with Delivered.
 		g.report(c, fsmpb.EventType_DELIVERED, device, detail{last: w.last, more: func(e *fsmpb.CallEvent) {
 			e.Local = fsmpb.ConnectionState_ALERTING
 			if withState(device, e.Local)(e); e.Course != nil {
@@ -281,8 +281,8 @@ func (g *Graph) send(c *Call, e *fsmpb.CallEvent, w detail) {
 	g.Emit(&fsmpb.Fact{Body: &fsmpb.Fact_Call{Call: e}})
 }
 
-// via is the device for which something is told of a call: the one that it is about, if somebody
-// watches that, else any; empty: nobody watches one.
+// via returns the monitored device that carries an event about a device: that one, else another party,
+// else the last carrier; empty if there is none.
 func (g *Graph) via(c *Call, device string) string {
 	if g.Wanted(device) {
 		return device
@@ -290,8 +290,7 @@ func (g *Graph) via(c *Call, device string) string {
 	return cmp.Or(g.watched(c, device), c.via)
 }
 
-// watched is the first device with a part in a call that somebody watches, but for one; empty: there is
-// none.
+// watched returns a call's first monitored party apart from one; empty if there is none.
 func (g *Graph) watched(c *Call, but string) string {
 	for _, x := range c.Parts {
 		if x.Device != but && g.Wanted(x.Device) {
@@ -312,7 +311,7 @@ func partyOr(device string) *fsmpb.Party {
 	return party(device)
 }
 
-// refresh updates all that have channels in a call: somebody came whom they waited for.
+// refresh updates the connections of all channels in a call.
 func (g *Graph) refresh(c *Call, w detail) {
 	c.guest = c.guest || c.Find((*Channel).isExternal) != nil
 	if x := c.Caller(); x != nil && c.Calling == "" {
@@ -323,7 +322,7 @@ func (g *Graph) refresh(c *Call, w detail) {
 	}
 }
 
-// enter puts a channel into a call; what anybody was told of it where it was is the caller's affair.
+// enter moves a channel into a call, which may be nil. It reports nothing about the channel's device.
 func (g *Graph) enter(x *Channel, c *Call) {
 	g.changed.channel(x)
 	if from := x.Call; from != nil {
@@ -350,7 +349,7 @@ func (g *Graph) absorb(into, from *Call) {
 	g.continuesIn(from, into)
 }
 
-// endIfEmpty forgets a call without channels, and tells that parts end that were kept for them.
+// endIfEmpty ends a call without channels, and clears its remaining connections.
 func (g *Graph) endIfEmpty(c *Call) {
 	if len(c.Channels) > 0 || g.Calls[c.Name] != c {
 		return

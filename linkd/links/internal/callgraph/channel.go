@@ -171,7 +171,7 @@ func (g *Graph) Hold(c *Channel, held bool, line string) {
 	g.update(c.Call, c.Device, detail{})
 }
 
-// state is the channel's part in its call as ECMA-269 has it; null: none that anybody is told of.
+// state returns the channel's ECMA-269 connection state; null if it has no connection to report.
 func (c *Channel) state() fsmpb.ConnectionState {
 	switch {
 	case c.IsWire() || c.released:
@@ -189,7 +189,7 @@ func (c *Channel) state() fsmpb.ConnectionState {
 	case c.Call.clicked:
 		return fsmpb.ConnectionState_INITIATED // its own phone rings for the call that it is to make
 	}
-	return fsmpb.ConnectionState_NULL // who calls is told in a moment
+	return fsmpb.ConnectionState_NULL // its caller is not known yet
 }
 
 // reaches lists the channels that are one call with c as the PBX has it now: through bridges,
@@ -225,7 +225,7 @@ func (g *Graph) Connected(c *Channel) []*Channel {
 	return g.sortedByAge(slices.Collect(maps.Keys(found)))
 }
 
-// leavesOthers tells whether somebody else of c's call talks on where c isn't any more.
+// leavesOthers reports whether another party of c's call is in a bridge that c no longer reaches.
 func (g *Graph) leavesOthers(c *Channel) bool {
 	var with map[*Channel]bool
 	for _, x := range c.Call.Members() {
@@ -252,7 +252,7 @@ func (g *Graph) splitsOff(c *Channel) bool {
 	return othersStay || len(c.Call.Talking("")) > 2 || !g.corrects()
 }
 
-// IsAlone tells whether a channel is in no bridge with another one.
+// IsAlone reports whether a channel is in no bridge with another one.
 func (g *Graph) IsAlone(c *Channel) bool { return len(g.Bridges[c.Bridge]) < 2 }
 
 // withheldIn lists the parties of a call that withhold their numbers from a monitored device. A phone

@@ -77,7 +77,7 @@ func (g *Graph) EarlyMedia(c *Channel) {
 	}
 }
 
-// delivered is what is said of a call that begins to ring somewhere.
+// delivered returns the details of a call's next Delivered.
 func (c *Call) delivered() detail {
 	for _, x := range c.Channels {
 		if x.Queue != "" {
@@ -210,7 +210,7 @@ func (g *Graph) timedOut(from, to *Channel) bool {
 	return from.Caller && !from.Hanging && from.Queue == "" && to.ringing && len(to.Call.Talking("")) == 1
 }
 
-// answers is for who was called and took the call.
+// answers connects a called channel, unless it must still confirm.
 func (g *Graph) answers(c *Channel) {
 	if !c.IsWire() && c.Dialled && c.awaits == nil && !g.AsReleased() {
 		c.awaits = c.screener()
@@ -243,8 +243,7 @@ func (g *Graph) drop(c *Channel, w detail) {
 	g.update(from, c.Device, w)
 }
 
-// forgetFailed ends the parts of those who couldn't be reached, as the call goes on to somebody
-// else.
+// forgetFailed clears the failed connections of a call that goes on to another party.
 func (g *Graph) forgetFailed(c *Call, w detail) {
 	for _, x := range slices.Clone(c.Parts) {
 		if x.kept && x.State == fsmpb.ConnectionState_FAIL {

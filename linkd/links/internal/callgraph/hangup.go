@@ -11,8 +11,7 @@ import (
 // Call clearing. Each channel's thread sends its own Hangup, so their order does not show which party
 // hung up. The order of the hangup requests does, and connections are cleared in that order.
 
-// failures are the causes (Q.850) with which the call of a caller ends whom nobody was called
-// for, and what they are in ECMA-269.
+// failures are the causes (Q.850) that mean an unreachable destination, and their names in ECMA-269.
 var failures = map[int]string{
 	1: "destNotObtainable", 3: "destNotObtainable", 17: "busy", 20: "destOutOfOrder", 27: "destOutOfOrder", 28: "destNotObtainable",
 	34: "networkCongestion", 38: "networkOutOfOrder", 42: "networkCongestion",
@@ -124,7 +123,7 @@ func (g *Graph) Hangup(c *Channel, q850 int) {
 	}
 	w := detail{cause: clearings[q850], to: g.goesTo(c)}
 	switch {
-	case q850 == answeredElsewhere: // which may be told before the answer
+	case q850 == answeredElsewhere: // which may precede the answer
 		w.to = nil
 	case w.to != nil && w.cause == "":
 		w.cause = "redirected"
@@ -158,7 +157,7 @@ func (g *Graph) leaveCall(c *Channel, w detail) {
 	g.update(of, app, detail{})
 }
 
-// goesTo says where a call goes on without somebody who was called; nil if it ends for them.
+// goesTo returns where a call continues without a called party; nil if it ends with that party.
 func (g *Graph) goesTo(c *Channel) *fsmpb.Party {
 	if c.Call.parked != "" {
 		return party(c.Call.parked)

@@ -39,7 +39,7 @@ func (g *Graph) move(c *Channel, into *Call, cause string) {
 	g.update(into, c.Device, detail{cause: cause})
 }
 
-// take puts a channel into another call, and tells that it left the one that it was in.
+// take puts a channel into another call, and clears its connection in the old one.
 func (g *Graph) take(c *Channel, into *Call, cause string) {
 	g.leaveDialplan(c, nil)
 	from := c.Call

@@ -51,7 +51,7 @@ func (c *Channel) shown() fsmpb.ConnectionState {
 	return c.state()
 }
 
-// HoldsAs has those hold who do so in the state, if neither the lists nor an event since have said it.
+// HoldsAs takes the state's holds for the channels that only lists have shown.
 func (g *Graph) HoldsAs(known Known) {
 	for _, c := range g.Channels {
 		if !c.unsure || c.Call == nil || c.Consulting {
@@ -59,15 +59,14 @@ func (g *Graph) HoldsAs(known Known) {
 		}
 		for _, part := range known(c.Device) {
 			if part.Holds && slices.Contains(part.Tracking, c.Call.Name) {
-				c.Held = true // nobody is told what the state has
+				c.Held = true // the state has the hold, so no client needs an event
 				g.update(c.Call, c.Device, detail{})
 			}
 		}
 	}
 }
 
-// KeepHolds has those hold who do so in an earlier graph: the lists don't know it of who is in a room, or
-// alone.
+// KeepHolds takes the holds of an earlier graph. Lists lack those of a channel in a room or alone.
 func (g *Graph) KeepHolds(old *Graph) {
 	for id, c := range g.Channels {
 		if o := old.Channels[id]; o != nil && c.Call != nil && !c.Consulting {

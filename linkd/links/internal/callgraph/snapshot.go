@@ -7,7 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
 
-// Snapshot is all that the graph has of a device.
+// Snapshot returns a device's calls and agent.
 func (g *Graph) Snapshot(device string) *fsmpb.DeviceSnapshot {
 	g.claim(device)
 	s := &fsmpb.DeviceSnapshot{Device: device, CallsKnown: true, AgentsKnown: true, Queues: g.memberships(device)}
