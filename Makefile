@@ -63,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -147,6 +147,9 @@ fuzz: ## each fuzz test for FUZZTIME (20s)
 
 simulate: ## FAULTS (10000) seeded faults in a simulated cluster, from SEED (1) on: 20 minutes
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestRandomFaults -count 1 -timeout 0 -v
+
+check-identity: ## every history of up to SCOPE (2,2,1) moves before, in and after a gap, on 17 kinds of switch
+	IDENTITY_SCOPE=$(or $(SCOPE),2,2,1) go test ./fsm/internal/tracks -run TestEveryShortHistory -count 1 -timeout 0 -v
 
 simulate-failovers: ## FAULTS (10000) single faults on each protocol, compared with a control node: hours
 	SIM_FAULTS=$(FAULTS) SIM_SEED=$(SEED) go test ./linkd/internal/testkit/sim -run TestFailoverChangesNothing -count 1 -timeout 0 -v

@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/requests"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"github.com/holdline/holdline/fsm/internal/streams"
+	"github.com/holdline/holdline/fsm/internal/tracks"
 )
 
 // Call finds a live call. Like Calls and CallsAfter, it omits the unmonitored ones.
@@ -105,10 +106,20 @@ func (s *State) SwitchCallID(sw string, id uint64) (name string, known bool) {
 	return streams.SwitchCallID(dataOf(s), sw, id)
 }
 
-// Holding yields the devices of a relayed switch whose events wait for a snapshot.
+// Holding yields the devices of a switch for whose snapshots events wait. A device may repeat.
 //
 //go:noinline
-func (s *State) Holding(sw string) iter.Seq[*Device] { return streams.Holding(dataOf(s), sw) }
+func (s *State) Holding(sw string) iter.Seq[*Device] {
+	if dataOf(s).Switches.At(sw).GetRanksCalls() {
+		return tracks.Awaited(dataOf(s), sw)
+	}
+	return streams.Holding(dataOf(s), sw)
+}
+
+// SnapshotWaits reports whether a device's snapshot is committed, and waits for those of other devices.
+//
+//go:noinline
+func (s *State) SnapshotWaits(sw, device string) bool { return dataOf(s).SnapshotWaits(sw, device) }
 
 // AwaitsNames reports whether a device is in a relayed call that the resync after a failover has
 // yet to identify.

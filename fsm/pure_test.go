@@ -33,6 +33,8 @@ var layers = []struct{ name, imports string }{
 	{"state", ""},
 	{"callmodel", "state"},
 	{"streams", "state callmodel"},
+	{"identity", ""},
+	{"tracks", "state callmodel streams identity"},
 	{"signon", "state callmodel"},
 	{"requests", "state callmodel streams"},
 	{"sessions", "state callmodel streams signon requests"},
@@ -40,7 +42,7 @@ var layers = []struct{ name, imports string }{
 	{"journal", "state callmodel"},
 	{"sites", "state callmodel journal streams signon requests sessions links"},
 	{"admin", "state callmodel streams signon requests sessions sites"},
-	{"machine", "state callmodel journal streams signon requests sessions links sites admin"},
+	{"machine", "state callmodel journal streams tracks signon requests sessions links sites admin"},
 }
 
 // parse returns the files of a package, without its tests.

@@ -247,7 +247,7 @@ func (d *dispatcher) wakeConcerned(r *fsm.Record, at fsm.Position) {
 		d.wakeFor(subjectOf{session: k.Route.Session}, at)
 	case *fsmpb.Record_RouteOver:
 		d.wakeFor(subjectOf{session: k.RouteOver.Session}, at)
-	case *fsmpb.Record_Unsynced, *fsmpb.Record_Renamed:
+	case *fsmpb.Record_Unsynced, *fsmpb.Record_Renamed, *fsmpb.Record_UnseenMerger:
 	default:
 		if device := r.GetStatus().GetDevice(); device != "" {
 			d.wakeFor(subjectOf{device: device}, at)

@@ -41,7 +41,7 @@ func (s *snapshots) step(v *fsm.State) {
 		return
 	}
 	if sw, _ := v.Switch(a.sw); a.knows(v, 0) && sw.GetReady() == a.readiness.ready { // the backlog and the status go first
-		s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return a.free(v, s.jobs[d.Id]) })
+		s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return s.mayTake(v, d) })
 	}
 	first := s.ofRequests(v)
 	for s.underWay < max(1, a.settings.MaxOutstanding/2) {
@@ -54,7 +54,7 @@ func (s *snapshots) step(v *fsm.State) {
 		}
 		id := list.devices[0]
 		d, ok := v.Device(a.sw, id)
-		if !ok || d.VerifiedEpoch == a.epoch || !v.Reported(d) || !a.free(v, s.jobs[id]) {
+		if !ok || d.VerifiedEpoch == a.epoch || !v.Reported(d) || !s.mayTake(v, d) {
 			list.next()
 			continue
 		}
@@ -69,6 +69,11 @@ func (s *snapshots) step(v *fsm.State) {
 		list.next()
 		s.take(v, d)
 	}
+}
+
+// mayTake reports whether a device's last snapshot has been applied.
+func (s *snapshots) mayTake(v *fsm.State, d *fsm.Device) bool {
+	return s.a.free(v, s.jobs[d.Id]) && !v.SnapshotWaits(d.Switch, d.Id)
 }
 
 // ofRequests are the devices of clients' requests: some can't be sent before the snapshot,

@@ -110,7 +110,7 @@ func wanted(q *apipb.WatchRequest, r *fsm.Record) bool {
 	if r.GetRelayed() != nil || r.GetFromSwitch() != nil {
 		return false // the model's records describe the same events; the trace shows the messages
 	}
-	if r.GetVoicemail() != nil || r.GetUnmonitored() != nil {
+	if r.GetVoicemail() != nil || r.GetUnmonitored() != nil || r.GetUnseenMerger() != nil {
 		return false // it shows in the call's record
 	}
 	if q.Switch != "" && r.Switch != q.Switch || len(q.Kinds) > 0 && !slices.Contains(q.Kinds, kind) {

@@ -131,7 +131,7 @@ func (r *resync) agents(reported []*fsmpb.Agent) {
 	if SelfReporting(d) {
 		return
 	}
-	changes, same := agentChanges(d, want, !r.inGap(d.Id))
+	changes, same := agentChanges(d, want, !r.InGap(d.Id))
 	if same || !r.editFeatures(d, func(d *fsmpb.Device) { d.Agents = want }) {
 		return
 	}

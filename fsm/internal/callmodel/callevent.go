@@ -244,7 +244,7 @@ func (d *draft) emitUnchanged(e *fsmpb.CallEvent, dev string, before []*fsmpb.Co
 // Established before Held.
 func (d *draft) reconstructPrecondition(e *fsmpb.CallEvent, dev string) {
 	held, needs := state.ConnOf(d.c, dev).GetState(), fsmpb.ConnectionState_CONNECTED
-	mayLackStart := func() bool { return d.inGap(e.Via) || d.TracksGaps() && d.Watched(d.Switch, dev) && !d.HasNoGap(dev) }
+	mayLackStart := func() bool { return d.InGap(e.Via) || d.TracksGaps() && d.Watched(d.Switch, dev) && !d.HasNoGap(dev) }
 	switch {
 	case e.Type == fsmpb.EventType_RETRIEVED:
 		needs = fsmpb.ConnectionState_HOLD

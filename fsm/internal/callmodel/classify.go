@@ -50,7 +50,7 @@ const (
 	// Unmatched: the event continues a call that the model cannot find. Snapshots are requested.
 	// Example: "A: Held z/A" for an unknown z.
 	Unmatched
-	// Ambiguous: after a failover, a start under a new call ID may continue an unidentified call.
+	// Ambiguous: below LevelCallIdentity and after a failover, a start under a new call ID may continue an unidentified call.
 	// Snapshots are requested.
 	// Example: "C: Delivered z/C" without a caller on the new link, while y alerts at C.
 	Ambiguous
@@ -132,7 +132,7 @@ func (src *Source) matchLive(c *fsmpb.Call, e *fsmpb.CallEvent) callMatch {
 		m.class = Copy
 	case src.belongsToPreviousCall(c, e):
 		m.class = Late
-	case !src.callIDConfirmed(c, e, m.device):
+	case !src.RanksCalls && !src.callIDConfirmed(c, e, m.device):
 		return src.matchUnknown(e)
 	case CanStartCall(e.Type) && src.reusesCallID(c, e, m.device):
 		m.class = ReusedID
@@ -175,28 +175,16 @@ func (src *Source) originatesAnother(b *fsmpb.Tombstone, e *fsmpb.CallEvent, dev
 	return otherCall && !src.Relayed(src.Switch) || linked <= 0 && state.ConnIn(b.Gone, dev).GetStuck()
 }
 
-// matchUnknown classifies an event whose call ID is new on this link. After a failover it may
-// still continue a call that has no ID in this epoch yet (identity.go).
+// matchUnknown classifies an event whose call ID means no known call.
 func (src *Source) matchUnknown(e *fsmpb.CallEvent) callMatch {
-	m := callMatch{event: e, device: src.subjectDevice(nil, e)}
-	if c := src.knownByContinuity(e); c != nil {
-		return callMatch{event: e, call: c, device: src.resolveExternal(c, e, src.subjectDevice(c, e))}
+	if !src.RanksCalls {
+		return src.legacyMatchUnknown(e)
 	}
-	switch m.call = src.soleCandidate(m.device, e); {
-	case m.call != nil:
-	case src.startsInProgress(e, m.device):
+	m := callMatch{class: NewCall, event: e, device: src.subjectDevice(nil, e)}
+	if src.startsInProgress(e, m.device) {
 		m.class = InProgress
-	case !CanStartCall(e.Type) || !state.ValidName(m.device):
+	} else if !CanStartCall(e.Type) || !state.ValidName(m.device) {
 		m.class = Unmatched
-	default:
-		switch c, ambiguous := src.findContinued(e, m.device); {
-		case c != nil:
-			m.call, m.device = c, src.subjectDevice(c, e)
-		case ambiguous:
-			m.class = Ambiguous
-		default:
-			m.class = NewCall
-		}
 	}
 	return m
 }

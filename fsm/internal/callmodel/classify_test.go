@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
 )
 
 // One case for each example in the documentation of Class.
@@ -43,7 +44,9 @@ func TestClasses(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := fsmtest.Connected(t, "C")
-			r.Raise(fsm.MaxLevel)
+			if r.Raise(fsm.MaxLevel); c.want == callmodel.Ambiguous {
+				r.Raise(state.LevelCallIdentity - 1)
+			}
 			r.Say(c.before)
 			if c.failover {
 				r.Claim("two")

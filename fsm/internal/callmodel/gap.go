@@ -103,7 +103,7 @@ func (src *Source) VoidAllIDs() {
 }
 
 // HasNoGap reports whether a device's monitor would have shown the end of any of its calls.
-func (src *Source) HasNoGap(device string) bool { return src.IsMonitored(device) && !src.inGap(device) }
+func (src *Source) HasNoGap(device string) bool { return src.IsMonitored(device) && !src.InGap(device) }
 
 // IsMonitored reports whether a device's monitor runs in the present epoch.
 func (src *Source) IsMonitored(device string) bool {
@@ -154,8 +154,8 @@ func (src *Source) ReportLosses() {
 	}
 }
 
-// inGap reports whether a CSTA device's gap is still to be repaired.
-func (src *Source) inGap(device string) bool {
+// InGap reports whether a CSTA device's gap is still to be repaired.
+func (src *Source) InGap(device string) bool {
 	d, _ := src.DeviceByID(src.Switch, device)
 	return d.GetEventsLost() && src.TracksGaps()
 }
@@ -166,7 +166,7 @@ func (src *Source) beginGapIfUnidentified(device string, class Class) {
 	if class != Ambiguous && (class != Unmatched || len(src.unidentifiedCalls(device)) == 0) {
 		return
 	}
-	if src.TracksGaps() && !src.Relayed(src.Switch) && !src.inGap(device) {
+	if src.TracksGaps() && !src.Relayed(src.Switch) && !src.InGap(device) {
 		src.BeginGap(device)
 	}
 }
@@ -189,7 +189,7 @@ func (r *resync) report(d *fsmpb.Device) {
 // leavesUnknownCall reports whether a device in a gap reports its exit from a call that the model does
 // not have it in. It may have joined unseen, even if it has left an earlier call with that ID.
 func (src *Source) leavesUnknownCall(e *fsmpb.CallEvent) bool {
-	if !Clears(e.GetType()) || !src.inGap(src.via) || src.DeviceID(src.Switch, e.Subject.GetDevice()) != src.via {
+	if !Clears(e.GetType()) || !src.InGap(src.via) || src.DeviceID(src.Switch, e.Subject.GetDevice()) != src.via {
 		return false
 	}
 	id := src.CallFor(src.Link.Name, e.Subject.GetCall())

@@ -1,16 +1,14 @@
 package callmodel
 
 import (
-	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// Matching a snapshot's calls with the model's. A valid call ID decides, and then the linkage ID.
-// Otherwise calls are matched by far party, direction and state, relaxed step by step while the
-// match is unique in both directions. Ambiguous calls are left unchanged.
+// Matching a snapshot's calls with the model's. The switch's call ID decides, and then the linkage ID.
 
 // snapshotCall is one call of a snapshot, with its match.
 type snapshotCall struct {
@@ -18,7 +16,7 @@ type snapshotCall struct {
 	far       string      // the other party's device, if there is exactly one and it is known
 	others    []string    // the other parties' known devices
 	call      *fsmpb.Call // the model's call
-	hint      *fsmpb.Call // the call that had this ID in an earlier epoch
+	hint      *fsmpb.Call // below LevelCallIdentity: the call that had this ID in an earlier epoch
 	skip      bool        // it changed inside the span, or is ambiguous
 	continues uint64      // the ended call that has this ID
 	unnamed   bool        // a party is not identified
@@ -114,115 +112,6 @@ func (r *resync) switchDeviceOf(p *fsmpb.SnapshotParty) string {
 	return p.Device
 }
 
-// match finds the model's call for each of the snapshot's, and returns the device's unmatched calls.
-func (r *resync) match(reported []*snapshotCall) []*fsmpb.Call {
-	taken := make(map[uint64]bool)
-	for _, s := range reported {
-		r.matchByCallID(s)
-		if s.call != nil {
-			taken[s.call.Id] = true
-		}
-	}
-	var ours, open []*fsmpb.Call
-	for _, id := range r.current().Calls {
-		if c, ok := r.Calls.Get(id); ok && !taken[id] && state.ConnOf(c, r.device) != nil {
-			ours = append(ours, c)
-			if !hasCurrentID(c, r.Source) {
-				open = append(open, c)
-			}
-		}
-	}
-	r.countKeptIDs(reported, open)
-	for _, like := range r.criteria() {
-		for !r.awaitsKeptIDs(reported, open) && r.pair(reported, &open, like) {
-		}
-	}
-	compatible := r.criteria()[weakestCriterion]
-	for _, c := range slices.Clone(open) { // calls that have merged in a gap all fit, and the first continues
-		sharesParty := func(s *snapshotCall, o *fsmpb.Call) bool {
-			return o == c && compatible(s, c) && r.matchFarParty(s, c) > 0
-		}
-		if r.inGap(r.device) && !r.awaitsKeptIDs(reported, open) {
-			r.pair(reported, &open, sharesParty)
-		}
-	}
-	for _, s := range reported {
-		if s.call != nil || s.skip {
-			continue
-		}
-		for _, c := range open {
-			if compatible(s, c) {
-				r.ambiguous[c.Id] = true
-				s.skip = true
-			}
-		}
-		if s.skip {
-			r.Counters.Ambiguous++
-			r.conflict = true
-			continue
-		}
-		r.matchMoved(s, reported)
-	}
-	return slices.DeleteFunc(ours, func(c *fsmpb.Call) bool {
-		return slices.ContainsFunc(reported, func(s *snapshotCall) bool { return s.call != nil && s.call.Id == c.Id })
-	})
-}
-
-// matchByCallID matches a call by the switch's call ID or the linkage ID, where those are reliable.
-func (r *resync) matchByCallID(s *snapshotCall) {
-	link := r.Link.Name
-	id := r.CallFor(link, s.Call)
-	if c, ok := r.Calls.Get(id); ok {
-		n := findCallID(c.Names, link, s.Call)
-		current := n == nil || n.Epoch == r.NameEpoch()
-		same := matchLinkage(c, s.Linkage)
-		has := state.ConnOf(c, r.device) != nil
-		switch {
-		case current && touchedSince(r.Source, state.ConnIn(c.Gone, r.device), r.began):
-			s.skip, r.conflict = true, true
-		case current && r.isLaterCall(c, s):
-			s.skip, r.conflict, r.outdated[s.Call] = true, true, true
-		case current && !has && same == 0 && r.TracksGaps() && !r.observed(c) && (r.lacksCaller(s, c) || r.showsOtherParties(s, c)): // c has ended unseen
-		case current && (has || same >= 0):
-			s.call = c
-		case current: // the ID now belongs to another call
-		case has:
-			s.hint = c
-		case same == 0 && r.inGap(r.device) && len(s.others) == 1 && differentDevices(s.Called, c.Called): // the far party has called again
-		case same == 0 && r.inGap(r.device) && (r.farHasRecovered(s, c) || r.hasCalledFar(s, c)):
-		case same > 0, same == 0 && s.far != "" && state.ConnOf(c, s.far) != nil && c.Epoch != r.Epoch:
-			s.call = c
-		}
-		return
-	}
-	if c := r.linkedTo(s.Linkage, s.Joined); c != nil {
-		if touchedSince(r.Source, state.ConnIn(c.Gone, r.device), r.began) {
-			s.skip, r.conflict = true, true
-		} else {
-			s.call = c
-		}
-		return
-	}
-	b := r.Tombstones.At(id)
-	if !r.endedAs(b, s.Call) {
-		return
-	}
-	if touchedSince(r.Source, state.ConnIn(b.Gone, r.device), r.began) {
-		s.skip, r.conflict = true, true
-	} else if r.endedInSpan(b) {
-		s.skip, r.conflict, r.outdated[s.Call] = true, true, true
-	} else if b.Into == 0 {
-		s.continues = b.Call
-	} else if c := r.Calls.At(r.calls.Successor(id)); state.ConnOf(c, r.device) != nil && !r.showsOtherParties(s, c) {
-		s.call = c
-	}
-}
-
-// showsOtherParties reports whether a snapshot after a gap contradicts a call that can have ended unseen.
-func (r *resync) showsOtherParties(s *snapshotCall, c *fsmpb.Call) bool {
-	return r.inGap(r.device) && !r.observed(c) && (r.matchFarParty(s, c) < 0 || matchLinkage(c, s.Linkage) < 0)
-}
-
 // linkedTo returns the live call with a linkage ID or one of the merged ones, or nil.
 func (r *resync) linkedTo(linkage string, joined []string) *fsmpb.Call {
 	if c := r.calls.ByLinkage(r.Switch, linkage); c != nil || r.Level < state.LevelLinkageHistory {
@@ -236,118 +125,72 @@ func (r *resync) linkedTo(linkage string, joined []string) *fsmpb.Call {
 	return nil
 }
 
-// pair matches one pair of calls that a criterion selects uniquely, and reports whether there was
-// one.
-func (r *resync) pair(reported []*snapshotCall, open *[]*fsmpb.Call, like func(*snapshotCall, *fsmpb.Call) bool) bool {
+// match finds the model's call for each of the snapshot's, and returns the device's unmatched calls.
+func (r *resync) match(reported []*snapshotCall) (absent []*fsmpb.Call) {
+	if !r.RanksCalls {
+		return r.legacyMatch(reported)
+	}
+	listed := make(map[uint64]bool) // only looked up
 	for _, s := range reported {
-		if s.call != nil || s.skip {
-			continue
-		}
-		var only *fsmpb.Call
-		n, rivals := 0, 0
-		for _, c := range *open {
-			if like(s, c) {
-				only = c
-				n++
-			}
-		}
-		for _, o := range reported {
-			if n == 1 && o.call == nil && !o.skip && like(o, only) {
-				rivals++
-			}
-		}
-		if rivals == 1 {
-			s.call = only
-			*open = slices.DeleteFunc(slices.Clone(*open), func(c *fsmpb.Call) bool { return c.Id == only.Id })
-			return true
+		r.matchListed(s)
+		listed[s.call.GetId()] = true
+	}
+	for _, id := range r.current().Calls {
+		if c, ok := r.Calls.Get(id); ok && !listed[id] {
+			absent = append(absent, c)
 		}
 	}
-	return false
+	return absent
 }
 
-const weakestCriterion = 6
-
-// criteria are the ways in which calls can match, the strongest first. All but the first imply the
-// last.
-func (r *resync) criteria() [weakestCriterion + 1]func(*snapshotCall, *fsmpb.Call) bool {
-	compatible := func(s *snapshotCall, c *fsmpb.Call) bool {
-		return matchLinkage(c, s.Linkage) >= 0 && r.matchFarParty(s, c) >= 0 && r.sameDirection(s, c) && r.mayContinue(s, c)
-	}
-	named := func(s *snapshotCall, c *fsmpb.Call) bool { return s.hint != nil && s.hint.Id == c.Id }
-	return [...]func(*snapshotCall, *fsmpb.Call) bool{
-		func(s *snapshotCall, c *fsmpb.Call) bool { return matchLinkage(c, s.Linkage) > 0 },
-		func(s *snapshotCall, c *fsmpb.Call) bool {
-			return (named(s, c) || r.TracksGaps() && hadID(c, s.Call)) && compatible(s, c) && r.matchFarParty(s, c) > 0
-		},
-		func(s *snapshotCall, c *fsmpb.Call) bool {
-			return compatible(s, c) && r.sameState(s, c) && r.sameDetails(s, c)
-		},
-		func(s *snapshotCall, c *fsmpb.Call) bool { return named(s, c) && compatible(s, c) && r.sameState(s, c) },
-		func(s *snapshotCall, c *fsmpb.Call) bool { return compatible(s, c) && r.sameState(s, c) },
-		func(s *snapshotCall, c *fsmpb.Call) bool { return named(s, c) && compatible(s, c) },
-		compatible,
-	}
-}
-
-// matchFarParty compares the other parties: 1 if one is the same, -1 if all differ, 0 if unknown.
-func (r *resync) matchFarParty(s *snapshotCall, c *fsmpb.Call) int {
-	if len(s.others) == 0 {
-		return 0
-	}
-	for _, id := range s.others {
-		left := r.inGap(r.device) && state.ConnIn(c.Gone, id).GetEndHeard() // by its own event, so it is in a later call
-		if state.ConnOf(c, id) != nil || !left && (state.IsParty(c.Calling, id) || state.IsParty(c.Called, id)) {
-			return 1
-		}
-	}
-	if state.BothKnown(s.Calling, c.Calling) && s.Calling.Id == c.Calling.Id && state.BothKnown(s.Called, c.Called) && s.Called.Id == c.Called.Id {
-		return 0 // it may have moved to another device
-	}
-	other := func(x *fsmpb.Connection) bool { return x.Device != r.device }
-	far := func(p *fsmpb.Party) bool { return state.IsDevice(p) && p.Id != r.device }
-	if slices.ContainsFunc(c.Connections, other) || slices.ContainsFunc(c.Gone, other) || far(c.Calling) || far(c.Called) {
-		return -1
-	}
-	return 0
-}
-
-func (r *resync) sameDirection(s *snapshotCall, c *fsmpb.Call) bool {
+// matchListed finds the call of one entry, and skips an entry that events have overtaken.
+func (r *resync) matchListed(s *snapshotCall) {
+	id := r.CallFor(r.Link.Name, s.Call)
+	c, ended := r.Calls.At(id), r.Tombstones.At(id)
 	switch {
-	case c.Merged, len(s.Parties) > 2 || len(c.Connections) > 2:
-		return true // a conference has no direction
-	case state.IsDevice(c.Calling) && state.ConnIn(c.Gone, c.Calling.Id) != nil:
-		return true // the switch now names another caller
+	case touchedSince(r.Source, state.ConnIn(c.GetGone(), r.device), r.began):
+	case c != nil && r.isLaterCall(c, s):
+		s.skip, r.conflict, r.outdated[s.Call] = true, true, true
+		return
+	case c == nil || r.hasReusedID(c, s):
+		c = r.linkedTo(s.Linkage, s.Joined)
 	}
-	return !state.BothKnown(s.Calling, c.Calling) || state.IsParty(s.Calling, r.device) == state.IsParty(c.Calling, r.device)
+	if c != nil || !r.endedAs(ended, s.Call) {
+		ended = nil
+	}
+	switch successor := r.Calls.At(r.calls.Successor(id)); {
+	case touchedSince(r.Source, cmp.Or(state.ConnIn(c.GetGone(), r.device), state.ConnIn(ended.GetGone(), r.device)), r.began):
+		s.skip, r.conflict = true, true
+	case ended == nil:
+		s.call = c
+	case r.endedInSpan(ended):
+		s.skip, r.conflict, r.outdated[s.Call] = true, true, true
+	case ended.Into == 0:
+		s.continues = ended.Call
+	case state.ConnOf(successor, r.device) != nil:
+		s.call = successor
+	}
 }
 
-func (r *resync) sameState(s *snapshotCall, c *fsmpb.Call) bool {
-	x := state.ConnOf(c, r.device)
-	return s.State == fsmpb.ConnectionState_STATE_UNKNOWN || x != nil && x.State == s.State
+// hasReusedID reports whether an entry under the ID of a call that the device is not in shows another call.
+func (r *resync) hasReusedID(c *fsmpb.Call, s *snapshotCall) bool {
+	linked := matchLinkage(c, s.Linkage)
+	endedUnseen := linked == 0 && r.TracksGaps() && !r.observed(c) && differentDevices(s.Calling, c.Calling) && r.lacksCaller(s, c)
+	return state.ConnOf(c, r.device) == nil && (linked < 0 || endedUnseen)
 }
 
-// sameDetails compares the details that both the snapshot and the model have.
-func (r *resync) sameDetails(s *snapshotCall, c *fsmpb.Call) bool {
-	if r.matchFarParty(s, c) <= 0 && len(s.others) > 0 {
+// isLaterCall reports whether c has reused a call ID after the snapshot's entry for it was read.
+func (r *resync) isLaterCall(c *fsmpb.Call, s *snapshotCall) bool {
+	older := func(x *fsmpb.Connection) bool { return !touchedSince(r.Source, x, r.began) }
+	if !r.TracksGaps() || len(c.Connections) == 0 || slices.ContainsFunc(c.Connections, older) || slices.ContainsFunc(c.Gone, older) {
 		return false
 	}
-	if differentDevices(s.Calling, c.Calling) || differentDevices(s.Called, c.Called) {
-		return false
-	}
-	a, b := s.GetData().GetCorrelator(), c.GetData().GetCorrelator()
-	if len(a) > 0 && len(b) > 0 && !bytes.Equal(a, b) {
-		return false
-	}
-	if !s.Detailed || s.unnamed {
-		return true
-	}
-	if len(s.Parties) != len(c.Connections) {
-		return false
-	}
-	for _, p := range s.Parties {
-		if state.ConnOf(c, r.deviceOf(c, p.GetDevice(), nil)) == nil {
-			return false
-		}
-	}
-	return true
+	return state.ConnOf(c, r.device) == nil || state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id
+}
+
+// endedInSpan reports whether a call ended after the snapshot was requested. An entry under its ID is
+// then out of date, even if it is about an earlier call.
+func (r *resync) endedInSpan(b *fsmpb.Tombstone) bool {
+	inSpan := func(x *fsmpb.Connection) bool { return x.EndHeard && touchedSince(r.Source, x, r.began) }
+	return r.TracksGaps() && b.Into == 0 && slices.ContainsFunc(b.Gone, inSpan)
 }

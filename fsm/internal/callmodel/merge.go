@@ -55,8 +55,10 @@ func (src *Source) applyMerger(e *fsmpb.CallEvent) Verdict {
 			return v
 		}
 	}
-	j.identifyOldCall(oldIDs[0])
-	j.identifyOldCall(oldIDs[1])
+	if !src.RanksCalls {
+		j.identifyOldCall(oldIDs[0])
+		j.identifyOldCall(oldIDs[1])
+	}
 	j.primary, j.secondary = j.oldCall(oldIDs[0]), j.oldCall(oldIDs[1])
 	switch {
 	case j.primary == nil && j.secondary == nil:
@@ -150,7 +152,7 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 	}
 	if c, ok := j.Calls.Get(id); ok {
 		n, linked := findCallID(c.Names, j.Link.Name, name), j.Level >= state.LevelMergerByLinkage && matchLinkage(c, name) > 0
-		doubtful := state.ConnOf(c, j.controller) == nil || j.inGap(j.e.Via) || j.inGap(j.controller) // and identifyOldCall has not confirmed it
+		doubtful := state.ConnOf(c, j.controller) == nil || j.InGap(j.e.Via) || j.InGap(j.controller) // and identifyOldCall has not confirmed it
 		if n != nil && n.Epoch != j.NameEpoch() && doubtful && !linked {
 			return nil
 		}
@@ -160,32 +162,6 @@ func (j *merger) oldCall(name string) *fsmpb.Call {
 		return c
 	}
 	return j.calls.ByLinkage(j.Switch, name) // some switches use linkage IDs as call IDs
-}
-
-// identifyOldCall gives a call ID that is new in this epoch to the controller's only unidentified
-// call that has all the parties listed under that ID.
-func (j *merger) identifyOldCall(name string) {
-	if id := j.CallFor(j.Link.Name, name); !state.ValidName(name) || id != 0 && j.CallIDCurrent(id, name) {
-		return
-	}
-	devices := slices.DeleteFunc(j.PartiesFrom(j.e, name), func(id string) bool { return id == j.controller })
-	if len(devices) == 0 {
-		return
-	}
-	found := slices.DeleteFunc(j.unidentifiedCalls(j.controller), func(c *fsmpb.Call) bool {
-		return slices.ContainsFunc(devices, func(id string) bool { return state.ConnOf(c, id) == nil })
-	})
-	if len(found) == 1 && !j.refutedByLinkage(found[0], name) {
-		d := j.edit(found[0])
-		d.setCallID(name)
-		d.put()
-	}
-}
-
-// refutedByLinkage reports whether, after a gap, the linkage ID of the call that survives under an ID
-// is neither c's nor that of any other known call. Its parties may then have met again.
-func (j *merger) refutedByLinkage(c *fsmpb.Call, name string) bool {
-	return j.inGap(j.controller) && name == ResultCallID(j.e) && matchLinkage(c, j.e.Linkage) < 0 && j.calls.ByLinkage(j.Switch, j.e.Linkage) == nil
 }
 
 // PartiesFrom returns the devices that a merger lists as coming from the old call with an ID.

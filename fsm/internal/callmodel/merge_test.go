@@ -231,6 +231,7 @@ func TestSingleStepTransferOfOutsideCall(t *testing.T) {
 
 // Right after a takeover the old calls' new names come first in the transfer.
 func TestTransferUnderNewNames(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := consulting(t, true)
 	r.Claim("two")
 	r.Seen()

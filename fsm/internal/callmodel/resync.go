@@ -138,7 +138,7 @@ func (r *resync) drop(c *fsmpb.Call) {
 	r.resyncOtherParties(c)
 	d := r.edit(c)
 	d.clearStuck(r.device)
-	if len(d.c.Connections) > 0 && !r.calls.HasWatchedParty(d.c) && isUnidentified(r.Source, c) && r.resyncPending(r.device) {
+	if len(d.c.Connections) > 0 && !r.calls.HasWatchedParty(d.c) && r.mayHaveMoved(c) && r.resyncPending(r.device) {
 		// The call may have moved to a device that has not been resynced yet.
 		d.put()
 		r.calls.ExpireIn(c.Id, r.Settings.TombstoneMs)
@@ -176,28 +176,6 @@ func (r *resync) addFound(s *snapshotCall) {
 	r.Counters.FoundCalls++
 	s.call = d.c
 	r.reconcile(d, s)
-}
-
-// expected returns the only call that a response announced for this caller and callee and that has
-// had no event, or nil.
-func (r *resync) expected(s *snapshotCall) *draft {
-	if r.Level < state.LevelExpectedCall || !state.IsParty(s.Calling, r.device) {
-		return nil
-	}
-	var made []*fsmpb.Call
-	for _, id := range r.CallsWithTrait(state.PartyTrait(r.Switch, state.AsCaller, s.Calling)) {
-		c := r.Calls.At(id)
-		noEventYet := len(c.Connections) == 0 && len(c.Gone) == 0
-		if noEventYet && state.IsDevice(s.Called) && state.IsParty(c.Called, s.Called.Id) && !hasCurrentID(c, r.Source) {
-			made = append(made, c)
-		}
-	}
-	if len(made) != 1 {
-		return nil
-	}
-	d := r.edit(made[0])
-	d.setCallID(s.Call)
-	return d
 }
 
 // endedWith finds the newest call that ended with a linkage ID; 0 if none did.
@@ -323,7 +301,7 @@ func (r *resync) reconcileParty(d *draft, p partyState) {
 
 // reconstruct emits the missing events that lead a party from state held to its present state.
 func (d *draft) reconstruct(held fsmpb.ConnectionState, p partyState, caller bool) {
-	if d.inGap(p.device) && LeftAndReturned(held, p.state) {
+	if d.InGap(p.device) && LeftAndReturned(held, p.state) {
 		d.clear(p.device, CauseTerminated)
 		held = fsmpb.ConnectionState_NULL
 	}

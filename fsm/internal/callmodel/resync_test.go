@@ -249,6 +249,8 @@ func TestRenamedByOtherLink(t *testing.T) {
 	}
 }
 
+const legacyIdentity = "package tracks has these scenarios for LevelCallIdentity"
+
 // twoCalls is a queue with two calls at once.
 func twoCalls(t *testing.T, first, second string) *fsmtest.Rig {
 	t.Helper()
@@ -288,6 +290,7 @@ func TestTwoSimilarCalls(t *testing.T) {
 		r.Want("2 renamed y>p\n1 renamed x>q").WantVerified("A", true)
 	})
 	t.Run("ambiguous", func(t *testing.T) {
+		fsmtest.SingleRun(t, legacyIdentity)
 		r := twoCalls(t, "?", "?")
 		r.Change("Q", afterGap)
 		r.Snapshot("Q", 0, "p:queued", "q:queued")
@@ -309,12 +312,14 @@ func TestTwoSimilarCalls(t *testing.T) {
 		r.WantCalls("")
 	})
 	t.Run("what settles them comes later", func(t *testing.T) {
+		fsmtest.SingleRun(t, legacyIdentity)
 		r := twoCalls(t, "?", "?")
 		r.Snapshot("Q", 0, "p:queued", "q:queued")
 		r.Snapshot("Q", r.Ordinal, "p:queued data=blue far=?", "q:queued far=?")
 		r.Want("").WantVerified("Q", false)
 	})
 	t.Run("one ended", func(t *testing.T) {
+		fsmtest.SingleRun(t, legacyIdentity)
 		r := twoCalls(t, "555", "556")
 		r.Snapshot("Q", 0, "p:queued far=556")
 		r.Want(`1 unsynced Q queued>null
@@ -336,6 +341,7 @@ func TestTwoSimilarCalls(t *testing.T) {
 
 // After a reconnect a name may be another call's.
 func TestNameOfOldEpoch(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := fsmtest.NewRig(t, "A", "B")
 	r.Say(`A: Delivered x/A calling=555
 		A: Established x/A
@@ -362,6 +368,7 @@ func TestNameOfOldEpoch(t *testing.T) {
 
 // With one call the device bears out its old name.
 func TestOldNameBorneOut(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := fsmtest.Connected(t)
 	r.Claim("one")
 	r.Seen()
@@ -372,6 +379,7 @@ func TestOldNameBorneOut(t *testing.T) {
 
 // An event that couldn't be applied makes an older snapshot worthless.
 func TestDeferredInSpan(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := fsmtest.Connected(t)
 	r.Claim("two")
 	r.Seen()
@@ -387,6 +395,7 @@ func TestDeferredInSpan(t *testing.T) {
 // Before the snapshots have come, a call that goes on to its next device under
 // an unknown name is the old one.
 func TestAdopted(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := fsmtest.NewRig(t, "Q", "A")
 	r.Say(`Q: Queued x/Q calling=555 called=Q`)
 	r.Claim("two")
@@ -403,6 +412,7 @@ func TestAdopted(t *testing.T) {
 }
 
 func TestNotAdoptedIfAmbiguous(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := twoCalls(t, "?", "?")
 	r.Say(`A: Delivered p/A called=Q last=Q`)
 	r.Want("").WantVerified("A", false)
@@ -413,6 +423,7 @@ func TestNotAdoptedIfAmbiguous(t *testing.T) {
 
 // Repeated after a takeover, a beginning is no new call.
 func TestRepeatedBeginning(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := fsmtest.NewRig(t, "A")
 	r.Say(`A: Delivered x/A calling=555`)
 	r.Claim("two")

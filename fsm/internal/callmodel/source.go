@@ -19,6 +19,9 @@ type Source struct {
 	Ordinal   uint64
 	Inherited uint64 // Switch.NameEpoch
 
+	RanksCalls    bool // Switch.RanksCalls: the rules in the legacy files do not apply
+	ReusesCallIDs bool // an equal ID proves nothing after a gap
+
 	HasEventID bool // the switch sends the event once, for all its devices
 	Sequenced  bool // the event is ordered only within one device's subscription
 
@@ -32,9 +35,11 @@ type Source struct {
 
 // Source returns the source of a fact of switch sw.
 func (t *Calls) Source(sw string, l *fsmpb.Link, epoch, ordinal uint64) Source {
+	s := t.Switches.At(sw)
 	return Source{
 		Txn: t.Txn, calls: t, devices: t.devices,
-		Link: l, Switch: sw, Epoch: epoch, Ordinal: ordinal, Inherited: t.Switches.At(sw).GetNameEpoch(),
+		Link: l, Switch: sw, Epoch: epoch, Ordinal: ordinal, Inherited: s.GetNameEpoch(),
+		RanksCalls: s.GetRanksCalls() && t.Level >= state.LevelCallIdentity, ReusesCallIDs: state.SpeaksCSTA(s),
 	}
 }
 

@@ -55,6 +55,10 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 			r.mailboxAnswered()
 			calls.put(r)
 		}
+	case *fsmpb.Record_UnseenMerger:
+		if result := calls.get(k.UnseenMerger.Into); result != nil {
+			foldMerger(calls, unseenMerger(k.UnseenMerger, result), open)
+		}
 	case *fsmpb.Record_Unsynced:
 		r := open(k.Unsynced.Call)
 		r.Gap = true
@@ -68,6 +72,18 @@ func fold(s *state.Data, calls store, x *fsmpb.Record) {
 			}
 		}
 	}
+}
+
+// unseenMerger is the change that the switch would have reported for a merger in a gap.
+func unseenMerger(m *fsmpb.UnseenMerger, result *fsmpb.CallRecord) *fsmpb.CallChange {
+	ch := &fsmpb.CallChange{Type: fsmpb.EventType_TRANSFERRED, Call: m.Call, ResultCall: m.Into, Device: m.Device}
+	if m.Conference {
+		ch.Type = fsmpb.EventType_CONFERENCED
+	}
+	for _, p := range presentParties(result) {
+		ch.Heard = append(ch.Heard, &fsmpb.Hearer{Device: p.Device, State: p.State})
+	}
+	return ch
 }
 
 // foldMerger applies a transfer or conference to its result, and points the other calls to it.

@@ -10,6 +10,9 @@ import (
 
 // Apply applies one command. An error means that this build cannot apply the log.
 func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
+	if t.Txn.WaitingFacts.Len() > 0 {
+		t.flushBefore(c)
+	}
 	before := t.Txn.Feed.Last()
 	t.Txn.ReceivedMS = c.GetFact().GetReceivedMs()
 	r, err := t.dispatch(c)
@@ -18,6 +21,18 @@ func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
 		t.Journals.Applied(c)
 	}
 	return r, err
+}
+
+// flushBefore decides a switch's waiting facts if a command is about to end their epoch.
+func (t *Layers) flushBefore(c *fsmpb.Command) {
+	sw := c.GetClaimLink().GetSwitch()
+	if r := c.GetLinkReport(); r != nil && !r.Up && !r.Rejected && r.OldEpoch == 0 && r.Epoch == t.Txn.Links.At(r.Link).GetEpoch() {
+		sw = t.Txn.Links.At(r.Link).GetSwitch()
+	}
+	if before := t.Txn.Feed.Last(); sw != "" {
+		t.Tracks.Flush(sw)
+		t.Journals.Follow(before)
+	}
 }
 
 func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {

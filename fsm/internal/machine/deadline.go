@@ -54,6 +54,8 @@ func (t *Layers) expire(c *fsmpb.Expire) state.Result {
 		t.Journals.Sweep(c.Key)
 	case fsmpb.DeadlineKind_RETENTION:
 		t.Journals.DeleteOld()
+	case fsmpb.DeadlineKind_WAITING_FACTS:
+		t.Tracks.Expire(c.Key)
 	case fsmpb.DeadlineKind_STREAM:
 		t.Relay.ResyncDue(c.Key)
 	case fsmpb.DeadlineKind_COMPARISON:

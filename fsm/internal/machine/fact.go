@@ -6,8 +6,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// fact takes a fact through its stages: links accepts it, its owner applies it, and the relay
-// forwards its message.
+// fact takes a fact through its stages: links accepts it, and tracks has it applied once its call IDs
+// are decided.
 func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 	l, result := t.Links.Accept(f)
 	if l == nil {
@@ -24,14 +24,20 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 		if f.Restarted && f.Part <= 1 { // events are missing, or a new count hides whether they are
 			t.src.MissEvents(t.src.DeviceID(l.Switch, f.Target))
 		}
-		subject := t.Relay.Receive(f)
-		verdict := t.dispatchFact(&t.src, f)
-		t.Relay.Forward(f, subject, verdict)
-		t.src.ReportLosses()
+		t.Tracks.Receive(&t.src, f)
 	default:
 		t.dispatchFact(&t.src, f)
 	}
 	return result
+}
+
+// applyFact has a fact's owner apply it, and the relay forward its message.
+func (t *Layers) applyFact(src *callmodel.Source, f *fsmpb.Fact) {
+	t.Relay.SetSource(src)
+	subject := t.Relay.Receive(f)
+	verdict := t.dispatchFact(src, f)
+	t.Relay.Forward(f, subject, verdict)
+	src.ReportLosses()
 }
 
 // dispatchFact gives a fact to its owner. Only a call event has a verdict.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/sites"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"github.com/holdline/holdline/fsm/internal/streams"
+	"github.com/holdline/holdline/fsm/internal/tracks"
 )
 
 // Layers are the owners of one store's tables. No layer knows this type: each gets its own tables
@@ -22,6 +23,7 @@ type Layers struct {
 	Calls        *callmodel.Calls
 	Devices      *callmodel.Devices
 	Relay        *streams.Relay
+	Tracks       *tracks.Tracks
 	SignOns      *signon.SignOns
 	Intents      *requests.Intents
 	Routes       *requests.Routes
@@ -51,6 +53,7 @@ func NewLayers(store *state.Store) *Layers {
 		Calls: w.Calls, Tombstones: w.Tombstones, Devices: w.Devices, Switches: w.Switches, ClientCallIDs: w.ClientCallIDs,
 	}, notify)
 	t.Relay = streams.New(txn, streams.Tables{RelayedCalls: w.RelayedCalls, Switches: w.Switches}, t.Calls, t.Devices)
+	t.Tracks = tracks.New(txn, tracks.Tables{Waiting: w.WaitingFacts, Switches: w.Switches}, t.Calls, t.Relay, t.applyFact)
 	t.SignOns = signon.New(txn, w.SignOns, t.Devices)
 	t.Intents, t.Routes, t.Routers = requests.New(txn,
 		requests.Tables{Intents: w.Intents, Routes: w.Routes, Registrations: w.Registrations, KeyedOutcomes: w.KeyedOutcomes},

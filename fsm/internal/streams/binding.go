@@ -96,14 +96,6 @@ func (t *Relay) current(c *fsmpb.RelayedCall) bool {
 	return c.GetName().GetEpoch() == t.src.NameEpoch()
 }
 
-// identified reports whether all call IDs of an event are known in its epoch.
-func (t *Relay) identified(f *fsmpb.Fact) bool {
-	e := f.GetCall()
-	return !slices.ContainsFunc([]string{e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall()}, func(name string) bool {
-		return name != "" && !t.knows(name)
-	})
-}
-
 // knows reports whether a switch's call ID is bound, or known to the model, in the fact's epoch.
 func (t *Relay) knows(name string) bool {
 	return t.current(t.byCallID(name)) || t.src.CallIDCurrent(t.CallFor(t.src.Link.Name, name), name)
@@ -155,7 +147,7 @@ func (t *Relay) resolve(name string, e *fsmpb.CallEvent) *fsmpb.RelayedCall {
 	if model == 0 {
 		model = t.calls.ByLinkage(src.Switch, e.GetLinkage()).GetId()
 	}
-	if c == nil && t.RelayedCalls.At(model) == nil {
+	if !src.RanksCalls && c == nil && t.RelayedCalls.At(model) == nil {
 		c = t.announcedBeforeGap(t.Calls.At(model))
 	}
 	switch same := t.RelayedCalls.At(model); {
@@ -215,38 +207,6 @@ func (t *Relay) unbindEnded(name string) {
 // that named it. No snapshot will confirm its ID.
 func (t *Relay) followed(c *fsmpb.RelayedCall) bool {
 	return c != nil && !state.Ongoing(c) && c.KeepMs > t.TimeMS+lagMS && !t.Switches.At(c.Switch).GetInterrupted()
-}
-
-// foundAgain reports whether a snapshot has given the model a call that only the streams had before a gap.
-func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
-	if !t.src.TracksGaps() || !state.Ongoing(c) || c.Model != 0 || model == nil {
-		return false
-	}
-	if linked := callmodel.CompareLinkage(c.Linkage, model.Linkage); linked != 0 {
-		return linked > 0
-	}
-	if c.Calling != "" && state.IsDevice(model.Calling) && model.Calling.Id != c.Calling {
-		return false
-	}
-	stays := func(p *fsmpb.RelayedPart) bool {
-		x := state.ConnOf(model, p.Device)
-		return state.Present(p) && x != nil && !callmodel.LeftAndReturned(p.State, x.State)
-	}
-	return slices.ContainsFunc(c.Parts, stays) && !t.Switches.At(c.Switch).GetInterrupted()
-}
-
-// announcedBeforeGap returns the call that a party's stream already has for a call that is new to the
-// model, under another of the switch's IDs, or nil. Its linkage ID or caller must agree.
-func (t *Relay) announcedBeforeGap(model *fsmpb.Call) *fsmpb.RelayedCall {
-	for _, x := range model.GetConnections() {
-		for c := range t.Stream(model.Switch, x.Device) {
-			agrees := callmodel.CompareLinkage(c.Linkage, model.Linkage) > 0 || c.Calling != x.Device && state.IsParty(model.Calling, c.Calling)
-			if !t.current(c) && agrees && t.foundAgain(c, model) {
-				return c
-			}
-		}
-	}
-	return nil
 }
 
 // ReservedID gives the model the ID under which clients already know a call that is new to it,

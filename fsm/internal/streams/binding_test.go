@@ -36,6 +36,7 @@ func TestDeviceWithoutClientsHasAGapToo(t *testing.T) {
 }
 
 func TestConferenceInAGapKeepsTheIDThatTheSwitchKeptOnAnotherLink(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, inbound+`
 		100: Held x/100 local=hold
 		100: Originated y/100 calling=100 called=+2 local=connected

@@ -100,6 +100,7 @@ func TestReusedCallIDIsANewCall(t *testing.T) {
 }
 
 func TestCallThatBeganAndEndedAroundAGapIsNotTheOldOne(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, inbound).reclaim(nil)
 	r.Copies("100: Retrieved y/100 local=connected\n100: ConnectionCleared y/100 local=null")
 	r.Snapshot("100", r.Ordinal)
@@ -115,12 +116,14 @@ func TestHeldEventsPrecedeTheReuseOfTheirCallID(t *testing.T) {
 }
 
 func TestIDOfACallThatEndedBeforeAGapIsVoid(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, inbound+"\n100: ConnectionCleared x/100 local=null").reclaim(nil)
 	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
 }
 
 func TestRestartBehindALinkVoidsTheIDOfAnEndedCall(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, inbound+"\n100: ConnectionCleared x/100 local=null")
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Status{Status: &fsmpb.LinkStatus{Status: state.StatusEnabled}}})
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "200", Up: true}}})
@@ -129,6 +132,7 @@ func TestRestartBehindALinkVoidsTheIDOfAnEndedCall(t *testing.T) {
 }
 
 func TestCallersNextCallUnderTheSameIDIsAnother(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected\n100: Established x/+1 calling=100 called=+1 local=connected").reclaim(nil)
 	r.Snapshot("200", r.Ordinal, "x:alerting calling=100 called=200 parties=100:connected,200:alerting")
 	r.want("200: delivered* 2/200", "200: messagesLost")
@@ -164,6 +168,7 @@ func TestCallKeepsItsIDWhenAnotherTakesItsOldSwitchID(t *testing.T) {
 
 // The switch's snapshots have only call IDs and states.
 func TestCallUnderAnotherIDWithoutParties(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	replaced := []string{"100: connectioncleared* 1/100", "100: delivered* 5/100", "100: established* 5/100", "100: messagesLost"}
 	for name, c := range map[string]struct {
 		outageMS int64
@@ -272,6 +277,7 @@ func TestModelIdentifiesACallByContinuity(t *testing.T) {
 }
 
 func TestStartThatTheModelCannotAssignIsAGap(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "")
 	r.SetRelay(false).Say("100: Originated x/100 calling=100")
 	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
@@ -325,6 +331,7 @@ func TestExitFromALaterCallConfirmsNoOldID(t *testing.T) {
 }
 
 func TestSnapshotDoesNotJoinACallThatReusedItsID(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "").reclaim(nil)
 	began := r.Ordinal
 	r.Copies("100: ConnectionCleared y/100 local=null")
@@ -443,12 +450,14 @@ func TestDeviceThatReturnedInAGapRejoinsBeforeAnotherPartyLeaves(t *testing.T) {
 }
 
 func TestOwnEventAfterAGapIsNotOfAFollowedCall(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "100: Delivered x/+2 calling=+1 called=+2").reclaim(nil)
 	r.Copies("200: Held x/200 local=hold").Pass(state.Second)
 	r.want("200: delivered* 2/200", "200: established* 2/200", "200: held 2/200")
 }
 
 func TestIDIsReusedBeforeTheModelLearnsOfTheEnd(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected").reclaim(nil)
 	r.Snapshot("200", r.Ordinal).Seen()
 	r.Copies("100: ConnectionCleared x/100 local=null\n200: Failed x/200 calling=+2 called=200 cause=busy local=fail")
@@ -503,6 +512,7 @@ func TestCallInAnUnmonitoredQueueKeepsItsIDAcrossAGap(t *testing.T) {
 }
 
 func TestCallThatMovesAndEndsBeforeAnySnapshotKeepsItsID(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "")
 	r.Claim("two") // whose IDs mean nothing on the next link
 	r.Copies("100: Delivered x/100 calling=+1 called=700 local=alerting")

@@ -5,14 +5,13 @@
 //
 //	relay.go    the setting, and the path of a fact
 //	binding.go  the clients' call ID for each of the switch's
-//	identify.go the call that an event continues under an unknown ID
+//	orphans.go  the operations of package tracks, which identifies calls after a gap
 //	stream.go   the connections that each device's stream has reported
-//	hold.go     events that wait for a snapshot to identify their call
 //	repair.go   events that close a gap
 //	precede.go  events that a real one presupposes after a gap
 //	request.go  requests and responses
+//	legacy_*.go call identity below LevelCallIdentity
 //
 // The package changes the relayed calls, and the stream fields of devices through callmodel. It never
-// reads a message's text. It drops a copy only after a gap: if the stream is already past it, or if
-// its call ID may belong to another call.
+// reads a message's text. It drops a copy only after a gap, if the stream is already past it.
 package streams

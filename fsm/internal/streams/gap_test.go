@@ -11,12 +11,16 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
+const legacyIdentity = "package tracks has these scenarios for LevelCallIdentity"
+
 // gapRig is a relayed switch whose devices 100, 200 and 300 a client monitors.
 type gapRig struct{ *fsmtest.Rig }
 
 func newGapRig(t *testing.T, copies string) gapRig {
 	r := gapRig{fsmtest.NewRelayRig(t, "100", "200", "300")}
-	r.Raise(state.LevelContinuity)
+	if r.Raise(state.LevelContinuity); fsmtest.AtHighest() {
+		r.Raise(state.MaxLevel)
+	}
 	for i, device := range []string{"100", "200", "300"} {
 		fsmtest.LayersOf(r.M).Store.Writers().Monitors.Put(&fsmpb.Monitor{Xref: uint64(i + 1), Session: 7, Switch: "pbx", Device: device, Claimed: true})
 	}
@@ -132,8 +136,11 @@ func TestEventAfterAGapIsPrecededByWhatItNeeds(t *testing.T) {
 		"a copy that the stream is past": {fsmtest.RelayedTalking, "200: Delivered x/200 calling=100 called=200 local=alerting", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if strings.HasPrefix(name, "transfer") || c.want == nil {
+				fsmtest.SingleRun(t, legacyIdentity)
+			}
 			r := newGapRig(t, c.before).reclaim(nil)
-			r.Copies(c.after).Pass(state.Second) // no snapshot comes
+			r.Copies(c.after).Pass(5 * state.Second) // no snapshot comes
 			r.want(c.want...)
 		})
 	}
@@ -189,6 +196,7 @@ func TestContinuingCallKeepsItsID(t *testing.T) {
 }
 
 func TestCallIDReusedDuringASnapshotAddsNoConnection(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "100: Delivered x/100 calling=+1 called=100 local=alerting").reclaim(nil)
 	began := r.Ordinal
 	r.Copies("100: ConnectionCleared x/100 local=null\n200: Delivered x/200 calling=+2 called=200 cause=newCall local=alerting")
@@ -201,6 +209,7 @@ func TestCallIDReusedDuringASnapshotAddsNoConnection(t *testing.T) {
 }
 
 func TestOriginationAfterAGapContinuesOnlyACallToTheSameNumber(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	for called, want := range map[string]uint64{"+1": 1, "+2": 2} {
 		r := newGapRig(t, "")
 		r.SetRelay(false).Say("100: ServiceInitiated x/100 called=+1")

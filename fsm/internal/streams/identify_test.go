@@ -42,6 +42,7 @@ func TestStreamIdentifiesTheCallOfALaggingMonitor(t *testing.T) {
 
 // The caller's monitor was so late that its first event comes on the new link, under an unknown ID.
 func TestStreamsThatHaveStartedOneCallTwiceKeepTheirIDs(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	const answer = ": Established z/200 calling=100 called=200 local=connected"
 	for name, known := range map[string][]*fsmpb.KnownCall{"by an event": nil, "by a late copy": {{Call: 1, Name: "z"}}} {
 		t.Run(name, func(t *testing.T) {
@@ -67,6 +68,7 @@ func TestForwardedCallIsNotTakenForARingingOne(t *testing.T) {
 }
 
 func TestThirdStreamJoinsTheCallOfASecondBinding(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := unidentifiedRig(t, "200: Delivered x/200 calling=100 called=200 local=alerting")
 	r.Copies(`100: ServiceInitiated z/100 local=initiated
 		100: Originated z/100 calling=100 called=200 local=connected

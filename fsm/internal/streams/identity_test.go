@@ -330,7 +330,6 @@ func TestGapsWithinAnEpoch(t *testing.T) {
 
 // playGaps runs seeds that have each found a fault, or all below IDENTITY_SEEDS.
 func playGaps(t *testing.T, kind gapKind, seeds []uint64) {
-	fsmtest.SingleRun(t, "it sets its own level")
 	if n, err := strconv.ParseUint(os.Getenv("IDENTITY_SEEDS"), 10, 64); err == nil {
 		seeds = nil
 		for seed := range n {

@@ -79,16 +79,13 @@ func (t *Relay) SetSource(src *callmodel.Source) { t.message = message{src: src}
 // Receive takes a fact's message before the other layers apply the fact. It returns the device
 // that a call event is about, because applying the event may remove that device's connection.
 func (t *Relay) Receive(f *fsmpb.Fact) (subject string) {
-	t.verbatim, t.via = f.Verbatim, t.DeviceID(t.src.Switch, viaOf(f))
+	t.verbatim, t.via = f.Verbatim, t.DeviceID(t.src.Switch, ViaOf(f))
 	on := t.Relayed(t.src.Switch)
 	t.relaying = on && f.Verbatim != nil
-	if on {
-		t.releaseBeforeReuse(f)
+	if on && !t.src.RanksCalls {
+		t.prepareFor(f)
 	}
 	if e := f.GetCall(); on && e != nil {
-		if d, _ := t.DeviceByID(t.src.Switch, t.via); len(d.GetHeldEvents()) == 0 {
-			t.identify(d, e)
-		}
 		return t.src.SubjectOf(e)
 	}
 	return ""
@@ -116,8 +113,8 @@ func (t *Relay) Forward(f *fsmpb.Fact, subject string, v callmodel.Verdict) {
 	}
 }
 
-// viaOf is the device whose monitor carried an event; empty if the fact is no event.
-func viaOf(f *fsmpb.Fact) string {
+// ViaOf is the device whose monitor carried an event; empty if the fact is no event.
+func ViaOf(f *fsmpb.Fact) string {
 	switch b := f.Body.(type) {
 	case *fsmpb.Fact_Call:
 		return b.Call.GetVia()
@@ -133,7 +130,7 @@ func viaOf(f *fsmpb.Fact) string {
 	return ""
 }
 
-// forwardEvent delivers an event, or holds it back until a snapshot has identified its call.
+// forwardEvent delivers an event.
 func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict) {
 	src := t.src
 	d, ok := t.DeviceByID(src.Switch, t.via)
@@ -148,8 +145,7 @@ func (t *Relay) forwardEvent(f *fsmpb.Fact, subject string, v callmodel.Verdict)
 		}
 		d, _ = t.DeviceByID(src.Switch, t.via)
 	}
-	unidentified := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
-	if len(d.HeldEvents) > 0 || unidentified || t.awaitsSnapshot(d, f) {
+	if !src.RanksCalls && t.mustHold(d, f, v) {
 		t.hold(d, f)
 	} else if t.carry(d, f, subject) {
 		t.deliver(f)

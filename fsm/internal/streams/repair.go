@@ -327,3 +327,24 @@ func (t *Relay) Repair(r callmodel.Comparison) {
 		t.devices.Edit(t.Devices.At(key), func(d *fsmpb.Device) { d.Gap, d.Owed = false, nil })
 	}
 }
+
+// resyncWithin schedules a device's resync, unless one is due earlier.
+func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
+	key := state.DeviceKey(d.Switch, d.Id)
+	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
+		t.SetDeadline(fsmpb.DeadlineKind_STREAM, key, t.TimeMS+ms)
+	}
+}
+
+// ResyncDue requests the snapshot that resyncWithin scheduled, and stops holding events for it.
+func (t *Relay) ResyncDue(key string) {
+	switch d, ok := t.Devices.Get(key); {
+	case !ok || !t.Relayed(d.Switch):
+	case t.StillVerified(d) && len(d.HeldEvents) == 0:
+		t.devices.Recheck(key)
+	case d.EventsLost && d.VerifiedEpoch == 0: // its snapshots are under way, and must run out of tries
+		t.release(d, true)
+	default:
+		t.release(t.devices.Edit(d, callmodel.MarkForResync), true)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
@@ -59,6 +60,7 @@ func TestRedirectingDeviceDialsUnderTheIDOfItsForwardedCall(t *testing.T) {
 }
 
 func TestCallerWithoutAMonitorCallsAnotherNumberUnderTheSameID(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "100: Originated x/100 calling=100 called=+1 local=connected\n100: NetworkReached x/+1 local=connected")
 	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "100", Ended: true}}})
 	r.Copies("200: Failed x/200 calling=100 called=200 local=fail").Pass(3 * state.Second)
@@ -67,6 +69,7 @@ func TestCallerWithoutAMonitorCallsAnotherNumberUnderTheSameID(t *testing.T) {
 
 // A switch that numbers calls as they appear on a link can give the ID of an ended call to an older one.
 func TestDeviceDoesNotLeaveACallTwiceAfterAGap(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	r := newGapRig(t, "").reclaim(nil)
 	r.Copies(`100: Failed x/100 calling=+1 called=100 local=fail
 		100: ConnectionCleared x/100 local=null
@@ -100,6 +103,7 @@ func TestNewCallerOfTheSamePartyUnderTheSameIDHasAnotherCall(t *testing.T) {
 
 // The same two devices have had another call in the gap.
 func TestMergerAfterAGapDoesNotContinueACallWithAnotherLinkageID(t *testing.T) {
+	fsmtest.SingleRun(t, legacyIdentity)
 	for linkage, continues := range map[string]bool{"first": true, "second": false} {
 		r := newGapRig(t, "100: Originated x/100 calling=100 called=200 linkage=first\n200: Delivered x/200 calling=100 called=200 linkage=first").reclaim(nil)
 		r.Copies("100: Transferred y/200 second=z/200 other=100 linkage=" + linkage + " list=z/+1<y/+1,z/100<z/100 local=connected")

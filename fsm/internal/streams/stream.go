@@ -63,11 +63,6 @@ func (t *Relay) callsOf(d *fsmpb.Device) (list []*fsmpb.RelayedCall) {
 	return list
 }
 
-// hasUnidentifiedCall reports whether a device is in a call whose ID in this epoch is not known yet.
-func (t *Relay) hasUnidentifiedCall(d *fsmpb.Device) bool {
-	return slices.ContainsFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool { return !t.current(c) })
-}
-
 // Adopt starts the streams' record of a call from the model.
 func (t *Relay) Adopt(m *fsmpb.Call) {
 	if !t.Relayed(m.Switch) || len(m.Names) == 0 {

@@ -8,6 +8,8 @@ import (
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
+// Below LevelCallIdentity, the relay identifies calls itself.
+//
 // A failover to another link can leave calls whose IDs on that link are unknown. A stream without a gap
 // has carried the start of all its device's calls, so an event that continues a call means one of those.
 // The stream's view decides which, because the model and snapshots can be ahead of a lagging monitor.
@@ -48,6 +50,9 @@ func (t *Relay) bindOrAddSecond(c *fsmpb.RelayedCall, name string) {
 	link := t.src.Link.Name
 	if other := t.BindingFor(link, name); !t.src.TracksGaps() || !t.current(other) || !t.observed(other) {
 		t.bind(c, name, 0)
+		return
+	}
+	if t.src.RanksCalls { // a decision is never revised
 		return
 	}
 	t.unbind(t.SecondBindingFor(link, name), c)
@@ -122,4 +127,36 @@ func (t *Relay) mergerTests(e *fsmpb.CallEvent, name string) (required callTest,
 // hasParty reports whether a stream has shown another party in a call. A caller has no event of its own.
 func hasParty(c *fsmpb.RelayedCall, p *fsmpb.RelayedPart, device string) bool {
 	return device != "" && (otherState(p, device) != fsmpb.ConnectionState_NULL || device == c.Calling)
+}
+
+// foundAgain reports whether a snapshot has given the model a call that only the streams had before a gap.
+func (t *Relay) foundAgain(c *fsmpb.RelayedCall, model *fsmpb.Call) bool {
+	if t.src.RanksCalls || !t.src.TracksGaps() || !state.Ongoing(c) || c.Model != 0 || model == nil {
+		return false
+	}
+	if linked := callmodel.CompareLinkage(c.Linkage, model.Linkage); linked != 0 {
+		return linked > 0
+	}
+	if c.Calling != "" && state.IsDevice(model.Calling) && model.Calling.Id != c.Calling {
+		return false
+	}
+	stays := func(p *fsmpb.RelayedPart) bool {
+		x := state.ConnOf(model, p.Device)
+		return state.Present(p) && x != nil && !callmodel.LeftAndReturned(p.State, x.State)
+	}
+	return slices.ContainsFunc(c.Parts, stays) && !t.Switches.At(c.Switch).GetInterrupted()
+}
+
+// announcedBeforeGap returns the call that a party's stream already has for a call that is new to the
+// model, under another of the switch's IDs, or nil. Its linkage ID or caller must agree.
+func (t *Relay) announcedBeforeGap(model *fsmpb.Call) *fsmpb.RelayedCall {
+	for _, x := range model.GetConnections() {
+		for c := range t.Stream(model.Switch, x.Device) {
+			agrees := callmodel.CompareLinkage(c.Linkage, model.Linkage) > 0 || c.Calling != x.Device && state.IsParty(model.Calling, c.Calling)
+			if !t.current(c) && agrees && t.foundAgain(c, model) {
+				return c
+			}
+		}
+	}
+	return nil
 }

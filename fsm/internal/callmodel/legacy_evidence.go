@@ -1,15 +1,14 @@
 package callmodel
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
 
-// An equal call ID proves nothing after a gap, because switches restart and reuse IDs. This file
-// decides what other evidence identifies a call.
+// An equal call ID proves nothing after a gap, because switches restart and reuse IDs. Below
+// LevelCallIdentity, this file decides what other evidence identifies a call.
 //
 // Some switches' snapshots have only call IDs and states. After a gap, a call under another ID is
 // then either a new one, or an old one on a switch that numbers calls per association. A wrong
@@ -25,7 +24,7 @@ func (r *resync) mayContinue(s *snapshotCall, c *fsmpb.Call) bool {
 	switch sw := r.Switches.At(r.Switch); {
 	case left && s.State == fsmpb.ConnectionState_INITIATED && r.TracksGaps(): // a call returns by alerting
 		return false
-	case !r.inGap(r.device) || r.partiesAgree(s, c):
+	case !r.InGap(r.device) || r.partiesAgree(s, c):
 		return true
 	case left:
 		return false
@@ -69,7 +68,7 @@ func (r *resync) hasCalledFar(s *snapshotCall, c *fsmpb.Call) bool {
 func (r *resync) countKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) {
 	for _, s := range reported {
 		kept := slices.ContainsFunc(open, func(c *fsmpb.Call) bool { return hadID(c, s.Call) })
-		if sw := r.Switches.At(r.Switch); kept && r.inGap(r.device) && r.current().Tries == 0 && sw.KeptIds < keptIDsProof {
+		if sw := r.Switches.At(r.Switch); kept && r.InGap(r.device) && r.current().Tries == 0 && sw.KeptIds < keptIDsProof {
 			r.calls.switchTable.Edit(sw, func(sw *fsmpb.Switch) { sw.KeptIds++ })
 		}
 	}
@@ -78,7 +77,7 @@ func (r *resync) countKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) {
 // awaitsKeptIDs reports whether a match would be a guess that the other devices' snapshots may still
 // refute. The snapshot is then repeated.
 func (r *resync) awaitsKeptIDs(reported []*snapshotCall, open []*fsmpb.Call) bool {
-	if !r.inGap(r.device) || r.current().Tries > 0 {
+	if !r.InGap(r.device) || r.current().Tries > 0 {
 		return false
 	}
 	guesses := func(s *snapshotCall) bool {
@@ -94,7 +93,7 @@ func (src *Source) awaitsIdentity(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
 	if !src.TracksGaps() || Clears(e.Type) {
 		return false
 	}
-	return src.inGap(e.Via) || !src.observed(c)
+	return src.InGap(e.Via) || !src.observed(c)
 }
 
 // knownByContinuity returns the call that an event with an unknown call ID must mean, or nil. A
@@ -122,48 +121,4 @@ func (src *Source) knownByContinuity(e *fsmpb.CallEvent) *fsmpb.Call {
 		return nil
 	}
 	return found[0]
-}
-
-// isLaterCall reports whether c has reused a call ID after the snapshot's entry for it was read.
-func (r *resync) isLaterCall(c *fsmpb.Call, s *snapshotCall) bool {
-	older := func(x *fsmpb.Connection) bool { return !touchedSince(r.Source, x, r.began) }
-	if !r.TracksGaps() || len(c.Connections) == 0 || slices.ContainsFunc(c.Connections, older) || slices.ContainsFunc(c.Gone, older) {
-		return false
-	}
-	return state.ConnOf(c, r.device) == nil || state.BothKnown(s.Calling, c.Calling) && s.Calling.Id != c.Calling.Id
-}
-
-// endedInSpan reports whether a call ended after the snapshot was requested. An entry under its ID is
-// then out of date, even if it is about an earlier call.
-func (r *resync) endedInSpan(b *fsmpb.Tombstone) bool {
-	inSpan := func(x *fsmpb.Connection) bool { return x.EndHeard && touchedSince(r.Source, x, r.began) }
-	return r.TracksGaps() && b.Into == 0 && slices.ContainsFunc(b.Gone, inSpan)
-}
-
-// IsAnotherCall reports whether a live call, which has the switch's ID of an earlier one, differs from
-// it in its linkage ID or its caller. If neither is known, a gap at one of its parties decides. The
-// model may still have the earlier call, if it has yet to learn of its end.
-func (src *Source) IsAnotherCall(c *fsmpb.Call, earlier uint64) bool {
-	live, b := src.Calls.At(earlier), src.Tombstones.At(earlier)
-	linked, caller := matchLinkage(c, cmp.Or(live.GetLinkage(), b.GetLinkage())), cmp.Or(live.GetCalling().GetId(), b.GetCalling())
-	switch {
-	case linked != 0:
-		return linked < 0
-	case caller != "" && state.IsDevice(c.Calling):
-		wasParty := live != nil && wasInCall(live, c.Calling.Id) || state.ConnIn(b.GetGone(), c.Calling.Id) != nil
-		return c.Calling.Id != caller && !wasParty
-	}
-	return slices.ContainsFunc(c.Connections, func(x *fsmpb.Connection) bool { return src.inGap(x.Device) })
-}
-
-// namesNewCaller reports whether an event's calling party has never been in a call.
-func (src *Source) namesNewCaller(c *fsmpb.Call, e *fsmpb.CallEvent) bool {
-	return differentDevices(e.Calling, c.Calling) && !wasInCall(c, e.Calling.Id) && !src.calls.transferredBy(c, e.Calling)
-}
-
-// LeftSince reports whether a device has left an ended call with the present fact or a later one. It
-// was then still in that call when a held event occurred.
-func (src *Source) LeftSince(ended uint64, device string) bool {
-	gone := state.ConnIn(src.Tombstones.At(ended).GetGone(), device)
-	return gone.GetEndHeard() && touchedSince(src, gone, src.Ordinal-1)
 }

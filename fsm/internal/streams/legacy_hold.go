@@ -11,7 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// After a failover the switch may use call IDs that only a snapshot can match with the calls
+// Below LevelCallIdentity, the relay holds events itself. After a failover the switch may
+// use call IDs that only a snapshot can match with the calls
 // that clients know. A device's events wait for it, in order and within these limits.
 const (
 	holdMS    = 3 * state.Second
@@ -128,27 +129,6 @@ func (t *Relay) bindEndedCall(d *fsmpb.Device, e *fsmpb.CallEvent) {
 	}
 }
 
-// resyncWithin schedules a device's resync, unless one is due earlier.
-func (t *Relay) resyncWithin(d *fsmpb.Device, ms int64) {
-	key := state.DeviceKey(d.Switch, d.Id)
-	if was := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_STREAM, key)); was == nil || was.DueMs > t.TimeMS+ms {
-		t.SetDeadline(fsmpb.DeadlineKind_STREAM, key, t.TimeMS+ms)
-	}
-}
-
-// ResyncDue requests the snapshot that resyncWithin scheduled, and stops holding events for it.
-func (t *Relay) ResyncDue(key string) {
-	switch d, ok := t.Devices.Get(key); {
-	case !ok || !t.Relayed(d.Switch):
-	case t.StillVerified(d) && len(d.HeldEvents) == 0:
-		t.devices.Recheck(key)
-	case d.EventsLost && d.VerifiedEpoch == 0: // its snapshots are under way, and must run out of tries
-		t.release(d, true)
-	default:
-		t.release(t.devices.Edit(d, callmodel.MarkForResync), true)
-	}
-}
-
 // Holding yields the devices of a switch whose events wait for a snapshot.
 func Holding(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
 	return func(yield func(*fsmpb.Device) bool) {
@@ -206,4 +186,31 @@ func (t *Relay) isForeign(f *fsmpb.Fact) bool {
 func (t *Relay) staysAmbiguous(d *fsmpb.Device, f *fsmpb.Fact) bool {
 	superseded := f.Epoch != t.Switches.At(d.Switch).GetEpoch()
 	return superseded && t.src.TracksGaps() && !t.identified(f) && !callmodel.CanStartCall(f.GetCall().GetType()) && t.hasUnidentifiedCall(d)
+}
+
+// identified reports whether all call IDs of an event are known in its epoch.
+func (t *Relay) identified(f *fsmpb.Fact) bool {
+	e := f.GetCall()
+	return !slices.ContainsFunc([]string{e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall()}, func(name string) bool {
+		return name != "" && !t.knows(name)
+	})
+}
+
+// hasUnidentifiedCall reports whether a device is in a call whose ID in this epoch is not known yet.
+func (t *Relay) hasUnidentifiedCall(d *fsmpb.Device) bool {
+	return slices.ContainsFunc(t.callsOf(d), func(c *fsmpb.RelayedCall) bool { return !t.current(c) })
+}
+
+// mustHold reports whether an event has to wait for its device's snapshot.
+func (t *Relay) mustHold(d *fsmpb.Device, f *fsmpb.Fact, v callmodel.Verdict) bool {
+	unidentified := v.Deferred && !t.identified(f) && (v.Class == callmodel.Ambiguous || t.hasUnidentifiedCall(d))
+	return len(d.HeldEvents) > 0 || unidentified || t.awaitsSnapshot(d, f)
+}
+
+// prepareFor releases the held events that a fact outdates, and identifies the call of its event.
+func (t *Relay) prepareFor(f *fsmpb.Fact) {
+	t.releaseBeforeReuse(f)
+	if d, _ := t.DeviceByID(t.src.Switch, t.via); f.GetCall() != nil && len(d.GetHeldEvents()) == 0 {
+		t.identify(d, f.GetCall())
+	}
 }

@@ -1,0 +1,268 @@
+package tracks
+
+import (
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/identity"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"google.golang.org/protobuf/proto"
+)
+
+// Facts keep their order within each device and within each call ID, and are otherwise independent. So
+// a fact waits only for its own call IDs to be decided, and for earlier facts of its device or its IDs.
+
+// row is a waiting fact, or the present one.
+type row struct {
+	*fsmpb.WaitingFact
+	stored bool
+	forced bool     // it cannot wait any longer
+	tracks []*track // of its undecided call IDs
+
+	leavesUnknown bool // it is an exit from a track that has had no other events
+}
+
+// keys are the devices and call IDs of some rows. They are only looked up.
+type keys map[key]bool
+
+type key struct{ device, callID string }
+
+func (k keys) add(r *row) {
+	k[key{device: r.Device}] = r.Device != ""
+	for _, id := range r.Calls {
+		k[key{callID: id}] = true
+	}
+}
+
+func (k keys) meet(r *row) bool {
+	return k[key{device: r.Device}] || slices.ContainsFunc(r.Calls, func(id string) bool { return k[key{callID: id}] })
+}
+
+// pass decides as many tracks as the evidence allows, and releases their facts.
+type pass struct {
+	*Tracks
+	src      *callmodel.Source
+	tracks   []*track
+	compared map[string]bool    // the devices whose snapshots are among the rows; only looked up
+	orphans  map[uint64]*orphan // nil for a call that is none; only looked up
+}
+
+// run adds a fact to those that wait, unless it is nil, and applies all that it can. force selects rows
+// that must not wait; it may be nil.
+func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool) {
+	var rows []*row
+	for w := range t.Waiting(src.Switch) {
+		r := &row{WaitingFact: w, stored: true}
+		r.forced = w.DueMs <= t.TimeMS || force != nil && force(r)
+		rows = append(rows, r)
+	}
+	if present != nil {
+		rows = append(rows, present)
+	} else if force != nil && !slices.ContainsFunc(rows, force) {
+		return
+	}
+	if len(rows) > maxWaiting {
+		rows[0].forced = true
+	}
+	forcePredecessors(rows)
+	for again := len(rows) > 0; again; {
+		p := pass{Tracks: t, src: src}
+		p.gather(rows)
+		p.decide()
+		rows, again = p.release(rows)
+		p.mergeLeftovers()
+	}
+	t.store(src.Switch, rows)
+	t.relay.SetSource(src)
+}
+
+func forcePredecessors(rows []*row) {
+	if len(rows) < 2 {
+		return
+	}
+	later := make(keys)
+	for _, r := range slices.Backward(rows) {
+		if r.forced = r.forced || later.meet(r); r.forced {
+			later.add(r)
+		}
+	}
+}
+
+// store writes the rows that go on waiting, and their deadline.
+func (t *Tracks) store(sw string, rows []*row) {
+	for _, r := range rows {
+		var awaited []string
+		for _, k := range r.tracks {
+			awaited = append(awaited, k.awaited...)
+		}
+		slices.Sort(awaited)
+		if awaited = slices.Compact(awaited); !r.stored || !slices.Equal(awaited, r.Awaited) {
+			t.tables.Waiting.Edit(r.WaitingFact, func(w *fsmpb.WaitingFact) { w.Awaited = awaited })
+		}
+	}
+	if len(rows) > 0 {
+		t.SetDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw, rows[0].DueMs)
+	} else if t.HasDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw) {
+		t.ClearDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw)
+	}
+}
+
+// gather makes a track of each call ID that is unknown in its first row. A later life of the ID is left
+// to the next pass.
+func (p *pass) gather(rows []*row) {
+	byID := make(map[string]*track) // nil for a known ID; only looked up
+	for _, r := range rows {
+		if r.tracks, r.leavesUnknown = nil, false; p.isOutdated(r) {
+			continue
+		}
+		if s := r.Fact.GetDeviceSnapshot(); s.GetCallsKnown() || s.GetUnknownDevice() {
+			if p.compared == nil {
+				p.compared = make(map[string]bool)
+			}
+			p.compared[r.Device] = true
+		}
+		for _, id := range r.Calls {
+			k, seen := byID[id]
+			if !seen && !p.isKnown(p.src, r, id) {
+				p.src.VoidCallID(id)
+				p.relay.VoidCallID(p.src, id)
+				k = newTrack(id, r.forced)
+				p.tracks = append(p.tracks, k)
+			}
+			if byID[id] = k; k != nil && k.add(p.src, r) {
+				r.tracks = append(r.tracks, k)
+			}
+		}
+	}
+}
+
+// isOutdated reports whether a row is a snapshot that may predate lost or dropped events of its device.
+// The model will repeat it without reading its calls.
+func (p *pass) isOutdated(r *row) bool {
+	s := r.Fact.GetDeviceSnapshot()
+	if !s.GetCallsKnown() {
+		return false
+	}
+	d, _ := p.DeviceByID(r.Switch, r.Device)
+	return d.GetDeferredEpoch() == r.Fact.Epoch && d.DeferredOrdinal > s.Began
+}
+
+// decide gets a verdict on each track, and acts on those that wait for nothing.
+func (p *pass) decide() {
+	evidence := make([]*identity.Track, len(p.tracks))
+	for i, k := range p.tracks {
+		k.awaited = slices.DeleteFunc(slices.Clone(k.devices), func(d string) bool { return !p.awaitsSnapshot(d) })
+		k.inGap = slices.ContainsFunc(k.devices, p.src.InGap)
+		// Once a gap has been reported without a repair, the switch may never return a snapshot.
+		k.Final = k.listed || !k.inGap && (len(k.awaited) == 0 || k.forced)
+		k.Candidates = p.candidates(k)
+		evidence[i] = &k.Track
+	}
+	for i, v := range identity.Decide(evidence) {
+		k := p.tracks[i]
+		k.verdict = v
+		for _, o := range v.Open {
+			if !slices.ContainsFunc(k.devices, o.Has) { // it may still be where it was
+				k.awaited = append(k.awaited, p.awaitedParties(o)...)
+			}
+		}
+		if v.Certain || !v.Doubtful && k.forced || len(v.Open) == 0 && !k.inGap {
+			k.awaited = nil
+		}
+		switch {
+		case len(k.awaited) > 0:
+		case v.Orphan != nil:
+			o := p.orphans[v.Orphan.Call]
+			p.src.Continue(o.model.GetId(), k.ID, k.devices)
+			p.relay.Continue(p.src, o.stream, k.ID)
+		case len(v.Mergers) > 0:
+			p.src.StartEmptyCall(k.ID)
+		}
+	}
+}
+
+// awaitsSnapshot reports whether a snapshot of a device is still to come.
+func (p *pass) awaitsSnapshot(device string) bool {
+	d, ok := p.DeviceByID(p.src.Switch, device)
+	return ok && !p.compared[device] && !p.Verified(d) && (p.Reported(d) || p.Wanted(d) && !d.Refused && d.Silent == 0)
+}
+
+func (p *pass) awaitedParties(o *identity.Orphan) (devices []string) {
+	for _, party := range o.Parties {
+		if party.DN && p.awaitsSnapshot(party.Name) {
+			devices = append(devices, party.Name)
+		}
+	}
+	return devices
+}
+
+// release applies the rows that need not wait, and returns the others. again means that one of them has a
+// call ID which this pass has not judged.
+func (p *pass) release(rows []*row) (left []*row, again bool) {
+	var earlier keys
+	for _, r := range rows {
+		waits := earlier.meet(r) || !r.forced && slices.ContainsFunc(r.tracks, (*track).waits)
+		if !waits && p.hasUnjudgedID(r) {
+			waits, again = true, true
+		}
+		if waits && !p.isOutdated(r) {
+			if earlier == nil {
+				earlier = make(keys)
+			}
+			earlier.add(r)
+			left = append(left, r)
+			continue
+		}
+		if r.stored {
+			p.tables.Waiting.Delete(state.WaitingKey(r.WaitingFact))
+		}
+		if !waits {
+			p.applyRow(r)
+		}
+	}
+	return left, again
+}
+
+func (p *pass) hasUnjudgedID(r *row) bool {
+	return !p.isOutdated(r) && slices.ContainsFunc(r.Calls, func(id string) bool {
+		return !slices.ContainsFunc(r.tracks, func(k *track) bool { return k.ID == id }) && !p.isKnown(p.src, r, id)
+	})
+}
+
+// applyRow applies a fact as of its own place in the link's stream. In a gap it drops an event that may
+// start a known call again, or that only leaves an unknown one. The device's snapshot supplies its effect.
+func (p *pass) applyRow(r *row) {
+	f, src := r.Fact, p.src
+	if r.stored {
+		replayed := p.calls.Source(r.Switch, src.Link, f.Epoch, f.Ordinal)
+		f, src = proto.CloneOf(f), &replayed
+		defer func(was int64) { p.ReceivedMS = was }(p.ReceivedMS)
+		p.ReceivedMS = f.ReceivedMs
+	}
+	doubtful := func(k *track) bool {
+		return isAbout(f.GetCall(), k.ID) && k.verdict.Orphan == nil && (k.verdict.Doubtful && !k.listed || r.leavesUnknown)
+	}
+	if slices.ContainsFunc(r.tracks, doubtful) && src.InGap(r.Device) {
+		p.Counters.Ambiguous++
+		src.RequestSnapshots(r.Device)
+		return
+	}
+	for _, k := range r.tracks {
+		if k.verdict.Orphan == nil {
+			src.ReleaseCallID(k.ID)
+		}
+	}
+	p.apply(src, f)
+}
+
+// mergeLeftovers ends the orphans that have gone into decided tracks.
+func (p *pass) mergeLeftovers() {
+	for _, k := range p.tracks {
+		for _, m := range k.verdict.Mergers {
+			if old := p.orphans[m.Orphan.Call].model; old != nil && !k.waits() {
+				p.src.MergeUnseen(old, p.CallFor(p.src.Link.Name, k.ID), m.Controller, m.Conference)
+			}
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package tracks
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/callmodel"
+	"github.com/holdline/holdline/fsm/internal/state"
+	"github.com/holdline/holdline/fsm/internal/streams"
+)
+
+// The limits of the wait for snapshots. Beyond them, the evidence so far decides.
+const (
+	waitMS     = 5 * state.Second
+	maxWaiting = 512 // facts of one switch
+)
+
+// Tables are the tables that this package changes. Of a switch it changes only RanksCalls.
+type Tables struct {
+	Waiting  state.Writer[string, *fsmpb.WaitingFact]
+	Switches state.Writer[string, *fsmpb.Switch]
+}
+
+// Tracks holds the facts whose call IDs are undecided.
+type Tracks struct {
+	*state.Txn
+	tables Tables
+	calls  *callmodel.Calls
+	relay  *streams.Relay
+	apply  func(*callmodel.Source, *fsmpb.Fact)
+}
+
+// New returns the layer. apply gives a fact to the other layers.
+func New(txn *state.Txn, w Tables, calls *callmodel.Calls, relay *streams.Relay, apply func(*callmodel.Source, *fsmpb.Fact)) *Tracks {
+	return &Tracks{Txn: txn, tables: w, calls: calls, relay: relay, apply: apply}
+}
+
+// Receive applies a fact, at once or when its call IDs are decided.
+func (t *Tracks) Receive(src *callmodel.Source, f *fsmpb.Fact) {
+	if !src.RanksCalls {
+		t.convert(src)
+	}
+	if !src.RanksCalls || !src.ReusesCallIDs || t.isOrdinary(src, f) {
+		t.apply(src, f)
+		return
+	}
+	switch device, voids := voidsCallIDs(src, f); {
+	case voids:
+		t.run(src, nil, func(r *row) bool { return device == "" || r.Device == device })
+		t.apply(src, f)
+		if device != "" && !f.GetMonitor().GetUp() { // no snapshot of it will come
+			t.run(src, nil, nil)
+		}
+	case f.GetInheritance() != nil:
+		t.apply(src, f)
+		t.run(src, nil, nil)
+	default:
+		t.admit(src, describe(src, f))
+	}
+}
+
+// convert hands a switch over from the rules below LevelCallIdentity, once they hold none of its events.
+// Its calls need no change: one without a valid ID is an orphan under both.
+func (t *Tracks) convert(src *callmodel.Source) {
+	if t.Level < state.LevelCallIdentity {
+		return
+	}
+	for range streams.Holding(t.Data, src.Switch) {
+		return
+	}
+	t.tables.Switches.Edit(t.Switches.At(src.Switch), func(s *fsmpb.Switch) { s.RanksCalls = true })
+	src.RanksCalls = true
+}
+
+// isOrdinary recognises most events without an allocation: nothing waits, and their only call ID is known.
+func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
+	e := f.GetCall()
+	if e == nil || t.WaitingFacts.Len() > 0 || callmodel.IsMerger(e.Type) {
+		return false
+	}
+	id := e.GetSubject().GetCall()
+	if slices.ContainsFunc(f.GetVerbatim().GetCalls(), func(other string) bool { return other != id }) {
+		return false
+	}
+	c := t.Calls.At(t.CallFor(src.Link.Name, id))
+	return state.ConnOf(c, e.Via).GetEpoch() == src.Epoch && src.IsCurrentID(c, id)
+}
+
+// voidsCallIDs reports whether a fact may begin a gap, at a device or at all of them. No later snapshot can
+// then identify the calls of earlier facts.
+func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bool) {
+	switch status := f.GetStatus().GetStatus(); {
+	case f.GetMonitor() != nil:
+		return src.DeviceID(src.Switch, f.GetMonitor().Device), true
+	case f.GetLost() != nil:
+		return src.DeviceID(src.Switch, f.GetLost().Device), true
+	default:
+		return "", status == state.StatusMessagesLost || status == state.StatusEnabled || status == state.StatusDisabled
+	}
+}
+
+// admit applies a fact that depends on nothing undecided, and adds any other to those that wait.
+func (t *Tracks) admit(src *callmodel.Source, r *row) {
+	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
+	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
+	switch snapshot := r.Fact.GetDeviceSnapshot(); {
+	case snapshot != nil && t.WaitingFacts.Len() > 0, undecided, follows:
+		failed := snapshot.GetError() != "" && !snapshot.UnknownDevice
+		r.forced = r.Device == "" || failed // the switch or a client waits for a fact without a device
+		t.run(src, r, nil)
+	default:
+		t.apply(src, r.Fact)
+	}
+}
+
+// Expire handles the deadline of a switch's oldest waiting fact.
+func (t *Tracks) Expire(sw string) { t.runInternal(sw, nil) }
+
+// Flush decides all waiting facts of a switch, before its epoch ends.
+func (t *Tracks) Flush(sw string) { t.runInternal(sw, func(*row) bool { return true }) }
+
+func (t *Tracks) runInternal(sw string, force func(*row) bool) {
+	l := t.Links.At(t.Switches.At(sw).GetLink())
+	for _, w := range slices.Collect(t.Waiting(sw)) {
+		if w.Fact.Epoch != l.GetEpoch() { // the link or the switch has been deleted
+			t.tables.Waiting.Delete(state.WaitingKey(w))
+		}
+	}
+	if l != nil {
+		src := t.calls.Source(sw, l, l.Epoch, l.LastOrdinal)
+		t.run(&src, nil, force)
+	}
+}
+
+// isKnown reports whether a call ID in a fact needs no decision. It is valid, and the fact's device has no
+// gap or other monitors have followed the call through that gap.
+func (t *Tracks) isKnown(src *callmodel.Source, r *row, id string) bool {
+	call := t.CallFor(src.Link.Name, id)
+	valid, stream := src.CallIDCurrent(call, id), t.relay.Bound(src, id)
+	if !src.InGap(r.Device) {
+		return t.share(src, id, valid, stream)
+	}
+	return t.share(src, id, valid && t.modelFollows(src, r, call), t.followedStream(src, r, stream))
+}
+
+// share reports whether the model or the streams have a valid ID, and gives the streams' to the model.
+// The streams take the model's themselves.
+func (t *Tracks) share(src *callmodel.Source, id string, valid bool, stream *fsmpb.RelayedCall) bool {
+	if c, live := t.Calls.Get(stream.GetModel()); live && !valid && !src.HasCurrentID(c) {
+		src.Continue(c.Id, id, nil)
+	}
+	return valid || stream != nil
+}
+
+// modelFollows reports whether the model would know if a call's ID had been reused before a fact.
+func (t *Tracks) modelFollows(src *callmodel.Source, r *row, call uint64) bool {
+	c, ended := t.Calls.At(call), t.Tombstones.At(call)
+	observes := func(x *fsmpb.Connection) bool {
+		return src.HasNoGap(x.Device) || x.Epoch == src.Epoch && src.IsMonitored(x.Device)
+	}
+	justLeft := func(x *fsmpb.Connection) bool {
+		own := x.Device == r.Device || callmodel.IsMerger(r.Fact.GetCall().GetType()) && ended.GetInto() != 0
+		return (own || x.EndHeard && r.Fact.GetDeviceSnapshot() != nil) && t.overlaps(r, x.Epoch, x.Ordinal, x.SinceMs)
+	}
+	announced := c != nil && len(c.Connections)+len(c.Gone) == 0
+	return announced || slices.ContainsFunc(c.GetConnections(), observes) || slices.ContainsFunc(c.GetGone(), justLeft) || slices.ContainsFunc(ended.GetGone(), justLeft)
+}
+
+// followedStream is modelFollows for a relayed call, which it returns if so.
+func (t *Tracks) followedStream(src *callmodel.Source, r *row, c *fsmpb.RelayedCall) *fsmpb.RelayedCall {
+	p := state.PartIn(c, r.Device)
+	if len(c.GetParts()) == 0 || t.relay.Observed(src, c) || !p.GetStale() && t.overlaps(r, p.GetEpoch(), p.GetOrdinal(), p.GetTimeMs()) {
+		return c
+	}
+	return nil
+}
+
+// overlaps reports whether a fact may be older than an exit that has been applied: it is a snapshot that
+// was requested before it, or an event within the copy window.
+func (t *Tracks) overlaps(r *row, epoch, ordinal uint64, timeMS int64) bool {
+	if s := r.Fact.GetDeviceSnapshot(); s != nil {
+		return epoch == r.Fact.Epoch && ordinal > s.Began
+	}
+	return epoch == r.Fact.Epoch && t.TimeMS-timeMS <= t.Settings.TwinMs
+}
+
+// Awaited yields the devices of a switch whose snapshots waiting facts need. A device may repeat.
+func Awaited(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
+	return func(yield func(*fsmpb.Device) bool) {
+		for w := range s.Waiting(sw) {
+			for _, id := range w.Awaited {
+				if d, ok := s.DeviceByID(sw, id); ok && !yield(d) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// describe finds a fact's device and call IDs.
+func describe(src *callmodel.Source, f *fsmpb.Fact) *row {
+	e, o := f.GetCall(), f.GetOutcome()
+	w := &fsmpb.WaitingFact{
+		Switch: src.Switch, Fact: f, DueMs: src.TimeMS + waitMS,
+		Device: src.DeviceID(src.Switch, cmp.Or(streams.ViaOf(f), f.GetDeviceSnapshot().GetDevice())),
+	}
+	add := func(ids ...string) {
+		for _, id := range ids {
+			if state.ValidName(id) && !slices.Contains(w.Calls, id) {
+				w.Calls = append(w.Calls, id)
+			}
+		}
+	}
+	add(e.GetSubject().GetCall(), e.GetSecondaryOld().GetCall(), o.GetConnection().GetCall(), f.GetRouteRequested().GetCall().GetCall())
+	for _, i := range slices.Concat(e.GetConnections(), o.GetConnections()) {
+		add(i.GetNewConnection().GetCall(), i.GetOldConnection().GetCall())
+	}
+	for _, s := range f.GetDeviceSnapshot().GetCalls() {
+		if s.GetState() != fsmpb.ConnectionState_NULL {
+			add(s.Call)
+		}
+	}
+	add(f.GetVerbatim().GetCalls()...)
+	if !state.ValidName(w.Device) {
+		w.Device = ""
+	}
+	return &row{WaitingFact: w}
+}

@@ -1,0 +1,268 @@
+package tracks_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/fsm/internal/fsmtest"
+	"github.com/holdline/holdline/fsm/internal/state"
+)
+
+var devices = []string{"A", "B", "Q"}
+
+const (
+	ringing   = "A: Delivered x/A calling=+1 called=A local=alerting"
+	talking   = ringing + "\nA: Established x/A calling=+1 called=A local=connected"
+	customer  = "calling=+1 called=A parties=+1:connected,A:"
+	consulted = talking + `
+		A: Held x/A local=hold
+		A: Originated y/A calling=A called=B local=connected
+		A: Delivered y/B calling=A called=B local=connected
+		B: Delivered y/B calling=A called=B local=alerting
+		A: Established y/B calling=A called=B local=connected
+		B: Established y/B calling=A called=B local=connected`
+)
+
+// rig is a relayed switch with a journal.
+type rig struct{ *fsmtest.Rig }
+
+func newRig(t *testing.T, level uint32, events string) rig {
+	r := rig{fsmtest.NewRig(t, devices...)}
+	r.Raise(level)
+	r.SetRelay(true).Apply(fsmtest.Subscribe("n1", &fsmpb.Subscription{Switch: "pbx"})...)
+	for _, device := range devices {
+		r.Change(device, func(d *fsmpb.Device) { d.Compared = true })
+	}
+	r.Copies(events).Seen()
+	return r
+}
+
+// afterGap has had some events, and then a gap that ended on the other link.
+func afterGap(t *testing.T, events string) rig {
+	return rig{newRig(t, state.MaxLevel, events).Failover(devices...)}
+}
+
+func (r rig) snapshot(device string, calls ...string) rig {
+	r.Helper()
+	r.Snapshot(device, r.Ordinal, calls...)
+	return r
+}
+
+// want compares the streams' new events. An asterisk marks a reconstructed one.
+func (r rig) want(lines ...string) rig {
+	r.Helper()
+	var got []string
+	for _, rec := range r.Seen() {
+		if e := rec.GetRelayed(); e.GetRebuilt() != nil {
+			got = append(got, fmt.Sprintf("%s: %s* %d", e.Device, fsmtest.Words(e.Type.String()), e.Rebuilt.Call))
+		} else if e != nil {
+			got = append(got, fmt.Sprintf("%s: %s %s", e.Device, fsmtest.Words(e.Type.String()), strings.Trim(fmt.Sprint(e.Verbatim.Ids), "[]")))
+		}
+	}
+	if diff := gocmp.Diff(lines, got); diff != "" {
+		r.Errorf("streams (-want +got):\n%s", diff)
+	}
+	return r
+}
+
+func (r rig) wantAwaited(want ...string) rig {
+	r.Helper()
+	var got []string
+	for d := range r.M.View().Holding("pbx") {
+		got = append(got, d.Id)
+	}
+	if slices.Sort(got); !slices.Equal(slices.Compact(got), want) {
+		r.Errorf("events wait for the snapshots of %v, want %v", got, want)
+	}
+	return r
+}
+
+func TestCustomersCallDoesNotPassToAnInternalOne(t *testing.T) {
+	r := afterGap(t, "B: Delivered x/B calling=+1 called=A last=A local=alerting data=account")
+	const internal = " calling=B called=A parties=B:connected,A:alerting"
+	r.snapshot("A", "x:alerting"+internal).snapshot("B", "x:connected"+internal).snapshot("Q")
+	r.want("A: delivered* 2", "B: connectioncleared* 1", "B: originated* 2", "B: delivered* 2").WantCalls("2 B=connected A=alerting")
+	if c, _ := r.M.View().Call(2); c.GetData() != nil {
+		t.Errorf("the internal call has the data %v", c.Data)
+	}
+}
+
+func TestDivertedRevivesNoEndedCall(t *testing.T) {
+	r := afterGap(t, "A: Originated x/A calling=A called=+1 local=connected\nA: Delivered x/+1 calling=A called=+1 local=connected")
+	r.Copies("A: Diverted x/A to=B local=null\nB: Delivered x/B calling=+1 called=A last=A local=alerting")
+	r.snapshot("A").snapshot("B", "x:alerting calling=+1 called=A parties=+1:connected,B:alerting").snapshot("Q")
+	r.want("B: delivered 2", "A: connectioncleared* 1").WantCalls("2 +1=connected B=alerting")
+}
+
+func TestOnlyAnEqualIDContinuesACallIfSnapshotsNameNoParties(t *testing.T) {
+	afterGap(t, ringing).snapshot("A", "x:alerting").want()
+	afterGap(t, ringing).snapshot("A", "y:alerting").want("A: connectioncleared* 1", "A: delivered* 2")
+}
+
+func TestEventWaitsForASlowSnapshot(t *testing.T) {
+	r := afterGap(t, talking)
+	r.Copies("A: Held y/A local=hold").Pass(4 * state.Second)
+	r.want().wantAwaited("A")
+	r.M = fsmtest.CheckRestored(t, r.M)
+	r.snapshot("A", "y:hold "+customer+"hold").want("A: held 1").wantAwaited()
+}
+
+func TestEventThatCannotWaitStartsNoCallAgain(t *testing.T) {
+	for name, end := range map[string]func(rig){
+		"deadline":  func(r rig) { r.Pass(5 * state.Second) },
+		"failover":  func(r rig) { r.Failover(devices...) },
+		"lost link": func(r rig) { r.Down(); r.wantAwaited().Failover(devices...) },
+		"new gap":   func(r rig) { r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Lost{Lost: &fsmpb.EventsLost{Device: "A"}}}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := afterGap(t, talking)
+			r.Copies("A: Held y/A local=hold")
+			end(r)
+			r.want().wantAwaited().snapshot("A", "y:hold "+customer+"hold").want("A: held* 1")
+		})
+	}
+}
+
+func TestDeadlineDecidesByTheWaitingEvents(t *testing.T) {
+	r := afterGap(t, ringing)
+	r.Copies("A: Established y/A calling=+1 called=A local=connected").Pass(5 * state.Second)
+	r.want("A: established 1")
+}
+
+func TestFullBufferForcesTheOldestFact(t *testing.T) {
+	r := afterGap(t, ringing)
+	r.Copies("A: Established y/A calling=+1 called=A local=connected")
+	for range 511 {
+		r.Copies("A: DigitsGenerated y/A")
+	}
+	if r.want().Copies("A: DigitsGenerated y/A"); len(r.Seen()) < 513 || fsmtest.Data(r.M).WaitingFacts.Len() > 0 {
+		t.Errorf("%d facts still wait", fsmtest.Data(r.M).WaitingFacts.Len())
+	}
+}
+
+func TestNewCallsAndLinkageIDsDoNotWait(t *testing.T) {
+	r := afterGap(t, "Q: Queued x/Q calling=+1 called=Q local=queued linkage=L")
+	r.Copies(`Q: Queued x/Q calling=+2 called=Q local=queued
+		B: ServiceInitiated z/B local=initiated
+		A: Delivered y/A last=Q local=alerting linkage=L`)
+	r.want("Q: queued 2", "B: serviceinitiated 3", "A: delivered 1")
+}
+
+func TestFactsKeepTheirOrderWithinADeviceAndACallID(t *testing.T) {
+	r := afterGap(t, talking)
+	r.Copies(`A: Held y/A local=hold
+		A: Originated z/A calling=A called=B local=connected
+		B: Delivered z/B calling=A called=B local=alerting
+		A: Delivered z/B calling=A called=B local=connected
+		Q: Queued q/Q calling=+2 called=Q local=queued`)
+	r.want("Q: queued 2")
+	r.snapshot("A", "y:hold "+customer+"hold", "z:connected calling=A called=B parties=A:connected,B:alerting")
+	r.want("A: held 1", "A: originated 3", "B: delivered 3", "A: delivered 3")
+}
+
+func TestSnapshotWaitsForTheDeviceThatHadItsCaller(t *testing.T) {
+	const moved = "y:alerting calling=+1 called=Q parties=+1:connected,A:alerting"
+	start := func() rig {
+		r := afterGap(t, "Q: Queued x/Q calling=+1 called=Q local=queued").snapshot("A", moved).want().wantAwaited("Q")
+		if !r.M.View().SnapshotWaits("pbx", "A") {
+			t.Error("the link would repeat the snapshot")
+		}
+		return r
+	}
+	start().snapshot("Q").want("A: delivered* 1", "Q: connectioncleared* 1")
+	start().snapshot("Q", "z:queued calling=+1 called=Q parties=+1:connected,Q:queued").want("A: delivered* 2")
+}
+
+func TestRoutingRequestForcesTheDecision(t *testing.T) {
+	r := afterGap(t, ringing)
+	r.Copies("A: Established y/A calling=+1 called=A local=connected")
+	r.want().Fact(&fsmpb.Fact{Body: &fsmpb.Fact_RouteRequested{RouteRequested: &fsmpb.RouteRequested{SwitchRoute: "r", Device: "Q", Call: fsmtest.Conn("y/Q")}}})
+	r.want("A: established 1")
+}
+
+func TestIndistinguishableCallsAreNewOnes(t *testing.T) {
+	r := afterGap(t, "Q: Queued x/Q calling=+1 called=Q local=queued\nQ: Queued y/Q calling=+1 called=Q local=queued")
+	r.snapshot("Q", "p:queued far=+1", "q:queued far=+1")
+	r.want("Q: connectioncleared* 1", "Q: connectioncleared* 2", "Q: queued* 3", "Q: queued* 4")
+}
+
+func TestMonitorWithoutAGapIdentifiesItsCallsAtOnce(t *testing.T) {
+	r := newRig(t, state.MaxLevel, consulted)
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil) // the new link has other call IDs
+	r.Copies("A: Transferred p/A second=q/A other=B list=p/+1<p/+1,p/B<q/B local=null")
+	r.want("A: transferred 1 2").WantCalls("1 +1=connected B=connected")
+}
+
+func TestLaggingMonitorStartsItsCallUnderTheSameNumber(t *testing.T) {
+	r := newRig(t, state.MaxLevel, "B: Delivered x/B calling=A called=B local=alerting")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+	r.Copies("A: ServiceInitiated z/A local=initiated\nA: Originated z/A calling=A called=B local=connected")
+	r.snapshot("A", "z:connected calling=A called=B parties=A:connected,B:alerting").want("A: serviceinitiated 1", "A: originated 1")
+}
+
+func TestMergerInAGapLinksTheRecords(t *testing.T) {
+	const transferred, conference = " parties=+1:connected,B:connected", " parties=+1:connected,A:connected,B:connected"
+	for name, c := range map[string]struct {
+		before, atA, atB string
+		ended, live      uint64
+	}{
+		"the consultation continues":      {consulted, "", "y:connected calling=A called=B" + transferred, 1, 2},
+		"the primary call continues":      {consulted, "", "x:connected calling=+1 called=A" + transferred, 2, 1},
+		"the consultation was in the gap": {talking, "", "y:connected calling=A called=B" + transferred, 1, 2},
+		"conference":                      {consulted, "x:connected calling=+1 called=A" + conference, "x:connected calling=+1 called=A" + conference, 2, 1},
+		"conference names the added party": {
+			consulted, "x:connected calling=+1 called=B" + conference, "x:connected calling=+1 called=B" + conference, 2, 1,
+		},
+	} {
+		for _, order := range [][]string{{"A", "B", "Q"}, {"Q", "B", "A"}} {
+			t.Run(fmt.Sprint(name, order), func(t *testing.T) {
+				r := afterGap(t, strings.Replace(c.before, "local=alerting", "local=alerting data=account", 1))
+				for _, device := range order {
+					r.snapshot(device, slices.DeleteFunc([]string{map[string]string{"A": c.atA, "B": c.atB}[device]}, func(s string) bool { return s == "" })...)
+				}
+				ended, _ := r.M.View().CallRecord("pbx", c.ended)
+				live, _ := r.M.View().CallRecord("pbx", c.live)
+				if ended.GetInto() != c.live || !ended.Ended || live.GetCalling() != "+1" || live.Direction != fsmpb.CallRecord_INBOUND {
+					t.Errorf("the records are\n%v\n%v", ended, live)
+				}
+				if call, _ := r.M.View().Call(c.live); string(call.GetData().GetCorrelator()) != "account" {
+					t.Errorf("the call has lost the customer's data: %v", call)
+				}
+			})
+		}
+	}
+}
+
+// The relay holds an event under the earlier rules when the level rises, and the node restarts from a Raft
+// snapshot before and after the conversion.
+func TestSwitchIsConvertedOnceItHoldsNoEvents(t *testing.T) {
+	r := rig{newRig(t, state.LevelCallIdentity-1, talking+"\nB: Delivered b/B calling=+2 called=B local=alerting").Failover(devices...)}
+	converted := func(want bool) {
+		t.Helper()
+		r.M = fsmtest.CheckRestored(t, r.M)
+		if s, _ := r.M.View().Switch("pbx"); s.RanksCalls != want {
+			t.Errorf("converted: %t, want %t", s.RanksCalls, want)
+		}
+	}
+	r.Copies("A: Held y/A local=hold")
+	r.Raise(state.LevelCallIdentity)
+	r.snapshot("Q").wantAwaited("A")
+	converted(false)
+	r.snapshot("A", "y:hold "+customer+"hold").want("A: held 1")
+	r.Copies("A: Retrieved y/A local=connected\nB: Established z/B calling=+2 called=B local=connected")
+	converted(true)
+	r.want("A: retrieved 1").snapshot("B", "z:connected far=+2").want("B: established 2")
+}
+
+func TestWaitingFactsEndWithTheirSwitch(t *testing.T) {
+	r := afterGap(t, talking)
+	r.Copies("A: Held y/A local=hold")
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_DeleteSwitch{DeleteSwitch: &fsmpb.DeleteSwitch{Name: "pbx"}}})
+	if r.Pass(5 * state.Second); fsmtest.Data(r.M).WaitingFacts.Len() > 0 {
+		t.Error("a fact of the deleted switch still waits")
+	}
+}
