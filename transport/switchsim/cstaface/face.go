@@ -103,7 +103,7 @@ func (f *Face) Hear(events []*model.Event) {
 		}
 		f.recordCall(ev)
 	}
-	f.numbers.release(&f.s.Model.Calls)
+	f.numbers.release(f.s.Model, f.opt.Variety.LateMonitors)
 }
 
 // Rename says how the links name calls now. Like Names it is for who holds the switch.

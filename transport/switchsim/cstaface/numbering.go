@@ -3,6 +3,7 @@ package cstaface
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -21,9 +22,10 @@ const (
 
 // numbers maps the model's calls to their IDs on the wire. Nil is NumberingModel.
 type numbers struct {
-	lowest bool
-	last   model.CallID
-	issued map[model.CallID]model.CallID
+	lowest  bool
+	last    model.CallID
+	issued  map[model.CallID]model.CallID
+	resting []model.CallID // of ended calls whose events a late monitor may still send
 }
 
 func newNumbers(n Numbering) *numbers {
@@ -42,7 +44,7 @@ func (n *numbers) of(call model.CallID) model.CallID {
 		if n.lowest {
 			n.last = 0
 		}
-		used := slices.Collect(maps.Values(n.issued))
+		used := slices.AppendSeq(slices.Clone(n.resting), maps.Values(n.issued))
 		for n.last++; slices.Contains(used, n.last); {
 			n.last++
 		}
@@ -64,9 +66,17 @@ func (n *numbers) call(number model.CallID) model.CallID {
 	return 0
 }
 
-// release frees the numbers of ended calls. Their events must have been written.
-func (n *numbers) release(calls *model.Calls) {
-	if n != nil {
-		maps.DeleteFunc(n.issued, func(call, _ model.CallID) bool { return calls.Live(call) == nil })
+// release frees the numbers of ended calls, once monitors with a lag have sent their events.
+func (n *numbers) release(pbx *model.Model, lag time.Duration) {
+	if n == nil {
+		return
 	}
+	maps.DeleteFunc(n.issued, func(call, number model.CallID) bool {
+		ended := pbx.Calls.Live(call) == nil
+		if ended && lag > 0 {
+			n.resting = append(n.resting, number)
+			pbx.After(lag, func() { n.resting = model.Without(n.resting, number) })
+		}
+		return ended
+	})
 }

@@ -34,8 +34,8 @@ type Promise struct {
 	NoLoss, NoNotice bool
 	// GapFrom is the earliest time of an event that may be lost or reconstructed.
 	GapFrom time.Time
-	// NoLinkage says that events have no linkage IDs, and ReusedIDs that the switch reuses call IDs at once.
-	NoLinkage, ReusedIDs bool
+	// NoLinkage says that events have no linkage IDs.
+	NoLinkage bool
 	// KeepsCalls forbids clearing a connection that continues at the switch.
 	KeepsCalls bool
 	// Restates allows a new connection to state the present in any order: up to its first messagesLost,
@@ -92,7 +92,7 @@ type lifetime struct {
 func NewJudge(devices []string, f Fidelity) *Judge {
 	j := &Judge{
 		fidelity: f, began: time.Now(), devices: devices, monitors: map[string]*monitor{},
-		identities: identities{mergedInto: map[string]string{}, byNumber: map[string]string{}, monitors: map[string]map[string]bool{}}, pairing: pairing{},
+		identities: newIdentities(), pairing: pairing{},
 	}
 	for _, d := range devices {
 		j.monitors[d] = &monitor{truth: newView(d), belief: newView(d), lives: map[string]*lifetime{}}
@@ -177,7 +177,7 @@ func (j *Judge) MessagesLost(connection int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.received++
-	j.notices, j.noticeOn, j.identities.gaps = append(j.notices, time.Now()), connection, true
+	j.notices, j.noticeOn, j.identities.lastGap = append(j.notices, time.Now()), connection, time.Now()
 }
 
 // Counts returns how many events the switch has sent, and how many events and messagesLost the client has received.
@@ -208,6 +208,8 @@ func (j *Judge) Check(p Promise) Verdict {
 	}
 	if j.fidelity == Relayed && !v.Lost && p.Lag == 0 {
 		v.Problems = append(v.Problems, changedIDs(reviews)...)
+	} else {
+		v.Problems = append(v.Problems, j.sameIDs(reviews, p)...)
 	}
 	if missing, stuck := difference(describe(truth), describe(belief)); len(missing)+len(stuck) > 0 {
 		text := fmt.Sprintf("stuck or missing calls or states: only the switch has %q, only the client %q", missing, stuck)

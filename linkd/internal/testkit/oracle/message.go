@@ -15,6 +15,7 @@ type message struct {
 	name string // without "Event"
 	// Of a call event:
 	call, subject, local string
+	calling              string
 	numbers              []string // of external parties
 	merger               *merger
 	// Of an agent, feature or service event:
@@ -51,6 +52,7 @@ func parseMessage(body []byte) *message {
 		return m
 	}
 	m.name, m.local = strings.TrimSuffix(n.Name, "Event"), n.Value("localConnectionInfo")
+	m.calling = n.Value("callingDevice", "deviceIdentifier")
 	for _, child := range n.Children {
 		if child.Has("callID") {
 			m.call, m.subject = child.Value("callID"), child.Value("deviceID")

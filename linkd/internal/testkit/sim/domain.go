@@ -115,6 +115,9 @@ func (d *domain) makeSwitch() (err error) {
 		d.provision("station", stationA, stationB, stationC)
 		o.Rate = 0
 	}
+	if d.o.has(Regulars) {
+		d.provision("station", regularStations...)
+	}
 	if slices.Contains(d.o.With, Router) {
 		d.provision("station", routeTarget)
 		d.provision("route_point", routePoint)
@@ -194,6 +197,9 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 	running.Go(func() { _ = d.pbx.Run(ctx) }) // it fails only with an HTTP server
 	running.Go(func() { d.client.Run(ctx) })
 	running.Go(func() { d.sendRequests(ctx) })
+	if d.o.has(Regulars) {
+		running.Go(func() { d.playRegulars(ctx) })
+	}
 }
 
 // do makes a move at the switch. A refusal changes nothing.

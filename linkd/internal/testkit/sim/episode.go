@@ -123,7 +123,7 @@ func (w *world) settle(want *expectation) {
 		late := time.Since(whole) > standbyTime+repairLimit+w.lag
 		differs := w.clientDisagreement()
 		for _, d := range w.domains {
-			differs = cmp.Or(d.disagreement(), differs)
+			differs = cmp.Or(d.disagreement(), differs, d.identityDisagreement())
 		}
 		if differs == "" {
 			differs = w.control.disagreement(want)

@@ -106,7 +106,7 @@ func (d *domain) standbySurvived() bool {
 func (d *domain) promise(want *expectation) streams.Promise {
 	e, island := want.episode, d.w.oracle.islands.Load()
 	p := streams.Promise{Replay: e.replay(), Lag: d.lag, Restates: island, KeepsCalls: !island && time.Since(want.began) < linger}
-	p.NoLinkage, p.ReusedIDs = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil, d.o.has(LowestIDs)
+	p.NoLinkage = d.o.has(NoLinkage) || !d.o.has(Relayed) || d.o.Switch != nil
 	p.GapFrom = want.firstFault().Add(-inFlight - d.lag)
 	planned := len(e.harmed(len(d.w.machines))) == 0
 	switch {

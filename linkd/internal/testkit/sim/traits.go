@@ -26,6 +26,7 @@ const (
 	LateMonitors   Trait = "late-monitors"
 	BusyQueue      Trait = "busy-queue"     // a monitored queue has an event before each probe and each of its snapshots
 	Races          Trait = "races"          // calls change just before snapshot requests
+	Regulars       Trait = "regulars"       // a few parties call, redial and transfer all the time
 	Edge           Trait = "edge"           // an edge node with a client on its host
 	SlowHeartbeat  Trait = "slow-heartbeat" // BroadWorks' default, which finds a dead path after 37.5 s
 )
@@ -45,6 +46,7 @@ var choices = [][]Trait{
 	{"", Races},
 	{"", "", Edge},
 	{"", SlowHeartbeat},
+	{"", "", "", Regulars},
 }
 
 // DrawTraits returns the traits of a seed.
@@ -55,8 +57,11 @@ func DrawTraits(seed uint64) (all []Trait) {
 			all = append(all, t)
 		}
 	}
-	if slices.Contains(all, LateMonitors) { // a switch must not reuse an ID while a monitor has events under it
-		all = slices.DeleteFunc(all, func(t Trait) bool { return t == LowestIDs })
+	if slices.Contains(all, Regulars) { // it aims at gaps on a switch that reuses IDs
+		all = slices.DeleteFunc(all, func(t Trait) bool { return t == CountedIDs || t == LowestIDs })
+		if all = append(all, LowestIDs); !slices.Contains(all, Cold) && !slices.Contains(all, Warm) && seed%4 > 0 {
+			all = append(all, Warm)
+		}
 	}
 	return all
 }
