@@ -197,13 +197,13 @@ func (p *pass) awaitedParties(o *identity.Orphan) (devices []string) {
 	return devices
 }
 
-// release applies the rows that need not wait, and returns the others. again means that one of them has a
-// call ID which this pass has not judged.
+// release applies the rows that need not wait, and returns the others. again means that an applied row has
+// ended the life of a call ID which one of the others has.
 func (p *pass) release(rows []*row) (left []*row, again bool) {
 	var earlier keys
-	for _, r := range rows {
+	for i, r := range rows {
 		waits := earlier.meet(r) || !r.forced && slices.ContainsFunc(r.tracks, (*track).waits)
-		if !waits && p.hasUnjudgedID(r) {
+		if released := len(left) < i; released && !waits && p.hasUnjudgedID(r) {
 			waits, again = true, true
 		}
 		if waits && !p.isOutdated(r) {
