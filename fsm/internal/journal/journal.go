@@ -73,9 +73,6 @@ func (t *Journals) Applied(c *fsmpb.Command) {
 			t.checkResync(sw)
 		}
 	case *fsmpb.Command_Expire:
-		if k.Expire.Kind == fsmpb.DeadlineKind_WAITING_FACTS { // it may have applied the last snapshot
-			t.checkResync(k.Expire.Key)
-		}
 		if node := k.Expire.Key; k.Expire.Kind == fsmpb.DeadlineKind_ISLAND && !t.IslandArriving(node) {
 			for sw := range t.AloneOn(node) {
 				t.resync(sw.Name)

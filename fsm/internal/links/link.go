@@ -105,6 +105,17 @@ func (t *Links) Claim(c *fsmpb.ClaimLink) state.Result {
 	return state.Result{ID: epoch, Replaced: replaced}
 }
 
+// EndsEpoch reports whether a command claims a link of a switch, or reports its active link as lost, and is
+// not from a former leader.
+func (t *Links) EndsEpoch(c *fsmpb.Command, s *fsmpb.Switch) bool {
+	if claim := c.GetClaimLink(); claim != nil {
+		l := t.Links.At(claim.Link)
+		return claim.Switch == s.Name && l.GetSwitch() == s.Name && !l.Disabled && claim.Term >= t.Links.At(s.Link).GetTerm()
+	}
+	r := c.GetLinkReport()
+	return r != nil && !r.Up && !r.Rejected && r.OldEpoch == 0 && r.Link == s.Link && r.Epoch == s.Epoch
+}
+
 // SetUp records that a link is up, or why it is down.
 func (t *Links) SetUp(l *fsmpb.Link, up bool, reason string) *fsmpb.Link {
 	return t.table.Edit(l, func(l *fsmpb.Link) { l.Up, l.SinceMs, l.Reason = up, t.TimeMS, reason })

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
@@ -10,29 +11,38 @@ import (
 
 // Apply applies one command. An error means that this build cannot apply the log.
 func (t *Layers) Apply(c *fsmpb.Command) (state.Result, error) {
-	if t.Txn.WaitingFacts.Len() > 0 {
+	if t.Txn.WaitingFacts.Len() > 0 && c.GetFact() == nil {
 		t.flushBefore(c)
 	}
 	before := t.Txn.Feed.Last()
 	t.Txn.ReceivedMS = c.GetFact().GetReceivedMs()
 	r, err := t.dispatch(c)
-	t.Journals.Follow(before)
+	t.follow(before)
 	if r.Err == nil && !r.Again {
 		t.Journals.Applied(c)
 	}
 	return r, err
 }
 
-// flushBefore decides a switch's waiting facts if a command is about to end their epoch.
+// follow has the journals follow the feed from a position, and the facts that have ended their wait.
+func (t *Layers) follow(before state.Position) {
+	t.Journals.Follow(before)
+	for _, f := range t.released {
+		t.Journals.Applied(&fsmpb.Command{Kind: &fsmpb.Command_Fact{Fact: f}})
+	}
+	t.released = nil
+}
+
+// flushBefore decides the waiting facts whose epoch a command is about to end. The journals must follow
+// their records while the link is still up.
 func (t *Layers) flushBefore(c *fsmpb.Command) {
-	sw := c.GetClaimLink().GetSwitch()
-	if r := c.GetLinkReport(); r != nil && !r.Up && !r.Rejected && r.OldEpoch == 0 && r.Epoch == t.Txn.Links.At(r.Link).GetEpoch() {
-		sw = t.Txn.Links.At(r.Link).GetSwitch()
+	before := t.Txn.Feed.Last()
+	for _, s := range slices.Collect(t.Txn.Switches.Values()) {
+		if c.GetBeginIsland() != nil || t.Links.EndsEpoch(c, s) {
+			t.Tracks.Flush(s.Name)
+		}
 	}
-	if before := t.Txn.Feed.Last(); sw != "" {
-		t.Tracks.Flush(sw)
-		t.Journals.Follow(before)
-	}
+	t.follow(before)
 }
 
 func (t *Layers) dispatch(c *fsmpb.Command) (state.Result, error) {

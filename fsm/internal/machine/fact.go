@@ -33,6 +33,9 @@ func (t *Layers) fact(f *fsmpb.Fact) state.Result {
 
 // applyFact has a fact's owner apply it, and the relay forward its message.
 func (t *Layers) applyFact(src *callmodel.Source, f *fsmpb.Fact) {
+	if src != &t.src {
+		t.released = append(t.released, f)
+	}
 	t.Relay.SetSource(src)
 	subject := t.Relay.Receive(f)
 	verdict := t.dispatchFact(src, f)

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/admin"
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/journal"
@@ -38,7 +39,8 @@ type Layers struct {
 	Provisioning *admin.Provisioning
 	Journals     *journal.Journals
 
-	src callmodel.Source // of the fact being applied; kept here so that a fact allocates none
+	src      callmodel.Source // of the fact being applied; kept here so that a fact allocates none
+	released []*fsmpb.Fact    // the waiting facts that the present command has applied
 }
 
 // NewLayers connects the layers, lowest first.

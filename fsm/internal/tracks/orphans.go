@@ -19,49 +19,62 @@ type orphan struct {
 // candidates finds the orphans that share a device, a party, a linkage ID or the switch's ID with a track.
 func (p *pass) candidates(k *track) (found []*identity.Orphan) {
 	sw := p.src.Switch
-	add := func(o *orphan) {
-		if o != nil {
-			found = append(found, &o.Orphan)
-		}
-	}
-	addModelled := func(ids ...uint64) {
-		for _, id := range ids {
-			add(p.orphanOf(p.Calls.At(id), nil))
-		}
-	}
 	for _, device := range k.devices {
-		for c, part := range p.Stream(sw, device) {
-			if o := p.orphanOf(p.Calls.At(c.Model), c); o != nil && p.src.IsContinuous(device) {
-				found = append(found, p.asCarried(o, part))
-			} else if o != nil && (o.model != nil || c.Model == 0) {
-				add(o)
-			}
-		}
+		found = append(found, p.orphansAt(device)...)
 	}
-	for _, device := range k.devices {
-		d, _ := p.DeviceByID(sw, device)
-		for _, id := range d.GetCalls() {
-			if o := p.orphanOf(p.Calls.At(id), nil); o != nil && o.stream != nil && state.PartIn(o.stream, device) == nil && p.src.IsContinuous(device) {
-				found = append(found, p.asCarried(o, nil))
-			}
-		}
-	}
-	names := withName(slices.Clone(k.devices), k.Calling)
+	names := withName(nil, k.Calling)
 	for _, party := range k.Parties {
 		names = withName(names, party.Name)
 	}
+	numbers := append(p.CallsWithTrait(state.LinkageTrait(sw, k.Linkage)), p.CallFor(p.src.Link.Name, k.ID))
 	for _, name := range names {
-		d, _ := p.DeviceByID(sw, name)
-		addModelled(d.GetCalls()...)
-		if party := state.DeviceParty(name); d == nil || name == k.Calling {
-			addModelled(p.CallsWithTrait(state.PartyTrait(sw, state.AsCaller, party))...)
-			addModelled(p.CallsWithTrait(state.PartyTrait(sw, state.AsTransferrer, party))...)
+		d, known := p.DeviceByID(sw, name)
+		if !slices.Contains(k.devices, name) {
+			numbers = append(numbers, d.GetCalls()...)
+		}
+		if party := state.DeviceParty(name); !known || name == k.Calling {
+			numbers = append(numbers, p.CallsWithTrait(state.PartyTrait(sw, state.AsCaller, party))...)
+			numbers = append(numbers, p.CallsWithTrait(state.PartyTrait(sw, state.AsTransferrer, party))...)
 		}
 	}
-	addModelled(p.CallsWithTrait(state.LinkageTrait(sw, k.Linkage))...)
-	addModelled(p.CallFor(p.src.Link.Name, k.ID))
+	for _, number := range numbers {
+		if o := p.orphanOf(p.Calls.At(number), nil); o != nil {
+			found = append(found, &o.Orphan)
+		}
+	}
 	slices.SortStableFunc(found, func(a, b *identity.Orphan) int { return cmp.Compare(a.Call, b.Call) })
 	return slices.CompactFunc(found, func(a, b *identity.Orphan) bool { return a.Call == b.Call })
+}
+
+// orphansAt lists a device's orphans. A monitor without a gap has them as its stream has carried them.
+func (p *pass) orphansAt(device string) []*identity.Orphan {
+	found, listed := p.atDevice[device]
+	if listed {
+		return found
+	}
+	add := func(o *orphan) {
+		switch {
+		case o == nil || slices.ContainsFunc(found, func(f *identity.Orphan) bool { return f.Call == o.Call }):
+		case o.stream != nil && p.src.IsContinuous(device):
+			found = append(found, p.asCarried(o, state.PartIn(o.stream, device)))
+		case o.model != nil || o.stream.GetModel() == 0: // otherwise the model has seen its end
+			found = append(found, &o.Orphan)
+		}
+	}
+	for c := range p.Stream(p.src.Switch, device) {
+		add(p.orphanOf(p.Calls.At(c.Model), c))
+	}
+	d, _ := p.DeviceByID(p.src.Switch, device)
+	for _, number := range d.GetCalls() {
+		add(p.orphanOf(p.Calls.At(number), nil))
+	}
+	if len(p.tracks) > 1 {
+		if p.atDevice == nil {
+			p.atDevice = make(map[string][]*identity.Orphan)
+		}
+		p.atDevice[device] = found
+	}
+	return found
 }
 
 // orphanOf returns the orphan of a live call of the model or of a relayed call; nil if it has a valid ID.
@@ -77,6 +90,7 @@ func (p *pass) orphanOf(model *fsmpb.Call, stream *fsmpb.RelayedCall) *orphan {
 		return nil
 	}
 	if o := p.orphans[number]; o != nil {
+		o.stream = cmp.Or(o.stream, stream)
 		return o
 	}
 	o := &orphan{model: model, stream: stream}
@@ -169,7 +183,7 @@ func (p *pass) describePart(o *identity.Orphan, part *fsmpb.RelayedPart) {
 func (p *pass) asCarried(o *orphan, part *fsmpb.RelayedPart) *identity.Orphan {
 	view := o.Orphan
 	view.Parties, view.Absent, view.Progress, view.Continuous = nil, nil, identity.Announced, o.stream.Name.GetEpoch() != 0
-	if part != nil {
+	if state.Present(part) {
 		p.describePart(&view, part)
 	}
 	for _, party := range append(slices.Clip(o.Parties), identity.Party{Name: o.stream.Calling}) {

@@ -44,8 +44,9 @@ type pass struct {
 	*Tracks
 	src      *callmodel.Source
 	tracks   []*track
-	compared map[string]bool    // the devices whose snapshots are among the rows; only looked up
-	orphans  map[uint64]*orphan // nil for a call that is none; only looked up
+	compared map[string]bool               // the devices whose snapshots are among the rows; only looked up
+	orphans  map[uint64]*orphan            // only looked up
+	atDevice map[string][]*identity.Orphan // the same
 }
 
 // run adds a fact to those that wait, unless it is nil, and applies all that it can. force selects rows
@@ -57,13 +58,11 @@ func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool)
 		r.forced = w.DueMs <= t.TimeMS || force != nil && force(r)
 		rows = append(rows, r)
 	}
-	if present != nil {
-		rows = append(rows, present)
-	} else if force != nil && !slices.ContainsFunc(rows, force) {
-		return
-	}
-	if len(rows) > maxWaiting {
+	if len(rows) >= maxWaiting && present != nil {
 		rows[0].forced = true
+	}
+	if present != nil || force != nil {
+		rows = affected(rows, present)
 	}
 	forcePredecessors(rows)
 	for again := len(rows) > 0; again; {
@@ -75,6 +74,29 @@ func (t *Tracks) run(src *callmodel.Source, present *row, force func(*row) bool)
 	}
 	t.store(src.Switch, rows)
 	t.relay.SetSource(src)
+}
+
+// affected selects the rows for which a pass can change something: the present one, which it appends, those
+// that are forced or await its snapshot, and all that are connected with them by devices and call IDs.
+func affected(rows []*row, present *row) []*row {
+	if present != nil {
+		rows = append(rows, present)
+	}
+	if len(rows) == 1 && present != nil {
+		return rows
+	}
+	compares := present != nil && present.Fact.GetDeviceSnapshot() != nil
+	reached, selected := make(keys), make(map[*row]bool) // only looked up
+	for grown := true; grown; {
+		grown = false
+		for _, r := range rows {
+			if !selected[r] && (r == present || r.forced || compares && slices.Contains(r.Awaited, present.Device) || reached.meet(r)) {
+				reached.add(r)
+				selected[r], grown = true, true
+			}
+		}
+	}
+	return slices.DeleteFunc(rows, func(r *row) bool { return !selected[r] })
 }
 
 func forcePredecessors(rows []*row) {
@@ -101,11 +123,11 @@ func (t *Tracks) store(sw string, rows []*row) {
 			t.tables.Waiting.Edit(r.WaitingFact, func(w *fsmpb.WaitingFact) { w.Awaited = awaited })
 		}
 	}
-	if len(rows) > 0 {
-		t.SetDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw, rows[0].DueMs)
-	} else if t.HasDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw) {
-		t.ClearDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw)
+	for oldest := range t.Waiting(sw) {
+		t.SetDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw, oldest.DueMs)
+		return
 	}
+	t.ClearDeadline(fsmpb.DeadlineKind_WAITING_FACTS, sw)
 }
 
 // gather makes a track of each call ID that is unknown in its first row. A later life of the ID is left

@@ -9,6 +9,7 @@ import (
 	"github.com/holdline/holdline/fsm/internal/callmodel"
 	"github.com/holdline/holdline/fsm/internal/state"
 	"github.com/holdline/holdline/fsm/internal/streams"
+	"google.golang.org/protobuf/proto"
 )
 
 // The limits of the wait for snapshots. Beyond them, the evidence so far decides.
@@ -105,10 +106,16 @@ func voidsCallIDs(src *callmodel.Source, f *fsmpb.Fact) (device string, voids bo
 func (t *Tracks) admit(src *callmodel.Source, r *row) {
 	follows := t.WaitsAt(src.Switch, r.Device) || slices.ContainsFunc(r.Calls, func(id string) bool { return t.WaitsUnder(src.Switch, id) })
 	undecided := slices.ContainsFunc(r.Calls, func(id string) bool { return !t.isKnown(src, r, id) })
-	switch snapshot := r.Fact.GetDeviceSnapshot(); {
-	case snapshot != nil && t.WaitingFacts.Len() > 0, undecided, follows:
-		failed := snapshot.GetError() != "" && !snapshot.UnknownDevice
-		r.forced = r.Device == "" || failed // the switch or a client waits for a fact without a device
+	snapshot := r.Fact.GetDeviceSnapshot()
+	failed := snapshot.GetError() != "" && !snapshot.UnknownDevice
+	r.forced = r.Device == "" || failed // the switch or a client waits for a fact without a device
+	switch {
+	case follows && snapshot == nil && !r.forced && t.WaitingFacts.Len() < maxWaiting:
+		if undecided { // the pass that releases its predecessors will judge it
+			r.Awaited = []string{r.Device}
+		}
+		t.tables.Waiting.Put(proto.CloneOf(r.WaitingFact))
+	case undecided, follows, snapshot != nil && t.WaitingFacts.Len() > 0:
 		t.run(src, r, nil)
 	default:
 		t.apply(src, r.Fact)

@@ -266,3 +266,21 @@ func TestWaitingFactsEndWithTheirSwitch(t *testing.T) {
 		t.Error("a fact of the deleted switch still waits")
 	}
 }
+
+func TestFormerLeadersCommandsForceNoDecision(t *testing.T) {
+	r := newRig(t, state.MaxLevel, talking)
+	report := &fsmpb.LinkReport{Link: r.Link, Epoch: r.Epoch, Closed: true}
+	r.Failover(devices...).Copies("A: Held y/A local=hold")
+	r.Apply(&fsmpb.Command{Kind: &fsmpb.Command_LinkReport{LinkReport: report}},
+		&fsmpb.Command{Kind: &fsmpb.Command_ClaimLink{ClaimLink: &fsmpb.ClaimLink{Switch: "pbx", Link: "one", Node: "n2"}}})
+	r.snapshot("A", "y:hold "+customer+"hold").want("A: held 1")
+}
+
+func TestResetFollowsASnapshotThatHasWaited(t *testing.T) {
+	r := afterGap(t, "Q: Queued x/Q calling=+1 called=Q local=queued")
+	r.snapshot("B").snapshot("A", "y:alerting calling=+1 called=Q parties=+1:connected,A:alerting")
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Monitor{Monitor: &fsmpb.UpstreamMonitor{Device: "Q", Category: "operation", Value: "generic"}}})
+	if r.want("A: delivered* 1").Pass(state.Second); fsmtest.Data(r.M).Journals.At("pbx").LastGap == 0 {
+		t.Error("the journal has not reported the gap")
+	}
+}
