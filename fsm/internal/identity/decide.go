@@ -60,11 +60,12 @@ func Decide(tracks []*Track) []Verdict {
 	}
 	for i, t := range tracks {
 		for _, o := range t.Candidates {
-			if taken[o.Call] {
+			if taken[o.Call] || !t.Final { // only a snapshot shows that it is left over
 				continue
 			}
-			if m, ok := mergerInto(t, verdicts[i].Orphan, o, tracks); ok {
-				verdicts[i].Mergers, taken[o.Call] = append(verdicts[i].Mergers, m), true
+			v := &verdicts[i]
+			if m, ok := mergerInto(t, v.Orphan, o, tracks); ok {
+				v.Mergers, v.Open, v.Certain, taken[o.Call] = append(v.Mergers, m), append(v.Open, o), false, true
 			}
 		}
 	}

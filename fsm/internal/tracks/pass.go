@@ -183,6 +183,8 @@ func (p *pass) decide() {
 	}
 	for i, v := range identity.Decide(evidence) {
 		k := p.tracks[i]
+		unseen := func(m identity.Merger) bool { return !p.hasLookedFor(m.Orphan) }
+		v.Mergers = slices.DeleteFunc(v.Mergers, unseen)
 		k.verdict = v
 		for _, o := range v.Open {
 			if !slices.ContainsFunc(k.devices, o.Has) { // it may still be where it was
@@ -208,6 +210,12 @@ func (p *pass) decide() {
 func (p *pass) awaitsSnapshot(device string) bool {
 	d, ok := p.DeviceByID(p.src.Switch, device)
 	return ok && !p.compared[device] && !p.Verified(d) && (p.Reported(d) || p.Wanted(d) && !d.Refused && d.Silent == 0)
+}
+
+// hasLookedFor reports whether one of an orphan's devices has had its snapshot, or none will.
+func (p *pass) hasLookedFor(o *identity.Orphan) bool {
+	compared := func(party identity.Party) bool { return party.DN && !p.awaitsSnapshot(party.Name) }
+	return len(o.Absent) > 0 || len(p.awaitedParties(o)) == 0 || slices.ContainsFunc(o.Parties, compared)
 }
 
 func (p *pass) awaitedParties(o *identity.Orphan) (devices []string) {

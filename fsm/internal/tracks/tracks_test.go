@@ -284,3 +284,13 @@ func TestResetFollowsASnapshotThatHasWaited(t *testing.T) {
 		t.Error("the journal has not reported the gap")
 	}
 }
+
+// A has called B, and passed a customer to B. Both calls go on.
+func TestEventAloneShowsNoMerger(t *testing.T) {
+	r := afterGap(t, `A: Originated x/A calling=A called=B local=connected linkage=K
+		B: Delivered x/B calling=A called=B local=alerting linkage=K
+		A: Delivered y/A calling=+1 called=A local=alerting linkage=L`)
+	r.Copies("B: Established q/B calling=+1 called=A local=connected linkage=L")
+	r.snapshot("A", "p:connected linkage=K").snapshot("B", "p:alerting linkage=K", "q:connected linkage=L")
+	r.WantCalls("1 A=connected B=alerting; 2 +1=connected B=connected")
+}

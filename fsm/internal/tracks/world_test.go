@@ -201,10 +201,11 @@ func reach(from world, depth int, visible bool) []path {
 }
 
 // beginnings lists the worlds with calls within so many moves, except those that only swap names. It adds
-// a held call, and its consultation, which lie deeper.
+// two calls at one station, a held call and its consultation, which lie deeper.
 func beginnings(depth int) (all []path) {
 	seen := map[world]bool{{}: true}
 	deeper := []path{
+		play("100 calls 200", "+1 calls 100"),
 		play("+1 calls 100", "100 answers call 1", "100 holds call 1"),
 		play("+1 calls 100", "100 answers call 1", "100 holds call 1", "100 calls 200"),
 		play("100 calls +1", "+1 answers call 1", "100 holds call 1", "100 calls +2"),
