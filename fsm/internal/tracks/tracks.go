@@ -75,7 +75,7 @@ func (t *Tracks) convert(src *callmodel.Source) {
 	src.RanksCalls = true
 }
 
-// isOrdinary recognises most events without an allocation: nothing waits, and their only call ID is known.
+// isOrdinary is a short cut for most events: nothing waits, and their only call ID is known or starts a call.
 func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
 	e := f.GetCall()
 	if e == nil || t.WaitingFacts.Len() > 0 || callmodel.IsMerger(e.Type) {
@@ -85,8 +85,31 @@ func (t *Tracks) isOrdinary(src *callmodel.Source, f *fsmpb.Fact) bool {
 	if slices.ContainsFunc(f.GetVerbatim().GetCalls(), func(other string) bool { return other != id }) {
 		return false
 	}
-	c := t.Calls.At(t.CallFor(src.Link.Name, id))
-	return state.ConnOf(c, e.Via).GetEpoch() == src.Epoch && src.IsCurrentID(c, id)
+	call := t.CallFor(src.Link.Name, id)
+	c := t.Calls.At(call)
+	if state.ConnOf(c, e.Via).GetEpoch() == src.Epoch {
+		return src.IsCurrentID(c, id)
+	}
+	d, ok := t.DeviceByID(src.Switch, e.Via)
+	return ok && t.Verified(d) && (src.CallIDCurrent(call, id) || c == nil && t.startsCall(src, d, e))
+}
+
+// startsCall reports whether an event brings a call to a resynced device, and no orphan is a candidate for it.
+func (t *Tracks) startsCall(src *callmodel.Source, d *fsmpb.Device, e *fsmpb.CallEvent) bool {
+	hasOrphan := func(calls []uint64) bool {
+		return slices.ContainsFunc(calls, func(id uint64) bool { return !src.HasCurrentID(t.Calls.At(id)) })
+	}
+	if !callmodel.CanStartCall(e.Type) || e.Subject.GetDevice() != d.Id || hasOrphan(d.Calls) {
+		return false
+	}
+	caller := &fsmpb.Party{Kind: fsmpb.Party_DEVICE, Id: nameOf(src, e.Calling)}
+	if callmodel.Originates(e.Type) {
+		caller.Id = d.Id
+	}
+	calling, _ := t.DeviceByID(src.Switch, caller.Id)
+	return caller.Id != "" && !hasOrphan(calling.GetCalls()) && !hasOrphan(t.CallsWithTrait(state.LinkageTrait(src.Switch, e.Linkage))) &&
+		!hasOrphan(t.CallsWithTrait(state.PartyTrait(src.Switch, state.AsCaller, caller))) &&
+		!hasOrphan(t.CallsWithTrait(state.PartyTrait(src.Switch, state.AsTransferrer, caller)))
 }
 
 // voidsCallIDs reports whether a fact may begin a gap, at a device or at all of them. No later snapshot can
