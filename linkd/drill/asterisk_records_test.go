@@ -19,7 +19,8 @@ import (
 
 // TestRealAsteriskRecords plays CALLERS (500) mixed calls, over 60% of them through queues, while KILLS (10)
 // leaders die. The records and queue figures must agree with Asterisk's CEL, CDR and queue_log, and be the
-// same on every node and on a control node.
+// same on every node and on a control node. It needs an idle machine: Asterisk's events have no gaps only while it
+// responds to keepalives, and waits are timed by their receipt.
 func TestRealAsteriskRecords(t *testing.T) {
 	program := os.Getenv("ASTERISK")
 	if program == "" {
@@ -50,7 +51,7 @@ func TestRealAsteriskRecords(t *testing.T) {
 	control := startControlNode(ctx, t, cluster, o, []string{pbx.AMI}, slices.Concat(site.Stations, []string{"7000", "7001", "7002"}))
 
 	calls, kills := fromEnvironment("CALLERS", 500), fromEnvironment("KILLS", 10)
-	check(people.playThroughKills(cluster, calls, kills, fromEnvironment("CALLS_PER_SECOND", 5)))
+	check(people.playThroughKills(cluster, calls, kills, fromEnvironment("CALLS_PER_SECOND", 4)))
 	callers := awaitLogs(ctx, t, pbx)
 	t.Logf("%d callers in the CEL, through %d leader kills", len(callers), kills)
 
@@ -78,45 +79,52 @@ func fromEnvironment(name string, otherwise int) int {
 	return otherwise
 }
 
-// playThroughKills makes at least some calls, and goes on until all the kills are over.
+// playThroughKills makes the calls in one batch per kill. The leader dies late in each batch, with calls in
+// every state. The next batch waits for its restart, so a slow machine gets no more calls than a fast one.
 func (c *callCentre) playThroughKills(cluster *Cluster, calls, kills, perSecond int) error {
-	between := time.Second / time.Duration(max(1, perSecond))
-	killed := make(chan error, 1)
-	go func() {
-		killed <- killLeaders(c.ctx, cluster, kills, between*time.Duration(calls)/time.Duration(kills+1))
-	}()
 	var playing sync.WaitGroup
 	defer playing.Wait()
-	flows := slices.Concat(queueFlows, queueFlows, otherFlows)
-	for n := 0; (n < calls || len(killed) == 0) && sleep(c.ctx, between) == nil; n++ {
-		if n%len(flows) == 0 {
-			rand.Shuffle(len(flows), func(i, j int) { flows[i], flows[j] = flows[j], flows[i] })
+	flows, between := slices.Concat(queueFlows, queueFlows, otherFlows), time.Second/time.Duration(max(1, perSecond))
+	for n, batch, batches := 0, 1, max(1, kills); batch <= batches; batch++ {
+		end := calls * batch / batches
+		restarted := make(chan error, 1)
+		if kills == 0 {
+			restarted <- nil
+		} else {
+			delay := max(alignTime, between*time.Duration(end-n)*4/5)
+			go func() { restarted <- killLeader(c.ctx, cluster, delay) }()
 		}
-		f := flows[n%len(flows)]
-		playing.Go(func() { c.play(n, f) })
-	}
-	return <-killed
-}
-
-// killLeaders kills and restarts the leader at an interval, or as soon as the last one stands by again.
-func killLeaders(ctx context.Context, c *Cluster, kills int, interval time.Duration) error {
-	for next := time.Now().Add(interval); kills > 0; kills, next = kills-1, next.Add(interval) {
-		if err := sleep(ctx, max(alignTime, time.Until(next))); err != nil {
-			return err
+		for ; n < end && sleep(c.ctx, between) == nil; n++ {
+			if n%len(flows) == 0 {
+				rand.Shuffle(len(flows), func(i, j int) { flows[i], flows[j] = flows[j], flows[i] })
+			}
+			number, f := n, flows[n%len(flows)]
+			playing.Go(func() { c.play(number, f) })
 		}
-		leader, err := c.Leader(ctx)
-		if err != nil {
-			return err
-		}
-		leader.Kill()
-		if _, err = c.Leader(ctx); err == nil {
-			err = leader.Start()
-		}
-		if err = cmp.Or(err, leader.WaitReady(ctx)); err != nil {
+		if err := <-restarted; err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// killLeader kills the leader after a delay, and restarts it once another node leads.
+func killLeader(ctx context.Context, c *Cluster, delay time.Duration) error {
+	if err := sleep(ctx, delay); err != nil {
+		return err
+	}
+	leader, err := c.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	leader.Kill()
+	if _, err := c.Leader(ctx); err != nil {
+		return err
+	}
+	if err := leader.Start(); err != nil {
+		return err
+	}
+	return leader.WaitReady(ctx)
 }
 
 // awaitLogs returns the callers once Asterisk has logged the end of each.
