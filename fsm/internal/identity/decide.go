@@ -12,6 +12,8 @@ type Verdict struct {
 	Certain bool
 	// Doubtful means that the track is taken for a new call only for lack of evidence.
 	Doubtful bool
+	// Ambiguous means that it is taken for a new call because it fits no orphan better than its rivals do.
+	Ambiguous bool
 	// Open are the candidates about which snapshots may show more.
 	Open []*Orphan
 }
@@ -53,10 +55,15 @@ func Decide(tracks []*Track) []Verdict {
 		return verdicts
 	}
 	taken := make(map[uint64]bool) // only looked up
-	for _, p := range bestPairs(pairs) {
+	for _, p := range bestPairs(slices.Clone(pairs)) {
 		v := &verdicts[p.track]
 		v.Orphan, v.Doubtful, taken[p.orphan.Call] = p.orphan, false, true
 		v.Certain = p.score.rank == proven || p.score.rank == continuous && (p.score.witnessed || len(v.Open) == 1)
+	}
+	for _, p := range pairs {
+		if v := &verdicts[p.track]; v.Orphan == nil && !taken[p.orphan.Call] {
+			v.Ambiguous = true
+		}
 	}
 	for i, t := range tracks {
 		for _, o := range t.Candidates {

@@ -270,6 +270,9 @@ func (p *pass) applyRow(r *row) {
 		defer func(was int64) { p.ReceivedMS = was }(p.ReceivedMS)
 		p.ReceivedMS = f.ReceivedMs
 	}
+	if slices.ContainsFunc(r.tracks, func(k *track) bool { return k.verdict.Ambiguous }) && src.IsContinuous(r.Device) {
+		src.BeginGap(r.Device) // no event will end the orphans
+	}
 	doubtful := func(k *track) bool {
 		return isAbout(f.GetCall(), k.ID) && k.verdict.Orphan == nil && (k.verdict.Doubtful && !k.listed || r.leavesUnknown)
 	}

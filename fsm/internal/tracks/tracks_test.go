@@ -294,3 +294,12 @@ func TestEventAloneShowsNoMerger(t *testing.T) {
 	r.snapshot("A", "p:connected linkage=K").snapshot("B", "p:alerting linkage=K", "q:connected linkage=L")
 	r.WantCalls("1 A=connected B=alerting; 2 +1=connected B=connected")
 }
+
+func TestIndistinguishableCallsOnAnotherLinkAreAGap(t *testing.T) {
+	r := newRig(t, state.MaxLevel, ringing+"\n"+strings.Replace(ringing, "x/", "y/", 1)+"\nA: Delivered z/A calling=+2 called=A local=alerting")
+	r.Inherit(&fsmpb.Inheritance{MonitorEpoch: r.Epoch}, nil)
+	r.snapshot("A", "p:alerting "+customer+"alerting", "q:alerting "+customer+"alerting", "o:alerting far=+2")
+	r.want("A: connectioncleared* 1", "A: connectioncleared* 2", "A: delivered* 4", "A: delivered* 5")
+	r.Copies("A: Established o/A local=connected")
+	r.want("A: established 3")
+}

@@ -63,6 +63,11 @@ func (x *identities) learn(device string, m *message) {
 		x.addCaller(family, m.subject)
 	}
 	x.addCaller(family, m.calling)
+	if m.merger != nil { // afterwards a switch may name any party as the caller
+		for party := range m.merger.members {
+			x.addCaller(family, party)
+		}
+	}
 	for _, call := range m.calls {
 		if from, to := x.family(call), x.family(m.call); from != to {
 			x.mergedInto[from] = to

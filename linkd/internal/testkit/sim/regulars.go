@@ -59,6 +59,9 @@ func regularMoves(m *model.Model, rnd *rand.Rand) []model.Move {
 	customer := regularCustomers[rnd.IntN(len(regularCustomers))]
 	act := func(action, to string) model.Move { return model.Move{Action: action, Device: station, To: to} }
 	start := []model.Move{{Action: "inbound", Device: customer, To: station}, act("dial", customer), act("dial", colleague)}[max(0, rnd.IntN(5)-2)]
+	if len(m.Calls.At(customer)) > 0 { // two simultaneous calls of the same parties cannot be told apart
+		start = act("dial", colleague)
+	}
 	calls := m.Calls.At(station)
 	if len(calls) == 0 {
 		return []model.Move{start}
@@ -66,6 +69,9 @@ func regularMoves(m *model.Model, rnd *rand.Rand) []model.Move {
 	c := calls[len(calls)-1]
 	hangUp := model.Move{Action: "clearcall", Call: c.ID.String()}
 	choices := [][]model.Move{{hangUp}, {hangUp, start}}
+	if i := slices.IndexFunc(regularCustomers, func(number string) bool { return c.At(number) != nil }); i >= 0 {
+		choices = append(choices, []model.Move{hangUp, {Action: "inbound", Device: regularCustomers[i], To: station}})
+	}
 	switch {
 	case len(calls) > 1:
 		choices = append(choices, []model.Move{act("transfer", "")}, []model.Move{act("conference", "")}, []model.Move{act("alternate", "")})
