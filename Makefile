@@ -63,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -173,6 +173,9 @@ release-check: release-linkd test-programs ## a rolling upgrade from the last re
 
 record-release: $(OLD) ## record the last release's Raft logs for TestGoldenRecordings, once: 10 minutes
 	SKIP='$(SKIP_LONG)' fsm/testdata/recorder/record.sh $(OLD) bin/record-$(RELEASE)
+
+record-scenarios: $(OLD) ## record this tree's scenarios for TestGoldenScenarios, with the last release's results: minutes
+	fsm/testdata/recorder/scenarios.sh $(OLD) bin/record-scenarios
 
 # The level and the version rise by design. No importer can name an internal package, so a type
 # whose package has only moved to another directory under internal is no change.

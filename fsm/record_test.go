@@ -25,7 +25,7 @@ const (
 	shortLog = 60
 	// These keep the replay within seconds. No further log of a source is kept after maxEntries, and
 	// none whose Raft snapshots exceed maxRestored bytes.
-	maxEntries  = 12_000
+	maxEntries  = 24_000
 	maxRestored = 256 << 10
 	// readEvery is the number of entries between two calls of readAll.
 	readEvery = 200
@@ -41,7 +41,7 @@ type capturedStep struct {
 	Entry       []byte
 }
 
-// TestRecordRelease is the second half of testdata/recorder/record.sh. It replays captured logs,
+// TestRecordRelease selects for the scripts in testdata/recorder. It replays captured logs,
 // shortest first, and keeps each up to the last entry that covers a new statement.
 func TestRecordRelease(t *testing.T) {
 	to := os.Getenv("RECORD_TO")
@@ -67,16 +67,49 @@ func TestRecordRelease(t *testing.T) {
 			kept, entries = append(kept, r), entries+n
 		}
 	}
+	t.Logf("%s: %d of %d logs, %d entries, %d KB", filepath.Base(to), len(kept), len(logs), entries, writeRecordings(t, to, kept)>>10)
+}
+
+// TestRecordAgain has the last release record the logs that a later tree has selected. States from
+// the middle of a test are left out, because the later level may have written them.
+func TestRecordAgain(t *testing.T) {
+	file := os.Getenv("RECORD_AGAIN")
+	if file == "" {
+		t.Skip("make record-scenarios runs it")
+	}
+	var kept []recording
+	for _, r := range readRecordings(t, file) {
+		if r.Steps[0].Index > 1 {
+			continue
+		}
+		for i := range r.Steps[1:] {
+			r.Steps[1+i].Restore = nil
+		}
+		r.lower(t, fsm.MaxLevel) // which drops the fields that the release does not know
+		m := fsm.New()
+		if n := slices.IndexFunc(r.Steps, func(s recordedStep) bool { _, err := s.apply(m); return err != nil }); n >= 0 {
+			r.Steps = r.Steps[:n]
+		}
+		if len(r.Steps) > 0 {
+			r.complete(t)
+			kept = append(kept, r)
+		}
+	}
+	t.Logf("%s: %d logs, %d KB", filepath.Base(file), len(kept), writeRecordings(t, file, kept)>>10)
+}
+
+// writeRecordings returns the size of the file.
+func writeRecordings(t *testing.T, file string, all []recording) int {
 	var b bytes.Buffer
 	w, err := zstd.NewWriter(&b, zstd.WithEncoderLevel(zstd.SpeedBestCompression))
 	if err == nil {
-		err = errors.Join(gob.NewEncoder(w).Encode(kept), w.Close())
+		err = errors.Join(gob.NewEncoder(w).Encode(all), w.Close())
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, to, b.Bytes())
-	t.Logf("%s: %d of %d logs, %d entries, %d KB", filepath.Base(to), len(kept), len(logs), entries, b.Len()>>10)
+	write(t, file, b.Bytes())
+	return b.Len()
 }
 
 // readCaptured returns the logs of a directory, shortest first, without their results.
@@ -123,7 +156,7 @@ func (r recording) restoredBytes() (n int) {
 func (r recording) lower(t *testing.T, level uint32) {
 	for i := range r.Steps {
 		s, e := &r.Steps[i], new(fsmpb.Entry)
-		if err := proto.Unmarshal(s.Entry, e); err != nil {
+		if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(s.Entry, e); err != nil {
 			t.Fatalf("%s: %v", r.Name, err)
 		}
 		for _, c := range e.Commands {

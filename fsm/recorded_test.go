@@ -72,6 +72,28 @@ func TestGoldenRecordings(t *testing.T) {
 	}
 }
 
+// TestGoldenScenarios replays this tree's scenarios. Below the open level, the results are the last
+// release's, so a failure means that new behaviour lacks its level. At the open level they are this
+// tree's, and -update accepts an intended change.
+func TestGoldenScenarios(t *testing.T) {
+	dir := filepath.Join("testdata", "golden", "scenarios")
+	if *update {
+		file := filepath.Join(dir, "open.gob.zst")
+		all := readRecordings(t, file)
+		for i := range all {
+			all[i].complete(t)
+		}
+		writeRecordings(t, file, all)
+	}
+	for _, file := range []string{"closed.gob.zst", "earlier.gob.zst", "open.gob.zst"} {
+		for _, r := range readRecordings(t, filepath.Join(dir, file)) {
+			if err := r.replay(); err != nil {
+				t.Errorf("%s: %s at level %d: %v", file, r.Name, r.Level, err)
+			}
+		}
+	}
+}
+
 func (r recording) replay() error {
 	m := fsm.New()
 	for _, s := range r.Steps {

@@ -1,6 +1,6 @@
 package machine
 
-// record.sh adds this file to a copy of a release's package machine, whose Apply it renames to apply.
+// steps.sh adds this file to a copy of package machine, whose Apply it renames to apply.
 
 import (
 	"bytes"
