@@ -65,7 +65,7 @@ func TestKnownSurvivesTheState(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(fields) != 9 {
+	if len(fields) != 10 {
 		t.Errorf("%d settings", len(fields))
 	}
 	if diff := cmp.Diff(k, clients.KnownAs(k.Setup())); diff != "" {

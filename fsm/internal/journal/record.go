@@ -167,8 +167,10 @@ func (r record) identify(ch *fsmpb.CallChange) {
 	if r.Called == "" && state.IsDevice(ch.Called) {
 		r.Called = ch.Called.Id
 	}
+	// After a transfer, a change may still have the name of the party that made the consultation.
+	mayBeCallers := r.CallingName == "" && (r.s.Level < state.LevelOwnCallerName || r.Calling == "" || !state.IsDevice(ch.Calling) && ch.ResultCall == 0)
 	for _, v := range ch.Data.GetVariables() {
-		if v.Name == nameVariable && len(v.Value) <= state.MaxName && (r.CallingName == "" || state.IsParty(ch.Calling, r.Calling)) {
+		if v.Name == nameVariable && len(v.Value) <= state.MaxName && (mayBeCallers || state.IsParty(ch.Calling, r.Calling)) {
 			r.CallingName = validText(v.Value)
 		}
 	}

@@ -172,6 +172,9 @@ const (
 	// LevelExtendedSignOns: a sign-on can be extended without the risk of starting it again.
 	LevelExtendedSignOns = 13
 
+	// LevelOwnCallerName: a caller without a name does not get another party's.
+	LevelOwnCallerName = 13
+
 	// LevelClientSwitches: clients have switches.
 	LevelClientSwitches = 13
 

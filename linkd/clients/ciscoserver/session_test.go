@@ -163,7 +163,7 @@ func TestLinkLost(t *testing.T) {
 		a.expect("SYSTEM 3 5000 peripheral online")
 		b.expect("SYSTEM 3 5000 peripheral online")
 		time.Sleep(time.Second)
-		cl.callOf("b", fsmpb.EventType_DELIVERED, "1002", fsmpb.ConnectionState_ALERTING, "1000", "1002")
+		cl.callOf("b", fsmpb.EventType_DELIVERED, "1002", fsmpb.ConnectionState_ALERTING, "5550100", "1002") // 1000 is not resynced
 		b.expect("BEGIN_CALL 2 1002", "DELIVERED 2 1002")
 	})
 }
