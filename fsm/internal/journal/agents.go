@@ -73,6 +73,15 @@ func (t *Journals) publishAgents(sw, device string) {
 	}
 }
 
+// publishAllAgents is publishAgents for each device of a switch.
+func (t *Journals) publishAllAgents(sw string) {
+	if t.Level >= state.LevelJournalAgents {
+		for _, d := range slices.Collect(t.DevicesOf(sw)) {
+			t.publishAgents(sw, d.Id)
+		}
+	}
+}
+
 // adoptAgents brings a switch's agents up to date without events.
 func (t *Journals) adoptAgents(sw string) {
 	if t.Level >= state.LevelJournalAgents {

@@ -77,6 +77,25 @@ func TestIslandHandsItsRecordsOver(t *testing.T) {
 	wantEnded(t, r, first+", 54 ANSWERED talk=1 missed=0")
 }
 
+func TestHealingPublishesTheAgentsThatTheIslandChanged(t *testing.T) {
+	r := withIsland(t)
+	r.Fact(&fsmpb.Fact{Body: &fsmpb.Fact_Agent{Agent: &fsmpb.AgentEvent{Type: fsmpb.EventType_AGENT_READY_EVENT, Device: "1000", AgentId: "ada"}}})
+	play(r, "52", rings, answers)
+	i := goAlone(r, false)
+	play(i, "52", ends)
+	r.Now = i.Now
+	r.Heal(i)
+	var got []string
+	for x := range r.M.View().JournalAfter("pbx", 0) {
+		if a := fsm.EventOf(x).Agent; a != nil {
+			got = append(got, a.State.String())
+		}
+	}
+	if want := "AGENT_READY AGENT_BUSY AGENT_READY"; strings.Join(got, " ") != want {
+		t.Errorf("the agent's events are %q, want %q", got, want)
+	}
+}
+
 func TestRecordEndsIntoTheOneOfARestartedIsland(t *testing.T) {
 	r := withIsland(t)
 	play(r, "52", rings)

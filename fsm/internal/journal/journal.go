@@ -264,7 +264,7 @@ func (t *Journals) resync(sw string) {
 	if !t.HasJournal(sw) {
 		return
 	}
-	t.adoptAgents(sw)
+	t.publishAllAgents(sw)
 	if t.adoptCalls(sw); t.Level < state.LevelOneReset {
 		t.ReportGap(sw)
 	} else {
