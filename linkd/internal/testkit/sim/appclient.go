@@ -345,7 +345,6 @@ func (a *appClient) disturb() {}
 
 // check requires a reset after an outage, and none after a failover. BroadWorks keeps its events meanwhile.
 func (a *appClient) check(want *expectation) {
-	a.checkFigures(want)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {

@@ -149,6 +149,9 @@ func (w *world) settle(want *expectation) {
 			problems = append(problems, differs)
 		}
 		if len(problems) == 0 {
+			if w.checkFigures(want); w.control.disagreement(want) != "" { // a request has caused events meanwhile
+				continue
+			}
 			w.check(want, verdicts)
 			w.checkClients(want)
 			w.control.check(want)

@@ -37,6 +37,15 @@ func (a *appClient) checkSince(e *appevent.Event) {
 	}
 }
 
+// checkFigures is the only check of a settled episode that takes time.
+func (w *world) checkFigures(want *expectation) {
+	for _, a := range w.attached {
+		if app, ok := a.(*appClient); ok {
+			app.checkFigures(want)
+		}
+	}
+}
+
 // checkFigures requires the same queue figures from all nodes while traffic is paused, and those of the
 // control node since the last episode that allowed a difference.
 func (a *appClient) checkFigures(want *expectation) {
