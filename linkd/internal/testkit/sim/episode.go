@@ -148,10 +148,12 @@ func (w *world) settle(want *expectation) {
 		if differs != "" {
 			problems = append(problems, differs)
 		}
-		if len(problems) == 0 {
-			if w.checkFigures(want); w.control.disagreement(want) != "" { // a request has caused events meanwhile
-				continue
+		if len(problems) == 0 { // reading the figures takes time, so the control node is compared again
+			if d := cmp.Or(w.figuresDisagreement(want), w.control.disagreement(want)); d != "" {
+				problems = append(problems, d)
 			}
+		}
+		if len(problems) == 0 {
 			w.check(want, verdicts)
 			w.checkClients(want)
 			w.control.check(want)

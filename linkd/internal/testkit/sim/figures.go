@@ -37,21 +37,23 @@ func (a *appClient) checkSince(e *appevent.Event) {
 	}
 }
 
-// checkFigures is the only check of a settled episode that takes time.
-func (w *world) checkFigures(want *expectation) {
+// figuresDisagreement says how the queue figures of two nodes differ; empty: they do not. Reading them
+// takes time, in which a request can change them.
+func (w *world) figuresDisagreement(want *expectation) string {
 	for _, a := range w.attached {
 		if app, ok := a.(*appClient); ok {
-			app.checkFigures(want)
+			return app.figuresDisagreement(want)
 		}
 	}
+	return ""
 }
 
-// checkFigures requires the same queue figures from all nodes while traffic is paused, and those of the
+// figuresDisagreement requires the same queue figures from all nodes while traffic is paused, and those of the
 // control node since the last episode that allowed a difference.
-func (a *appClient) checkFigures(want *expectation) {
+func (a *appClient) figuresDisagreement(want *expectation) string {
 	w := a.w
 	if leader := w.leader().running(); leader == nil || leader.Replica().View().Level() < fsm.LevelVisits {
-		return
+		return ""
 	}
 	var skew time.Duration
 	compared := want != nil && a.observed.comparison != nil && !a.figuresFrom.IsZero()
@@ -68,27 +70,31 @@ func (a *appClient) checkFigures(want *expectation) {
 		switch {
 		case got == nil: // it does not serve
 		case first == nil:
-			first = got
-			if compared {
-				a.compareWithControl(a.figuresOf(a.sockets, m.ip, a.figuresFrom), skew)
+			if first = got; !compared {
+				continue
+			}
+			if d := a.compareWithControl(a.figuresOf(a.sockets, m.ip, a.figuresFrom), skew); d != "" {
+				return d
 			}
 		default:
 			if d := figuresDiff(first, got, 0); d != "" {
-				w.fail("node %s has other queue figures than the first:\n%s", m.id, d)
+				return fmt.Sprintf("node %s has other queue figures than the first:\n%s", m.id, d)
 			}
 		}
 	}
+	return ""
 }
 
-func (a *appClient) compareWithControl(got *report.Queues, skew time.Duration) {
+func (a *appClient) compareWithControl(got *report.Queues, skew time.Duration) string {
 	control := a.figuresOf(&stack{network: a.w.net, ip: controlClientIP}, controlIP, a.figuresFrom)
 	if got == nil || control == nil {
-		a.w.fail("a node that had served gives no queue figures")
-	} else if d := figuresDiff(control, got, skew); d != "" {
-		a.w.fail("the queue figures differ (-control node, +cluster):\n%s", d)
-	} else {
-		a.w.count(func(r *Result) { r.Visits += got.Total.Offered })
+		return "a node that had served gives no queue figures"
 	}
+	if d := figuresDiff(control, got, skew); d != "" {
+		return "the queue figures differ (-control node, +cluster):\n" + d
+	}
+	a.w.count(func(r *Result) { r.Visits += got.Total.Offered })
+	return ""
 }
 
 // figuresOf returns a node's figures, or nil. No wait is near the threshold, where a skew would change a count.
