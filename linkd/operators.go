@@ -176,7 +176,7 @@ func (o *others) operator(n *fsm.Node) apipbconnect.OperatorClient {
 	if n.Level < fsm.LevelOperators { // such a release has no tunnel, and serves its API without TLS
 		return apipbconnect.NewOperatorClient(o.direct, "http://"+n.ApiAddress, connect.WithGRPC())
 	}
-	return apipbconnect.NewOperatorClient(o.client, "http://"+n.RaftAddress, connect.WithGRPC())
+	return api.NewNodeClient(o.client, "http://"+n.RaftAddress, connect.WithGRPC())
 }
 
 func (o *others) close() {

@@ -24,14 +24,18 @@ import (
 
 // Every method has its right, and what only looks is for readers but for who asks what.
 func TestEveryMethodHasARight(t *testing.T) {
-	methods := apipb.File_api_proto.Services().ByName("Operator").Methods()
-	for i := range methods.Len() {
-		if name := string(methods.Get(i).Name()); rights[name].role == fsmpb.Role_NOBODY {
-			t.Errorf("method %s: who may ask for it?", name)
+	services, count := apipb.File_api_proto.Services(), 0
+	for s := range services.Len() {
+		methods := services.Get(s).Methods()
+		count += methods.Len()
+		for i := range methods.Len() {
+			if name := string(methods.Get(i).Name()); rights[name].role == fsmpb.Role_NOBODY {
+				t.Errorf("method %s: who may ask for it?", name)
+			}
 		}
 	}
-	if len(rights) != methods.Len() {
-		t.Errorf("%d rights for %d methods", len(rights), methods.Len())
+	if len(rights) != count {
+		t.Errorf("%d rights for %d methods", len(rights), count)
 	}
 }
 

@@ -31,7 +31,7 @@ func (s *Service) EraseCalls(ctx context.Context, req *connect.Request[apipb.Era
 	case err != nil:
 		return nil, err
 	case leader != nil:
-		return leader.EraseCalls(ctx, connect.NewRequest(q))
+		return api.EraseCallsAt(leader, ctx, connect.NewRequest(q))
 	}
 	switches := slices.DeleteFunc(slices.Collect(v.Switches()), func(sw *fsm.Switch) bool { return q.Switch != "" && sw.Name != q.Switch })
 	if q.Switch != "" && len(switches) == 0 {

@@ -134,7 +134,10 @@ func New(o Options) *Service {
 	}
 }
 
-var _ apipbconnect.OperatorHandler = (*Service)(nil)
+var (
+	_ apipbconnect.OperatorHandler = (*Service)(nil)
+	_ apipbconnect.RecordsHandler  = (*Service)(nil)
+)
 
 // leader returns a client for the leading node, or nil where this node leads.
 func (s *Service) leader() (apipbconnect.OperatorClient, error) {

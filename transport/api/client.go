@@ -134,5 +134,5 @@ func (c *Client) answered(e endpoint) {
 }
 
 func (c *Client) operator(e endpoint) apipbconnect.OperatorClient {
-	return apipbconnect.NewOperatorClient(c.http, e.url(), connect.WithReadMaxBytes(64<<20))
+	return NewNodeClient(c.http, e.url(), connect.WithReadMaxBytes(64<<20))
 }

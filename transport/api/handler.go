@@ -47,11 +47,14 @@ var quickly = connect.WithCompression("gzip",
 		return w
 	})
 
-// NewHandler serves svc under the Operator's paths.
+// NewHandler serves svc under the Operator's paths, and under those of Records if it implements that.
 func NewHandler(svc Service, opts ...connect.HandlerOption) http.Handler {
 	opts = append([]connect.HandlerOption{connect.WithConditionalHandlerOptions(bound), connect.WithCompressMinBytes(1 << 10), quickly}, opts...)
 	mux := http.NewServeMux()
 	mux.Handle(apipbconnect.NewOperatorHandler(svc, opts...))
+	if records, ok := svc.(apipbconnect.RecordsHandler); ok {
+		mux.Handle(apipbconnect.NewRecordsHandler(records, opts...))
+	}
 	return mux
 }
 

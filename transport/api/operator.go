@@ -195,11 +195,6 @@ func (c *Client) CallHistory(ctx context.Context, q *apipb.CallHistoryRequest) (
 	return unary(ctx, c, request{op: "read the call history"}, apipbconnect.OperatorClient.CallHistory, q)
 }
 
-// EraseCalls removes the ended calls of a number. Repeating it is harmless.
-func (c *Client) EraseCalls(ctx context.Context, q *apipb.EraseCallsRequest) (*apipb.EraseCallsResponse, error) {
-	return unary(ctx, c, request{op: "erase calls", change: true}, apipbconnect.OperatorClient.EraseCalls, q)
-}
-
 // LogLevel shows or sets the level of the nodes' logs.
 func (c *Client) LogLevel(ctx context.Context, q *apipb.LogLevelRequest) (*apipb.LogLevelResponse, error) {
 	return unary(ctx, c, request{op: "get or set the log level"}, apipbconnect.OperatorClient.LogLevel, q)

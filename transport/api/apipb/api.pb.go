@@ -8438,7 +8438,7 @@ const file_api_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\acontent\x18\x03 \x01(\fR\acontent\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error2\xfa\x12\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error2\xa3\x12\n" +
 	"\bOperator\x12I\n" +
 	"\x06Status\x12\x1e.holdline.api.v1.StatusRequest\x1a\x1f.holdline.api.v1.StatusResponse\x12I\n" +
 	"\x06Alarms\x12\x1e.holdline.api.v1.AlarmsRequest\x1a\x1f.holdline.api.v1.AlarmsResponse\x12a\n" +
@@ -8468,11 +8468,12 @@ const file_api_proto_rawDesc = "" +
 	"\vCreateToken\x12#.holdline.api.v1.CreateTokenRequest\x1a$.holdline.api.v1.CreateTokenResponse\x12X\n" +
 	"\vRevokeToken\x12#.holdline.api.v1.RevokeTokenRequest\x1a$.holdline.api.v1.RevokeTokenResponse\x12H\n" +
 	"\x05Trace\x12\x1d.holdline.api.v1.TraceRequest\x1a\x1e.holdline.api.v1.TraceResponse0\x01\x12X\n" +
-	"\vCallHistory\x12#.holdline.api.v1.CallHistoryRequest\x1a$.holdline.api.v1.CallHistoryResponse\x12U\n" +
-	"\n" +
-	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponse\x12O\n" +
+	"\vCallHistory\x12#.holdline.api.v1.CallHistoryRequest\x1a$.holdline.api.v1.CallHistoryResponse\x12O\n" +
 	"\bLogLevel\x12 .holdline.api.v1.LogLevelRequest\x1a!.holdline.api.v1.LogLevelResponse\x12D\n" +
-	"\x05Debug\x12\x1d.holdline.api.v1.DebugRequest\x1a\x1a.holdline.api.v1.DebugFile0\x01B2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
+	"\x05Debug\x12\x1d.holdline.api.v1.DebugRequest\x1a\x1a.holdline.api.v1.DebugFile0\x012`\n" +
+	"\aRecords\x12U\n" +
+	"\n" +
+	"EraseCalls\x12\".holdline.api.v1.EraseCallsRequest\x1a#.holdline.api.v1.EraseCallsResponseB2Z0github.com/holdline/holdline/transport/api/apipbb\x06proto3"
 
 var (
 	file_api_proto_rawDescOnce sync.Once
@@ -8681,9 +8682,9 @@ var file_api_proto_depIdxs = []int32{
 	81, // 89: holdline.api.v1.Operator.RevokeToken:input_type -> holdline.api.v1.RevokeTokenRequest
 	83, // 90: holdline.api.v1.Operator.Trace:input_type -> holdline.api.v1.TraceRequest
 	88, // 91: holdline.api.v1.Operator.CallHistory:input_type -> holdline.api.v1.CallHistoryRequest
-	91, // 92: holdline.api.v1.Operator.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
-	93, // 93: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
-	96, // 94: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	93, // 92: holdline.api.v1.Operator.LogLevel:input_type -> holdline.api.v1.LogLevelRequest
+	96, // 93: holdline.api.v1.Operator.Debug:input_type -> holdline.api.v1.DebugRequest
+	91, // 94: holdline.api.v1.Records.EraseCalls:input_type -> holdline.api.v1.EraseCallsRequest
 	5,  // 95: holdline.api.v1.Operator.Status:output_type -> holdline.api.v1.StatusResponse
 	12, // 96: holdline.api.v1.Operator.Alarms:output_type -> holdline.api.v1.AlarmsResponse
 	15, // 97: holdline.api.v1.Operator.TransferLeader:output_type -> holdline.api.v1.TransferLeaderResponse
@@ -8711,9 +8712,9 @@ var file_api_proto_depIdxs = []int32{
 	82, // 119: holdline.api.v1.Operator.RevokeToken:output_type -> holdline.api.v1.RevokeTokenResponse
 	84, // 120: holdline.api.v1.Operator.Trace:output_type -> holdline.api.v1.TraceResponse
 	89, // 121: holdline.api.v1.Operator.CallHistory:output_type -> holdline.api.v1.CallHistoryResponse
-	92, // 122: holdline.api.v1.Operator.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
-	94, // 123: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
-	97, // 124: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	94, // 122: holdline.api.v1.Operator.LogLevel:output_type -> holdline.api.v1.LogLevelResponse
+	97, // 123: holdline.api.v1.Operator.Debug:output_type -> holdline.api.v1.DebugFile
+	92, // 124: holdline.api.v1.Records.EraseCalls:output_type -> holdline.api.v1.EraseCallsResponse
 	95, // [95:125] is the sub-list for method output_type
 	65, // [65:95] is the sub-list for method input_type
 	65, // [65:65] is the sub-list for extension type_name
@@ -8734,7 +8735,7 @@ func file_api_proto_init() {
 			NumEnums:      1,
 			NumMessages:   97,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_api_proto_goTypes,
 		DependencyIndexes: file_api_proto_depIdxs,

@@ -23,6 +23,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// OperatorName is the fully-qualified name of the Operator service.
 	OperatorName = "holdline.api.v1.Operator"
+	// RecordsName is the fully-qualified name of the Records service.
+	RecordsName = "holdline.api.v1.Records"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -87,12 +89,12 @@ const (
 	OperatorTraceProcedure = "/holdline.api.v1.Operator/Trace"
 	// OperatorCallHistoryProcedure is the fully-qualified name of the Operator's CallHistory RPC.
 	OperatorCallHistoryProcedure = "/holdline.api.v1.Operator/CallHistory"
-	// OperatorEraseCallsProcedure is the fully-qualified name of the Operator's EraseCalls RPC.
-	OperatorEraseCallsProcedure = "/holdline.api.v1.Operator/EraseCalls"
 	// OperatorLogLevelProcedure is the fully-qualified name of the Operator's LogLevel RPC.
 	OperatorLogLevelProcedure = "/holdline.api.v1.Operator/LogLevel"
 	// OperatorDebugProcedure is the fully-qualified name of the Operator's Debug RPC.
 	OperatorDebugProcedure = "/holdline.api.v1.Operator/Debug"
+	// RecordsEraseCallsProcedure is the fully-qualified name of the Records's EraseCalls RPC.
+	RecordsEraseCallsProcedure = "/holdline.api.v1.Records/EraseCalls"
 )
 
 // OperatorClient is a client for the holdline.api.v1.Operator service.
@@ -124,7 +126,6 @@ type OperatorClient interface {
 	RevokeToken(context.Context, *connect.Request[apipb.RevokeTokenRequest]) (*connect.Response[apipb.RevokeTokenResponse], error)
 	Trace(context.Context, *connect.Request[apipb.TraceRequest]) (*connect.ServerStreamForClient[apipb.TraceResponse], error)
 	CallHistory(context.Context, *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error)
-	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
 	LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error)
 	Debug(context.Context, *connect.Request[apipb.DebugRequest]) (*connect.ServerStreamForClient[apipb.DebugFile], error)
 }
@@ -302,12 +303,6 @@ func NewOperatorClient(httpClient connect.HTTPClient, baseURL string, opts ...co
 			connect.WithSchema(operatorMethods.ByName("CallHistory")),
 			connect.WithClientOptions(opts...),
 		),
-		eraseCalls: connect.NewClient[apipb.EraseCallsRequest, apipb.EraseCallsResponse](
-			httpClient,
-			baseURL+OperatorEraseCallsProcedure,
-			connect.WithSchema(operatorMethods.ByName("EraseCalls")),
-			connect.WithClientOptions(opts...),
-		),
 		logLevel: connect.NewClient[apipb.LogLevelRequest, apipb.LogLevelResponse](
 			httpClient,
 			baseURL+OperatorLogLevelProcedure,
@@ -352,7 +347,6 @@ type operatorClient struct {
 	revokeToken    *connect.Client[apipb.RevokeTokenRequest, apipb.RevokeTokenResponse]
 	trace          *connect.Client[apipb.TraceRequest, apipb.TraceResponse]
 	callHistory    *connect.Client[apipb.CallHistoryRequest, apipb.CallHistoryResponse]
-	eraseCalls     *connect.Client[apipb.EraseCallsRequest, apipb.EraseCallsResponse]
 	logLevel       *connect.Client[apipb.LogLevelRequest, apipb.LogLevelResponse]
 	debug          *connect.Client[apipb.DebugRequest, apipb.DebugFile]
 }
@@ -492,11 +486,6 @@ func (c *operatorClient) CallHistory(ctx context.Context, req *connect.Request[a
 	return c.callHistory.CallUnary(ctx, req)
 }
 
-// EraseCalls calls holdline.api.v1.Operator.EraseCalls.
-func (c *operatorClient) EraseCalls(ctx context.Context, req *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
-	return c.eraseCalls.CallUnary(ctx, req)
-}
-
 // LogLevel calls holdline.api.v1.Operator.LogLevel.
 func (c *operatorClient) LogLevel(ctx context.Context, req *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error) {
 	return c.logLevel.CallUnary(ctx, req)
@@ -536,7 +525,6 @@ type OperatorHandler interface {
 	RevokeToken(context.Context, *connect.Request[apipb.RevokeTokenRequest]) (*connect.Response[apipb.RevokeTokenResponse], error)
 	Trace(context.Context, *connect.Request[apipb.TraceRequest], *connect.ServerStream[apipb.TraceResponse]) error
 	CallHistory(context.Context, *connect.Request[apipb.CallHistoryRequest]) (*connect.Response[apipb.CallHistoryResponse], error)
-	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
 	LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error)
 	Debug(context.Context, *connect.Request[apipb.DebugRequest], *connect.ServerStream[apipb.DebugFile]) error
 }
@@ -710,12 +698,6 @@ func NewOperatorHandler(svc OperatorHandler, opts ...connect.HandlerOption) (str
 		connect.WithSchema(operatorMethods.ByName("CallHistory")),
 		connect.WithHandlerOptions(opts...),
 	)
-	operatorEraseCallsHandler := connect.NewUnaryHandler(
-		OperatorEraseCallsProcedure,
-		svc.EraseCalls,
-		connect.WithSchema(operatorMethods.ByName("EraseCalls")),
-		connect.WithHandlerOptions(opts...),
-	)
 	operatorLogLevelHandler := connect.NewUnaryHandler(
 		OperatorLogLevelProcedure,
 		svc.LogLevel,
@@ -784,8 +766,6 @@ func NewOperatorHandler(svc OperatorHandler, opts ...connect.HandlerOption) (str
 			operatorTraceHandler.ServeHTTP(w, r)
 		case OperatorCallHistoryProcedure:
 			operatorCallHistoryHandler.ServeHTTP(w, r)
-		case OperatorEraseCallsProcedure:
-			operatorEraseCallsHandler.ServeHTTP(w, r)
 		case OperatorLogLevelProcedure:
 			operatorLogLevelHandler.ServeHTTP(w, r)
 		case OperatorDebugProcedure:
@@ -907,14 +887,80 @@ func (UnimplementedOperatorHandler) CallHistory(context.Context, *connect.Reques
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.CallHistory is not implemented"))
 }
 
-func (UnimplementedOperatorHandler) EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.EraseCalls is not implemented"))
-}
-
 func (UnimplementedOperatorHandler) LogLevel(context.Context, *connect.Request[apipb.LogLevelRequest]) (*connect.Response[apipb.LogLevelResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.LogLevel is not implemented"))
 }
 
 func (UnimplementedOperatorHandler) Debug(context.Context, *connect.Request[apipb.DebugRequest], *connect.ServerStream[apipb.DebugFile]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Operator.Debug is not implemented"))
+}
+
+// RecordsClient is a client for the holdline.api.v1.Records service.
+type RecordsClient interface {
+	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
+}
+
+// NewRecordsClient constructs a client for the holdline.api.v1.Records service. By default, it uses
+// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewRecordsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RecordsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	recordsMethods := apipb.File_api_proto.Services().ByName("Records").Methods()
+	return &recordsClient{
+		eraseCalls: connect.NewClient[apipb.EraseCallsRequest, apipb.EraseCallsResponse](
+			httpClient,
+			baseURL+RecordsEraseCallsProcedure,
+			connect.WithSchema(recordsMethods.ByName("EraseCalls")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// recordsClient implements RecordsClient.
+type recordsClient struct {
+	eraseCalls *connect.Client[apipb.EraseCallsRequest, apipb.EraseCallsResponse]
+}
+
+// EraseCalls calls holdline.api.v1.Records.EraseCalls.
+func (c *recordsClient) EraseCalls(ctx context.Context, req *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
+	return c.eraseCalls.CallUnary(ctx, req)
+}
+
+// RecordsHandler is an implementation of the holdline.api.v1.Records service.
+type RecordsHandler interface {
+	EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error)
+}
+
+// NewRecordsHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewRecordsHandler(svc RecordsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	recordsMethods := apipb.File_api_proto.Services().ByName("Records").Methods()
+	recordsEraseCallsHandler := connect.NewUnaryHandler(
+		RecordsEraseCallsProcedure,
+		svc.EraseCalls,
+		connect.WithSchema(recordsMethods.ByName("EraseCalls")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/holdline.api.v1.Records/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case RecordsEraseCallsProcedure:
+			recordsEraseCallsHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedRecordsHandler returns CodeUnimplemented from all methods.
+type UnimplementedRecordsHandler struct{}
+
+func (UnimplementedRecordsHandler) EraseCalls(context.Context, *connect.Request[apipb.EraseCallsRequest]) (*connect.Response[apipb.EraseCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("holdline.api.v1.Records.EraseCalls is not implemented"))
 }
