@@ -70,6 +70,10 @@ func TestOldImageWithoutLeader(t *testing.T) {
 				defer c.end()
 				m := c.image(c.stores[old])
 				after(c, old)
+				c.await(time.Minute, "the node has registered", func() bool {
+					n, _ := c.nodes[behind].Replica().View().Node(old)
+					return n.GetBootId() == c.nodes[old].Self().BootId
+				})
 				time.Sleep(2 * lookAgain)
 				c.down(behind)
 				lead, _ := c.leader()
