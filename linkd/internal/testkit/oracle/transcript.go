@@ -38,7 +38,7 @@ func CSTAMessage(device string, body []byte) Message {
 
 // Transcript holds what one client has received. Its zero value is empty.
 type Transcript struct {
-	// IDsPerLink means that the switch has other call IDs on each link, so a record's are only counted.
+	// IDsPerLink means that the switch has other call IDs on each link, so only their presence in a record is compared.
 	IDsPerLink bool
 	// FollowsCalls means that the switch reports the end of a call that has left all DNs.
 	FollowsCalls bool
