@@ -3,7 +3,8 @@ package main
 const description = `Simulates devices, agents and calls, and reports them to CTI clients over
 CSTA XML (ECMA-323 Annex J framing, with or without ECMA-354 sessions), CSTA in
 ASN.1 BER (--encoding ber), BroadWorks Xsi (Xsi-Events and Xsi-Actions over
-HTTP) or the Asterisk Manager Interface (user cti, secret secret).
+HTTP), the Asterisk Manager Interface (user cti, secret secret) or FreeSWITCH's
+event socket (password secret, domain pbx.example).
 
 EXAMPLE
 
@@ -28,6 +29,7 @@ HTTP
    GET /truth, /events?since=N, /requests, /messages, /violations, /associations
    GET /xsi      the state in Xsi terms, with channels and subscriptions
    GET /ami      the state as Asterisk channels
+   GET /esl      the connections that FreeSWITCH's channels show
    POST /traffic {"calls_per_second": 50}
    POST /do      {"action": A, "device": D, "to": D, "call": C, "other": C, ...}
       inbound offer accept offhook dialdigits dial answer hold retrieve consult
@@ -36,6 +38,7 @@ HTTP
    POST /fault/KIND
       crash        {"seconds": 2, "restart": false}
       restart      {"seconds": 2}
+      recover      {"seconds": 2}   a FreeSWITCH crashes, and restores its bridged calls
       drop         {"link": 1, "association": 0, "orderly": false}
       refuse       {"link": 1, "seconds": 5}
       hang         {"link": 1, "seconds": 5}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/transport/switchsim"
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
+	"github.com/holdline/holdline/transport/switchsim/eslface"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
 )
@@ -17,7 +18,7 @@ import (
 // flags are the program's; most fill the options themselves.
 func flags(o *switchsim.Options) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "protocol", Usage: "switch protocol: csta, xsi or ami", Value: "csta"},
+		&cli.StringFlag{Name: "protocol", Usage: "switch protocol: csta, xsi, ami or esl", Value: "csta"},
 		&cli.StringSliceFlag{Name: "listen", Usage: "`ADDRESS` of a CTI port or XSP; repeat for each link", Value: cli.NewStringSlice("127.0.0.1:8800", "127.0.0.1:8801")},
 		&cli.StringFlag{Name: "control", Usage: "`ADDRESS` of the HTTP API for state, faults and actions", Value: "127.0.0.1:8890"},
 		&cli.Uint64Flag{Name: "seed", Destination: &o.Seed, Usage: "random seed for the simulated traffic", Value: 1},
@@ -62,6 +63,9 @@ func flags(o *switchsim.Options) []cli.Flag {
 		&cli.DurationFlag{Name: "reply-timeout", Destination: &o.CSTA.ReplyTimeout, Usage: "time limit for a router's RouteSelect", Value: 2 * time.Second},
 		&cli.DurationFlag{Name: "route-wait", Destination: &o.RouteWait, Usage: "how long a call waits for a router at an Asterisk or BroadWorks route point; 0 = it takes the default route at once"},
 		&cli.StringSliceFlag{Name: "ami-setup", Usage: "`NAME` of a non-default Asterisk configuration to simulate; may be repeated: " + strings.Join(amiface.SetupNames(), ", ")},
+		&cli.BoolFlag{Name: "esl-threads", Destination: &o.ESL.Threads, Usage: "let the events of a FreeSWITCH channel change places, as on FusionPBX"},
+		&cli.BoolFlag{Name: "esl-two-tenants", Destination: &o.ESL.TwoTenants, Usage: "add the FreeSWITCH tenant " + eslface.Neighbour + ", with the same numbers and calls"},
+		&cli.BoolFlag{Name: "esl-no-callcenter", Destination: &o.ESL.NoCallcenter, Usage: "simulate a FreeSWITCH without mod_callcenter"},
 		&cli.StringFlag{Name: "xsi-domain", Destination: &o.Xsi.Domain, Usage: "domain part of user IDs", Value: "pbx.example"},
 		&cli.StringFlag{Name: "xsi-user-prefix", Destination: &o.Xsi.UserPrefix, Usage: "text before the number in user IDs, such as Desk_"},
 		&cli.StringFlag{Name: "xsi-user", Destination: &o.Xsi.User, Usage: "user for Basic authentication", Value: "ctiadmin@pbx.example"},

@@ -24,8 +24,8 @@ func run(c *cli.Context, opt switchsim.Options) error {
 	if c.NArg() > 0 {
 		return fmt.Errorf("unexpected argument %q: all settings are flags, see --help", c.Args().First())
 	}
-	if p := c.String("protocol"); p != "csta" && p != "xsi" && p != "ami" {
-		return fmt.Errorf("--protocol %q: want csta, xsi or ami", p)
+	if p := c.String("protocol"); p != "csta" && p != "xsi" && p != "ami" && p != "esl" {
+		return fmt.Errorf("--protocol %q: want csta, xsi, ami or esl", p)
 	}
 	setup, err := amiface.ParseSetup(c.StringSlice("ami-setup")...)
 	if err != nil {
@@ -53,6 +53,8 @@ func run(c *cli.Context, opt switchsim.Options) error {
 		opt.Xsi.XSPs, kind = links, "Xsi"
 	case "ami":
 		opt.AMI.Ports, kind = links, "AMI"
+	case "esl":
+		opt.ESL.Ports, kind = links, "ESL"
 	default:
 		opt.CSTA.Links = links
 	}
@@ -61,7 +63,7 @@ func run(c *cli.Context, opt switchsim.Options) error {
 		addresses.Links = append(addresses.Links, l.Addr().String())
 	}
 	opt.CSTA.Relisten = func(link int) (net.Listener, error) { return net.Listen("tcp", addresses.Links[link]) }
-	opt.Xsi.Relisten, opt.AMI.Relisten = opt.CSTA.Relisten, opt.CSTA.Relisten
+	opt.Xsi.Relisten, opt.AMI.Relisten, opt.ESL.Relisten = opt.CSTA.Relisten, opt.CSTA.Relisten, opt.CSTA.Relisten
 	opt.Place.Logger = hclog.New(&hclog.LoggerOptions{
 		Name: "switchsim", Level: hclog.LevelFromString(c.String("log-level")), Output: c.App.ErrWriter,
 	})

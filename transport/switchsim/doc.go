@@ -1,5 +1,5 @@
 // Package switchsim is a simulated telephony switch that speaks CSTA XML (ECMA-323, ECMA-354) to CTI clients, or Xsi as
-// BroadWorks does, or AMI as Asterisk does: the far end of Holdline's link drivers, and the judge of what those send. It puts together what the
+// BroadWorks does, AMI as Asterisk does, or ESL as FreeSWITCH does: the far end of Holdline's link drivers, and the judge of what those send. It puts together what the
 // packages below it are, and serves it over HTTP. It never pauses, holds or sends again for a client's sake, and shares no
 // code with the codecs under test. For BER, callers wrap its connections with package cstaber.
 //
@@ -8,6 +8,7 @@
 //	cstaface   CSTA XML over TCP
 //	xsiface    Xsi over HTTP
 //	amiface    Asterisk's Manager Interface over TCP
+//	eslface    FreeSWITCH's event socket over TCP
 //
 // Another protocol is another face: a package that has the methods of host.Face, and a field in Options.
 //
@@ -21,6 +22,7 @@
 //	GET  /associations   who is connected
 //	GET  /xsi            what is so as Xsi speaks of it: users' calls, channel sets, subscriptions
 //	GET  /ami            what is so as Asterisk speaks of it: channels' parts in calls, agents
+//	GET  /esl            the connections that FreeSWITCH's channels show, by call
 //	POST /traffic        {"calls_per_second": 50}
 //	POST /do             one move at a phone, see model.Move: {"action": "inbound", "to": "1900"} returns {"call": "770001", …}
 //	POST /fault/KIND     one fault, see host.Fault

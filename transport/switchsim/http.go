@@ -24,6 +24,9 @@ func (s *Switch) Handler() http.Handler {
 	if s.xsi != nil {
 		get("/xsi", func() any { return s.Xsi() })
 	}
+	if s.esl != nil {
+		get("/esl", func() any { return s.ESL() })
+	}
 	if s.ami != nil {
 		get("/ami", func() any { return s.AMI() })
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/transport/switchsim/amiface"
 	"github.com/holdline/holdline/transport/switchsim/cstaface"
+	"github.com/holdline/holdline/transport/switchsim/eslface"
 	"github.com/holdline/holdline/transport/switchsim/host"
 	"github.com/holdline/holdline/transport/switchsim/model"
 	"github.com/holdline/holdline/transport/switchsim/xsiface"
@@ -27,6 +28,7 @@ type Switch struct {
 
 	xsi *xsiface.Face // nil if Xsi isn't spoken
 	ami *amiface.Face // nil if AMI isn't spoken
+	esl *eslface.Face // nil without an event socket
 	opt Options
 }
 
@@ -44,6 +46,10 @@ func New(opt Options) (*Switch, error) {
 	if len(opt.AMI.Ports) > 0 {
 		s.ami = amiface.New(s.Switch, opt.AMI)
 		s.Add(s.ami)
+	}
+	if len(opt.ESL.Ports) > 0 {
+		s.esl = eslface.New(s.Switch, opt.ESL)
+		s.Add(s.esl)
 	}
 	s.Add(s.CSTA)
 	return s, nil
@@ -109,3 +115,6 @@ func (s *Switch) Xsi() xsiface.Truth { return s.xsi.Truth() }
 
 // AMI returns what is so now as Asterisk's channels have it; the switch must speak AMI.
 func (s *Switch) AMI() amiface.Truth { return s.ami.Truth() }
+
+// ESL returns the connections that FreeSWITCH's channels show; the switch must have an event socket.
+func (s *Switch) ESL() eslface.Truth { return s.esl.Truth() }

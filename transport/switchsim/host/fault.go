@@ -37,6 +37,10 @@ import (
 //	grant        grant later timer resets of an explicit {"association": 7}, or of all, at most {"seconds": 15}; 0 ends it
 //	clear        end all standing faults
 //
+// Only of a FreeSWITCH:
+//
+//	recover      crash for {"seconds": 2}; half a second later the bridged calls return with their IDs, and all others are lost
+//
 // Only of a switch that speaks Xsi, whose XSPs are its links:
 //
 //	failover     stop application server {"server": 1}; the calls of its users are lost but for {"percent": 30}, of which
