@@ -22,7 +22,6 @@ var pure = []string{
 	"sync", // Machine's mutex; goroutines and channels are looked for below
 	"unicode/utf8",
 	module + "/fsmpb",
-	"github.com/tidwall/btree",
 	"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/proto",
 }
 

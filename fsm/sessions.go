@@ -65,6 +65,11 @@ func (s *State) OldestUnread(sw string) Position {
 // Awaited reports whether a client's MonitorStart waits for a device's snapshot.
 func Awaited(s *State, d *Device) bool { return sessions.Awaited(dataOf(s), d) }
 
+// AwaitedDevices yields the devices of a switch for which Awaited is true.
+func AwaitedDevices(s *State, sw string) iter.Seq[*Device] {
+	return sessions.AwaitedDevices(dataOf(s), sw)
+}
+
 // Waiting returns a session whose MonitorStart on a device is pending, or 0.
 func Waiting(s *State, d *Device) uint64 { return sessions.Waiting(dataOf(s), d) }
 

@@ -1,6 +1,8 @@
 package sessions
 
 import (
+	"iter"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/fsm/internal/state"
 )
@@ -33,6 +35,17 @@ func (t *Monitors) AnswerPending(d *fsmpb.Device, timedOut bool) {
 func Awaited(s *state.Data, d *fsmpb.Device) bool {
 	_, waits := s.Deadlines.Get(state.DeadlineKey(fsmpb.DeadlineKind_COMPARISON, state.DeviceKey(d.Switch, d.Id)))
 	return waits
+}
+
+// AwaitedDevices yields the devices of a switch for which Awaited is true.
+func AwaitedDevices(s *state.Data, sw string) iter.Seq[*fsmpb.Device] {
+	return func(yield func(*fsmpb.Device) bool) {
+		for _, due := range state.RowsUnder(&s.Deadlines, state.DeadlineKey(fsmpb.DeadlineKind_COMPARISON, sw+state.Sep)) {
+			if d, ok := s.Devices.Get(due.Key); ok && !yield(d) {
+				return
+			}
+		}
+	}
 }
 
 // Waiting returns a session whose MonitorStart on a device is pending, or 0.

@@ -100,7 +100,9 @@ type Data struct {
 	Sited           int                    // number of switches and devices with a site
 	provisioned     int                    // number of provisioned DNs
 	LastProbe       uint64                 // the newest Session.Asked
-	traits          Tree[string, uint64]   // trait and call ID → call ID; views do not read it
+	traits          Tree[string, uint64]   // trait and call ID → call ID
+
+	recent *recentDevices // nil in a view, which goroutines share
 }
 
 // BaseLevel is the feature level of a new cluster.
@@ -112,6 +114,7 @@ func (s *Data) init() {
 		Level:    BaseLevel,
 		Settings: DefaultSettings(),
 		Counters: new(fsmpb.Counters),
+		recent:   new(recentDevices),
 
 		Switches:      newTable((*fsmpb.Switch).GetName, s.switchChanged),
 		Links:         newTable((*fsmpb.Link).GetName, nil),
@@ -149,15 +152,11 @@ func (s *Data) init() {
 		Webhooks:       newTable((*fsmpb.Webhook).GetName, nil),
 		KeyedOutcomes:  newTable((*fsmpb.KeyedOutcome).GetNumber, s.keyedOutcomeChanged),
 	}
-	for _, x := range s.indexes() {
-		x.clear()
-	}
-	s.traits.clear()
 }
 
 // stored is what views, Raft snapshots and the state hash need of a table.
 type stored interface {
-	fork()
+	freeze()
 	adopt(from any)
 	share(kind byte) tableSum
 	write(w *snapshotWriter, kind byte)
@@ -180,17 +179,16 @@ func (s *Data) tables() [tableCount]stored {
 
 // index is derived from the tables.
 type index interface {
-	clear()
 	equal(other any) bool
-	fork()
+	freeze()
 	adopt(from any)
 }
 
-// indexes lists the indexes that views share.
-func (s *Data) indexes() [28]index {
+// indexes lists all indexes.
+func (s *Data) indexes() [29]index {
 	return [...]index{&s.Aliases, &s.signedOn, &s.callIDs, &s.identities, &s.DeviceMonitors, &s.sessionMonitors, &s.MonitorCounts, &s.SeenByID, &s.deadlineOrder,
 		&s.roster, &s.tallies, &s.pendingMonitors, &s.SignOnsByOwner, &s.DevicesBySite, &s.bindings, &s.secondBindings, &s.streams, &s.waitingOn, &s.expiredOrder,
-		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts}
+		&s.spellings, &s.clientCalls, &s.clientCallOrder, &s.endedByID, &s.suspended, &s.queues, &s.keyedByName, &s.keyedOrder, &s.KeyCounts, &s.traits}
 }
 
 // Plan returns the configuration plan, if there is one.

@@ -10,11 +10,14 @@ import (
 
 // Device finds a device by its ID or one of its aliases.
 func (s *Data) Device(sw, id string) (*fsmpb.Device, bool) {
-	return s.Devices.Get(DeviceKey(sw, s.DeviceID(sw, id)))
+	return s.DeviceByID(sw, s.DeviceID(sw, id))
 }
 
 // DeviceID resolves an alias, and returns any other ID unchanged.
 func (s *Data) DeviceID(sw, id string) string {
+	if s.Aliases.Len() == 0 { // the usual case needs no key
+		return id
+	}
 	if to, ok := s.Aliases.Get(DeviceKey(sw, id)); ok {
 		return to
 	}
@@ -47,7 +50,12 @@ func (s *Data) SpeltAs(sw, name string) []string {
 
 // DeviceByID finds a device by its ID.
 func (s *Data) DeviceByID(sw, id string) (*fsmpb.Device, bool) {
-	return s.Devices.Get(DeviceKey(sw, id))
+	d, known := s.recent.get(sw, id)
+	if !known {
+		d = s.Devices.At(DeviceKey(sw, id))
+		s.recent.add(sw, id, d)
+	}
+	return d, d != nil
 }
 
 // DevicesOf yields the devices of a switch by ID; of all switches if sw is empty.
@@ -68,13 +76,17 @@ func (s *Data) Queues() (all []*fsmpb.Device) {
 
 // deviceChanged maintains the indexes of devices.
 func (s *Data) deviceChanged(old, d *fsmpb.Device) {
+	is := cmp.Or(d, old)
+	s.recent.update(is.Switch, is.Id, d)
 	for _, a := range old.GetAliases() {
-		if k := DeviceKey(old.Switch, a); s.Aliases.At(k) == old.Id {
+		if k := DeviceKey(old.Switch, a); !slices.Contains(d.GetAliases(), a) && s.Aliases.At(k) == old.Id {
 			s.Aliases.delete(k)
 		}
 	}
 	for _, a := range d.GetAliases() {
-		s.Aliases.put(DeviceKey(d.Switch, a), d.Id)
+		if s.Aliases.At(DeviceKey(d.Switch, a)) != d.Id {
+			s.Aliases.put(DeviceKey(d.Switch, a), d.Id)
+		}
 	}
 	if !slices.Equal(old.GetSpellings(), d.GetSpellings()) {
 		for _, name := range old.GetSpellings() {
@@ -84,7 +96,7 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 			s.spellings.put(DeviceKey(d.Switch, name)+Sep+d.Id, d.Id)
 		}
 	}
-	if !slices.Equal(old.GetAgents(), d.GetAgents()) {
+	if !slices.EqualFunc(old.GetAgents(), d.GetAgents(), sameLogOn) {
 		s.agentsChanged(old, d)
 	}
 	if d.GetKind() == fsmpb.DeviceKind_ACD && old.GetKind() != fsmpb.DeviceKind_ACD {
@@ -94,9 +106,10 @@ func (s *Data) deviceChanged(old, d *fsmpb.Device) {
 	}
 	s.ownerChanged(old, d)
 	s.countProvisioned(old, d)
-	is := cmp.Or(d, old)
 	s.regroup(is.Switch, is.Id, membershipsOf(old, s.Wanted(old)), membershipsOf(d, s.Wanted(d)))
 }
+
+func sameLogOn(a, b *fsmpb.Agent) bool { return a.AgentId == b.AgentId && a.LoggedOn == b.LoggedOn }
 
 // agentsChanged indexes a device under its logged-on agents.
 func (s *Data) agentsChanged(old, d *fsmpb.Device) {
@@ -145,7 +158,8 @@ func (s *Data) Watched(sw, device string) bool {
 
 // External reports whether a device is not one of the switch's known devices.
 func (s *Data) External(sw, device string) bool {
-	return s.Devices.At(DeviceKey(sw, device)) == nil
+	_, known := s.DeviceByID(sw, device)
+	return !known
 }
 
 // StillVerified reports whether a CSTA device's events have had no gap since a snapshot verified it, in

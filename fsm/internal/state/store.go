@@ -63,14 +63,14 @@ func (st *Store) Live() *View { return &View{&st.data} }
 // View returns an immutable copy in constant time: tables and feed are copied on write.
 func (st *Store) View() *View {
 	st.data.Feed.shared = true
+	for _, t := range st.data.tables() {
+		t.freeze()
+	}
+	for _, x := range st.data.indexes() {
+		x.freeze()
+	}
 	c := new(st.data)
-	c.Counters = proto.CloneOf(c.Counters)
-	for _, t := range c.tables() {
-		t.fork()
-	}
-	for _, x := range c.indexes() {
-		x.fork()
-	}
+	c.Counters, c.recent = proto.CloneOf(c.Counters), nil
 	return &View{c}
 }
 

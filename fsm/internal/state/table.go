@@ -18,12 +18,12 @@ type Table[K keyType, V Message] struct {
 }
 
 func newTable[K keyType, V Message](key func(V) K, changed func(old, now V)) Table[K, V] {
-	return Table[K, V]{rows: newTree[K](), key: key, changed: changed, dirty: make(map[K]struct{})}
+	return Table[K, V]{key: key, changed: changed, dirty: make(map[K]struct{})}
 }
 
 // Get returns the object with a key, if there is one.
 func (t *Table[K, V]) Get(k K) (V, bool) {
-	row, _ := treeGet(t.rows, k)
+	row, _ := treeGet(&t.rows, k)
 	v, ok := row.(V)
 	return v, ok
 }
@@ -32,12 +32,12 @@ func (t *Table[K, V]) Get(k K) (V, bool) {
 func (t *Table[K, V]) At(k K) V { v, _ := t.Get(k); return v }
 
 // Len returns the number of objects.
-func (t *Table[K, V]) Len() int { return t.rows.len() }
+func (t *Table[K, V]) Len() int { return t.rows.size }
 
 // First returns the object with the lowest key.
 func (t *Table[K, V]) First() (v V, ok bool) {
 	var lowest K
-	walk(t.rows, lowest, ascending, func(_ K, first V) bool { v, ok = first, true; return false })
+	walk(&t.rows, lowest, ascending, func(_ K, first V) bool { v, ok = first, true; return false })
 	return v, ok
 }
 
@@ -51,18 +51,18 @@ func (t *Table[K, V]) All() iter.Seq2[K, V] {
 func (t *Table[K, V]) Values() iter.Seq[V] {
 	return func(yield func(V) bool) {
 		var lowest K
-		treeWalk(t.rows, lowest, ascending, func(_ K, row any) bool { return yield(row.(V)) })
+		treeWalk(&t.rows, lowest, ascending, func(_ K, row any) bool { return yield(row.(V)) })
 	}
 }
 
 // From is All for the keys that are not below first.
 func (t *Table[K, V]) From(first K) iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) { walk(t.rows, first, ascending, yield) }
+	return func(yield func(K, V) bool) { walk(&t.rows, first, ascending, yield) }
 }
 
 // LastUpTo returns the object with the highest key that is not above last, or nil.
 func (t *Table[K, V]) LastUpTo(last K) (v V) {
-	treeWalk(t.rows, last, descending, func(_ K, row any) bool { v = row.(V); return false })
+	treeWalk(&t.rows, last, descending, func(_ K, row any) bool { v = row.(V); return false })
 	return v
 }
 
@@ -75,7 +75,7 @@ func RowsUnder[V Message](t *Table[string, V], prefix string) iter.Seq2[string, 
 
 func (t *Table[K, V]) put(v V) {
 	k := t.key(v)
-	row, _ := treeSet(t.rows, k, v)
+	row, _ := treeSet(&t.rows, k, v)
 	t.dirty[k] = struct{}{}
 	if t.changed != nil {
 		old, _ := row.(V)
@@ -84,7 +84,7 @@ func (t *Table[K, V]) put(v V) {
 }
 
 func (t *Table[K, V]) delete(k K) {
-	row, ok := treeDelete(t.rows, k)
+	row, ok := treeDelete(&t.rows, k)
 	if !ok {
 		return
 	}
@@ -103,7 +103,7 @@ func storedOf[K keyType, V Message](t *Table[K, V]) stored { return storedTable[
 // adopt replaces the objects by a copy of another table's.
 func (t storedTable[K, V]) adopt(from any) { t.table.rows = from.(storedTable[K, V]).table.rows.copy() }
 
-func (t storedTable[K, V]) fork() { t.table.rows = t.table.rows.copy() }
+func (t storedTable[K, V]) freeze() { t.table.rows.freeze() }
 
 // load stores an object of a Raft snapshot, or returns false if it belongs to another table.
 func (t storedTable[K, V]) load(m proto.Message) bool {
@@ -145,11 +145,9 @@ func (w Writer[K, V]) Clear() {
 // hashed.
 type Tree[K keyType, V any] struct{ m tree }
 
-func (x *Tree[K, V]) clear() { x.m = newTree[K]() }
-
 func (x *Tree[K, V]) adopt(from any) { x.m = from.(*Tree[K, V]).m.copy() }
 
-func (x *Tree[K, V]) fork() { x.m = x.m.copy() }
+func (x *Tree[K, V]) freeze() { x.m.freeze() }
 
 func (x *Tree[K, V]) equal(other any) bool {
 	y := other.(*Tree[K, V])
@@ -162,18 +160,18 @@ func (x *Tree[K, V]) equal(other any) bool {
 }
 
 func (x *Tree[K, V]) Get(k K) (V, bool) {
-	entry, _ := treeGet(x.m, k)
+	entry, _ := treeGet(&x.m, k)
 	v, ok := entry.(V)
 	return v, ok
 }
 
 func (x *Tree[K, V]) At(k K) V { v, _ := x.Get(k); return v } // the zero value if absent
 
-func (x *Tree[K, V]) put(k K, v V) { treeSet(x.m, k, v) }
+func (x *Tree[K, V]) put(k K, v V) { treeSet(&x.m, k, v) }
 
-func (x *Tree[K, V]) delete(k K) { treeDelete(x.m, k) }
+func (x *Tree[K, V]) delete(k K) { treeDelete(&x.m, k) }
 
-func (x *Tree[K, V]) Len() int { return x.m.len() }
+func (x *Tree[K, V]) Len() int { return x.m.size }
 
 // All yields the entries in key order. The tree must not change meanwhile.
 func (x *Tree[K, V]) All() iter.Seq2[K, V] {
@@ -183,7 +181,7 @@ func (x *Tree[K, V]) All() iter.Seq2[K, V] {
 
 // From yields what has keys that are not below k, in order.
 func (x *Tree[K, V]) From(k K) iter.Seq2[K, V] {
-	return func(y func(K, V) bool) { walk(x.m, k, ascending, y) }
+	return func(y func(K, V) bool) { walk(&x.m, k, ascending, y) }
 }
 
 // Under yields the entries whose keys have a prefix, in order.
