@@ -245,11 +245,11 @@ const (
 	// LevelCallIdentity: package identity decides which call a switch's ID means after a gap.
 	LevelCallIdentity = 13
 
-	// LevelFreeSWITCH: a switch can have the protocol freeswitch.
-	LevelFreeSWITCH = 13
-
 	// LevelPassedOnCalls: on every switch, a resync keeps a call that went on to an unmonitored device.
 	LevelPassedOnCalls = 13
+
+	// LevelIDsAcrossLinks: a softswitch's call ID names its call on every link of the switch.
+	LevelIDsAcrossLinks = 13
 )
 
 // CheckLevel fails if this build can't go on at a feature level.

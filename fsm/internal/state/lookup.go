@@ -18,9 +18,29 @@ func (l *lookup) get(link, name string, renames uint64, search func() uint64) ui
 	return l.id
 }
 
-// CallFor is Data.CallFor with a cache. Views have none, because goroutines share them.
+// CallFor returns the live or retired call that a switch's call ID means on a link, or 0. It has a
+// cache, which views lack because goroutines share them.
 func (t *Txn) CallFor(link, call string) uint64 {
-	return t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
+	return t.lastCall.get(link, call, t.callIDChanges, func() uint64 {
+		if id := t.Data.CallFor(link, call); id != 0 || t.Level < LevelIDsAcrossLinks {
+			return id
+		}
+		return t.callOnOtherLink(link, call)
+	})
+}
+
+// callOnOtherLink searches the other links of a switch whose call IDs are the same on all of them.
+func (t *Txn) callOnOtherLink(link, call string) (id uint64) {
+	sw := t.Links.At(link).GetSwitch()
+	if SpeaksCSTA(t.Switches.At(sw)) {
+		return 0
+	}
+	for other := range t.Links.Values() {
+		if other.Switch == sw && other.Name != link {
+			id = max(id, t.Data.CallFor(other.Name, call))
+		}
+	}
+	return id
 }
 
 // BindingFor returns the relayed call that a switch's call ID was last bound to on a link, or nil.
