@@ -30,6 +30,7 @@ type checkpoint struct {
 
 type awaited struct {
 	invoke uint32
+	asked  time.Time
 	checkpoint
 }
 
@@ -76,7 +77,7 @@ func (k *confirmations) waive() {
 func (k *confirmations) await(invoke uint32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.awaited = append(k.awaited[max(0, len(k.awaited)+1-maxAwaited):], awaited{invoke, k.sent})
+	k.awaited = append(k.awaited[max(0, len(k.awaited)+1-maxAwaited):], awaited{invoke, time.Now(), k.sent})
 }
 
 // respond takes a response for the oldest request with its invoke ID, which may have been reused.
@@ -100,6 +101,14 @@ func (k *confirmations) state() (at fsm.Position, open bool, responses uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.read.at, k.read.events < k.sent.events, k.responses
+}
+
+// neverResponds reports whether the connection's first request is overdue. Until then it counts as
+// one that confirms, so that its early end needs no messagesLost.
+func (k *confirmations) neverResponds() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.responses == 0 && len(k.awaited) > 0 && time.Since(k.awaited[0].asked) > probeAfter
 }
 
 // AwaitResponse notes that the dialect has just appended a request to Out. The response to it
@@ -185,8 +194,8 @@ type delivery struct {
 
 // Confirmed implements confirming.
 func (d delivery) Confirmed() (at fsm.Position, probed bool) {
-	at, _, responses := d.c.confirmations.state()
-	return at, d.c.probes() && !d.c.spaced() && responses > 0 && !d.c.ignoresProbes()
+	at, _, _ = d.c.confirmations.state()
+	return at, d.c.probes() && !d.c.spaced() && !d.c.confirmations.neverResponds() && !d.c.ignoresProbes()
 }
 
 // CanConfirm implements confirming.

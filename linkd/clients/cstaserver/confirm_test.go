@@ -102,6 +102,22 @@ func TestReplayStartsAtTheConfirmedPositionHoweverTheConnectionEnded(t *testing.
 	}
 }
 
+func TestNodeThatStopsBeforeTheFirstProbeCausesNoMessagesLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000")
+		n, m := start(t, cl, probing), start(t, cl, probing)
+		n.monitored(n.client(4), "1000")
+		want := cl.calls("1000", "1", 1)
+		time.Sleep(500 * time.Millisecond)
+		n.stop()
+		synctest.Wait()
+		d := m.client(4)
+		d.monitor("0001", "1000")
+		d.expectEvents(want)
+		d.quiet()
+	})
+}
+
 func TestProbesFollowEventsOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cl := newCluster(t, "1000")
@@ -184,6 +200,7 @@ func TestMessagesLostIsRepeatedUntilItIsConfirmed(t *testing.T) {
 		c := n.client(4)
 		n.monitored(c, "1000")
 		c.expectEvents(cl.calls("1000", "1", 1))
+		time.Sleep(3 * time.Second) // it ignores a probe
 		for range 2 {
 			c.close()
 			synctest.Wait()
