@@ -15,7 +15,7 @@
 // machine knows it by its ID.
 //
 // A connection is a link to the server, and what uses it: channels, on which events come;
-// the inbox, which puts them in order and answers them; views, which know what was last told
+// the inbox, which puts them in order (order.go, causes.go) and answers them; views, which know what was last told
 // of each device and turn events into facts; subscriptions, whose refreshes bring snapshots;
 // and clients' requests. Views and the order of events are replicated (notes.go). doubts.go
 // recognises the failover of an Application Server, and callaudit.go finds users and queues whose

@@ -20,6 +20,7 @@ type arrival struct {
 	extra   bool   // it is from a device's extra subscription
 	probed  bool   // a refresh was requested while it waited for older events
 
+	timed    bool // a timer ends its wait for its cause
 	afterGap bool // events before it were lost
 }
 
@@ -48,6 +49,8 @@ type inbox struct {
 	known  recent               // events that were dealt with here
 	orders map[string]*ordering // by device, or by extra.key
 	signs  signs
+
+	blocked []blocked // see causes.go
 
 	written map[string]*deviceNotes // by device
 }
@@ -118,6 +121,7 @@ func (i *inbox) releaseHeld() {
 		for _, a := range held {
 			i.enter(a)
 		}
+		i.unblock()
 	}
 }
 

@@ -135,9 +135,8 @@ func (i *inbox) enter(a arrival) {
 	case ahead > 0 && snapshot && !some && o.probing():
 		i.closeGaps(device, o, n, a)
 	case ahead == 1:
-		o.last = n
-		i.event(device, a, false)
-		i.drain(device, o)
+		o.waiting[n] = a
+		i.advance(device, o)
 	case ahead > 1 && len(o.waiting) < maxWaiting:
 		o.waiting[n] = a
 		i.awaitGap(device, o)
@@ -163,6 +162,7 @@ func (i *inbox) enter(a arrival) {
 
 // restart begins a new count with event a, whose number is n.
 func (i *inbox) restart(device string, o *ordering, n uint32, a arrival) {
+	i.drain(device, o)
 	i.dropFormerCount(device, o)
 	for len(o.waiting) > 0 {
 		i.skip(device, o)
@@ -321,17 +321,23 @@ func before(n uint32) uint32 {
 	return n - 1
 }
 
-// drain deals with what waited for this turn.
-func (i *inbox) drain(device string, o *ordering) {
-	for {
-		next := o.last%lastNumber + 1
-		a, ok := o.waiting[next]
-		if !ok {
-			return
-		}
-		delete(o.waiting, next)
-		o.last = next
+// next is the number of the event whose turn it is.
+func (o *ordering) next() uint32 { return o.last%lastNumber + 1 }
+
+// mapNext maps the event whose turn it is, and reports whether it had arrived.
+func (i *inbox) mapNext(device string, o *ordering) bool {
+	a, ok := o.waiting[o.next()]
+	if ok {
+		delete(o.waiting, o.next())
+		o.last = o.next()
 		i.event(device, a, false)
+	}
+	return ok
+}
+
+// drain maps the events that are next in number, whether or not their causes have come.
+func (i *inbox) drain(device string, o *ordering) {
+	for i.mapNext(device, o) {
 	}
 }
 
@@ -367,6 +373,7 @@ func (i *inbox) awaitGap(device string, o *ordering) {
 				now := time.Now()
 				live := i.Sink != nil && i.orders[o.key] == o
 				if live && late(o.waiting, now) {
+					i.drain(device, o)
 					i.dropFormerCount(device, o)
 				}
 				switch {

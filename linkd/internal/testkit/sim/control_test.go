@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // singleFaults are the failures that hot standby and a quorum must hide.
@@ -23,6 +24,9 @@ func drawSingleFaults(t *testing.T, seed uint64, p Protocol, episodes int) Optio
 	o.Traits = slices.DeleteFunc(p.Supported(traits(t, seed)), func(trait Trait) bool {
 		return !(&Options{Traits: []Trait{trait}}).hot() || trait == Restarts || trait == SlowHeartbeat
 	})
+	if seed%3 == 0 { // a failover between sites takes longer, so more events meet it
+		o.Delay = 15 * time.Millisecond
+	}
 	from := slices.Clone(singleFaults)
 	if o.links() > 1 {
 		from = append(from, LinkDrop, LinkMute)

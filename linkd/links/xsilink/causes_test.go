@@ -1,0 +1,140 @@
+package xsilink
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/transport/xsi"
+)
+
+// userEvent is one event of a scenario.
+type userEvent struct {
+	user string
+	data xsi.EventData
+}
+
+// callWith is a state in which every call has one monitored party.
+type callWith struct {
+	known
+	Replicated
+	device string
+}
+
+func (s callWith) Call(string) (driver.Part, bool) {
+	return driver.Part{Parties: []driver.Party{{Device: s.device}}}, true
+}
+
+// subscribedRig has three users whose first snapshots were empty, and a function that numbers their events.
+func subscribedRig(t *testing.T) (*rig, func(userEvent)) {
+	r, numbers := newRig(t), map[string]int{}
+	r.c.o.State = callWith{known: known{r}, device: "1000"}
+	for _, user := range []string{"1000", "1001", "1002"} {
+		r.watch(user)
+		r.c.views.of(user).whole = true
+	}
+	return r, func(e userEvent) {
+		a := r.event(e.user, e.data)
+		numbers[e.user]++
+		a.event.SequenceNumber = numbers[e.user]
+		r.c.inbox.take(a)
+	}
+}
+
+// mapped returns the new facts that change a connection.
+func (r *rig) mapped() (facts []string) {
+	r.c.InTurn(func() { facts = strings.Split(r.new(), "; ") })
+	return slices.DeleteFunc(facts, func(f string) bool { return f == "" || strings.HasPrefix(f, "callinformation") })
+}
+
+// interleave shuffles events, and keeps each user's in order.
+func interleave(events []userEvent, rnd *rand.Rand) (shuffled []userEvent) {
+	for events = slices.Clone(events); len(events) > 0; {
+		user := events[rnd.IntN(len(events))].user
+		next := slices.IndexFunc(events, func(e userEvent) bool { return e.user == user })
+		shuffled, events = append(shuffled, events[next]), slices.Delete(events, next, next+1)
+	}
+	return shuffled
+}
+
+func TestFactsDoNotDependOnTheOrderBetweenUsers(t *testing.T) {
+	out := func(typ xsi.EventType, user, tracking string, s xsi.CallState, far string) userEvent {
+		return userEvent{user, told(typ, call(user+tracking, tracking, xsi.Originator, s, far))}
+	}
+	in := func(typ xsi.EventType, user, tracking string, s xsi.CallState, far string) userEvent {
+		return userEvent{user, told(typ, call(user+tracking, tracking, xsi.Terminator, s, far))}
+	}
+	remotely := func(e userEvent) userEvent {
+		e.data.(*xsi.CallEvent).Call.ReleasedBy = xsi.RemoteRelease
+		return e
+	}
+	transfer := func(to string, calls ...xsi.Call) userEvent {
+		calls[0].Redirect = &xsi.Redirect{Reason: xsi.RedirectTransfer, Address: xsi.Address{URI: "tel:" + to}}
+		return userEvent{"1000", &xsi.CallsRedirected{Calls: calls}}
+	}
+	customer := []userEvent{in(xsi.CallReceived, "1000", "x", xsi.CallAlerting, "+555"), in(xsi.CallAnswered, "1000", "x", xsi.CallActive, "+555")}
+	for name, events := range map[string][]userEvent{
+		"answer, hold and hang-up": {
+			out(xsi.CallOriginated, "1000", "y", xsi.CallAlerting, "1001"), in(xsi.CallReceived, "1001", "y", xsi.CallAlerting, "1000"),
+			in(xsi.CallAnswered, "1001", "y", xsi.CallActive, "1000"), out(xsi.CallAnswered, "1000", "y", xsi.CallActive, "1001"),
+			out(xsi.CallWasHeld, "1000", "y", xsi.CallHeld, "1001"), in(xsi.CallWasHeld, "1001", "y", xsi.CallRemoteHeld, "1000"),
+			in(xsi.CallWasReleased, "1001", "y", xsi.CallReleased, "1000"), remotely(out(xsi.CallWasReleased, "1000", "y", xsi.CallReleased, "1001")),
+		},
+		"cancelled while it rings": {
+			out(xsi.CallOriginated, "1000", "y", xsi.CallAlerting, "1001"), in(xsi.CallReceived, "1001", "y", xsi.CallAlerting, "1000"),
+			out(xsi.CallWasReleased, "1000", "y", xsi.CallReleased, "1001"), remotely(in(xsi.CallWasReleased, "1001", "y", xsi.CallReleased, "1000")),
+		},
+		"blind transfer": {
+			transfer("1001", call("1000x", "x", xsi.Terminator, xsi.CallDetached, "+555")), in(xsi.CallReceived, "1001", "x", xsi.CallAlerting, "+555"),
+		},
+		"transfer of a ringing consultation": {
+			in(xsi.CallWasHeld, "1000", "x", xsi.CallHeld, "+555"),
+			out(xsi.CallOriginated, "1000", "y", xsi.CallAlerting, "1001"), in(xsi.CallReceived, "1001", "y", xsi.CallAlerting, "1000"),
+			transfer("1001", call("1000x", "x", xsi.Terminator, xsi.CallDetached, "+555"), call("1000y", "y", xsi.Originator, xsi.CallDetached, "1001")),
+			{"1001", told(xsi.CallTransferred, call("1001y", "x", xsi.Terminator, xsi.CallAlerting, "+555"))},
+			{"1001", remotely(userEvent{data: told(xsi.CallWasReleased, call("1001y", "x", xsi.Terminator, xsi.CallReleased, "+555"))}).data},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play := func(events []userEvent) (facts []string) {
+				synctest.Test(t, func(t *testing.T) {
+					r, receive := subscribedRig(t)
+					for _, e := range slices.Concat(customer, events) {
+						receive(e)
+					}
+					facts = r.mapped() // no time has passed
+				})
+				return facts
+			}
+			want := play(events)
+			for seed := range uint64(50) {
+				if got := play(interleave(events, rand.New(rand.NewPCG(seed, 1)))); !slices.Equal(got, want) {
+					t.Fatalf("interleaving %d gives\n%s\nwant\n%s", seed, strings.Join(got, "\n"), strings.Join(want, "\n"))
+				}
+			}
+		})
+	}
+}
+
+// Two phones ring at once, so the first one's exit never comes.
+func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
+	for sinceClaim, limit := range map[time.Duration]time.Duration{0: failoverWait, time.Minute: causeWait} {
+		synctest.Test(t, func(t *testing.T) {
+			r, receive := subscribedRig(t)
+			time.Sleep(sinceClaim)
+			receive(userEvent{"1000", told(xsi.CallReceived, call("a", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+			receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "+555"))})
+			receive(userEvent{"1001", told(xsi.CallAnswered, call("b", "x", xsi.Terminator, xsi.CallActive, "+555"))})
+			time.Sleep(limit - time.Millisecond)
+			r.want(strings.Join(r.mapped(), "; "), "delivered x/1000 calling=+555 called=1000")
+			time.Sleep(2 * time.Millisecond)
+			r.want(strings.Join(r.mapped(), "; "), "delivered x/1001 calling=+555 called=1001; established x/1001 calling=+555 called=1001")
+			time.Sleep(3 * gapWait)
+			r.want(strings.Join(r.mapped(), "; "), "") // the wait is no gap
+		})
+	}
+}
