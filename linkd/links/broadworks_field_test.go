@@ -43,6 +43,9 @@ func TestBroadWorksBacksOff(t *testing.T) {
 				time.Sleep(20 * time.Second)
 				before := r.sim.Xsi().Counters
 				r.fault(switchsim.Fault{Kind: "answer", Services: strings.Fields(c.services), HTTPStatus: 429, RetryAfter: c.retryAfter, Seconds: c.seconds})
+				if c.services == "refresh" { // only a gap needs one
+					r.fault(switchsim.Fault{Kind: "losenumbers", Next: 3})
+				}
 				time.Sleep(time.Duration(c.seconds) * time.Second)
 				during := r.sim.Xsi().Counters
 				n := during.Injected - before.Injected

@@ -174,15 +174,8 @@ func TestBroadWorksReplacedPackageSubscriptionIsAGap(t *testing.T) {
 		defer r.close()
 		r.begin("n1")
 		time.Sleep(2 * time.Second)
-		at, device, seen := r.end(), "", make(map[string]bool)
-		for i, s := range r.sim.Xsi().Subscriptions { // the fault ends a user's subscriptions up to an index
-			if !seen[s.Target] && s.Packages[0] == string(xsi.PackageCallCenterAgent) {
-				device, _, _ = strings.Cut(s.Target, "@")
-				r.fault(switchsim.Fault{Kind: "forgetsubscription", Device: device, Count: i + 1})
-				break
-			}
-			seen[s.Target] = true
-		}
+		at, device := r.end(), "1000"
+		r.fault(switchsim.Fault{Kind: "forgetsubscription", Device: device, Services: []string{string(xsi.PackageCallCenterAgent)}})
 		time.Sleep(3 * time.Minute)
 		if gaps := r.reportedGaps(at); len(gaps) != 1 || !gaps[device] {
 			t.Errorf("the gaps are at %v, want one at %s", gaps, device)

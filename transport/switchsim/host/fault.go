@@ -54,7 +54,7 @@ import (
 //	terminate    end the channels of {"link": 1} with a {"reason": "Expired"}
 //	forgetset    let all channel sets vanish, with their subscriptions, without a word; with {"alive": true} the heartbeats
 //	             of their channels are answered as before
-//	forgetsubscription  let the subscriptions to {"device": "1000"} vanish, or any {"count": 5}, or all
+//	forgetsubscription  let the subscriptions to {"device": "1000"} vanish, or any {"count": 5}, or all; "services" limits it to packages
 //	losenumbers  lose the {"next": 5} events with their sequence numbers, or {"percent": 2}
 //	double       deliver the {"next": 5} events twice, or {"percent": 2}
 //	loseacks     take the {"next": 5} responses for not received, or {"percent": 2}; the events come again

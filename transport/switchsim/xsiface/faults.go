@@ -91,7 +91,8 @@ func (f *Face) Cause(x host.Fault) (known bool, err error) {
 		f.forgetSets(x.Alive)
 	case "forgetsubscription":
 		for i, s := range f.subscriptions.sorted() {
-			if (x.Count <= 0 || i < x.Count) && (x.Device == "" || s.user != nil && s.user.device.ID == x.Device) {
+			ofPackage := len(x.Services) == 0 || slices.Contains(x.Services, s.packages[0])
+			if ofPackage && (x.Count <= 0 || i < x.Count) && (x.Device == "" || s.user != nil && s.user.device.ID == x.Device) {
 				f.subscriptions.remove(s)
 			}
 		}
