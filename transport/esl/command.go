@@ -1,0 +1,137 @@
+package esl
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ErrUnsafe reports a text that the server could take for syntax.
+var ErrUnsafe = errors.New("not permitted in an event socket command")
+
+// constant is a string that other packages can give only as an untyped constant, never from a variable.
+type constant string
+
+// Word is a part of a command. An invalid one, such as the zero value, makes its command invalid.
+type Word struct {
+	text  string
+	valid bool
+}
+
+// Valid reports whether the word can be sent.
+func (w Word) Valid() bool { return w.valid }
+
+// No word starts with a hyphen, which marks an option.
+var (
+	isNumber = regexp.MustCompile(`^[0-9*#+]{1,64}$`).MatchString
+	isDigits = regexp.MustCompile(`^[0-9*#A-Dw]{1,128}$`).MatchString
+	isName   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@-]{0,254}$`).MatchString
+	isID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+._@:=-]{0,254}$`).MatchString
+	isList   = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+._@,-]{0,254}$`).MatchString
+)
+
+// Number is a number to dial: digits, *, # and +.
+func Number(s string) Word { return Word{s, isNumber(s)} }
+
+// Digits are DTMF digits. A comma is a pause.
+func Digits(s string) Word {
+	return Word{strings.ReplaceAll(s, ",", "w"), !strings.Contains(s, "w") && isDigits(strings.ReplaceAll(s, ",", "w"))}
+}
+
+// Name is the name of a user, domain, context, agent or variable.
+func Name(s string) Word { return Word{s, isName(s)} }
+
+// ID is a channel's ID, which another program or a caller may have chosen.
+func ID(s string) Word { return Word{s, isID(s) && !strings.Contains(s, ":_:")} }
+
+// Data is any text, percent-encoded. The server does not encode it again in events, so it returns as it was.
+func Data(s string) Word {
+	var encoded strings.Builder
+	for _, b := range []byte(s) {
+		if 'a' <= b|0x20 && b|0x20 <= 'z' || '0' <= b && b <= '9' || b == '.' || b == '+' || b == '-' && encoded.Len() > 0 {
+			encoded.WriteByte(b)
+		} else {
+			fmt.Fprintf(&encoded, "%%%02X", b)
+		}
+	}
+	return Word{encoded.String(), len(s) <= maxValue}
+}
+
+// Phrase replaces each %s of a format by a word.
+func Phrase(format constant, words ...Word) Word {
+	parts := strings.Split(string(format), "%s")
+	if len(parts) != len(words)+1 {
+		return Word{}
+	}
+	phrase := Word{parts[0], true}
+	for i, w := range words {
+		phrase = Word{phrase.text + w.text + parts[i+1], phrase.valid && w.valid}
+	}
+	return phrase
+}
+
+// Variables are channel variables for a dial string.
+type Variables struct {
+	pairs []Word
+}
+
+// Set adds a variable, unless its value is empty.
+func (v *Variables) Set(name string, value Word) {
+	if value.text != "" || !value.valid {
+		v.pairs = append(v.pairs, Phrase("%s=%s", Name(name), value))
+	}
+}
+
+// Copy adds a variable with a value from the server, such as a list with commas. It omits any other value.
+func (v *Variables) Copy(name, value string) {
+	if isList(value) {
+		v.Set(name, Word{value, true})
+	}
+}
+
+// Word returns the variables in braces.
+func (v *Variables) Word() Word {
+	all, separator := Word{"{", true}, ","
+	if slices.ContainsFunc(v.pairs, func(w Word) bool { return strings.Contains(w.text, ",") }) {
+		all.text, separator = "{^^;", ";"
+	}
+	for i, w := range v.pairs {
+		if i > 0 {
+			all.text += separator
+		}
+		all = Phrase("%s%s", all, w)
+	}
+	return Phrase("%s}", all)
+}
+
+// Command is a request to the server.
+type Command struct{ lines Word }
+
+// API runs a command of the server's console. The connection receives no events until it returns.
+func API(format constant, words ...Word) Command {
+	return Command{Phrase("api %s", Phrase(format, words...))}
+}
+
+// Background is API for a command that takes long. Its result is a BACKGROUND_JOB event with a Job-UUID.
+func Background(job Word, format constant, words ...Word) Command {
+	return Command{Phrase("bgapi %s\nJob-UUID: %s", Phrase(format, words...), job)}
+}
+
+// Execute runs an application on a channel, while the channel that it is bridged to hears music.
+func Execute(channel Word, application constant, argument Word) Command {
+	return Command{Phrase("sendmsg %s\ncall-command: execute\nhold-bleg: true\nexecute-app-name: %s\nexecute-app-arg: %s", channel, Phrase(application), argument)}
+}
+
+// Err returns ErrUnsafe if the command cannot be sent. The server replaces a command that names its own
+// module by one that reloads or unloads it.
+func (c Command) Err() error {
+	if !c.lines.valid || strings.Contains(strings.ToLower(c.lines.text), "mod_event_socket") {
+		return ErrUnsafe
+	}
+	return nil
+}
+
+// String returns the command's lines.
+func (c Command) String() string { return c.lines.text }

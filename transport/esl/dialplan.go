@@ -1,0 +1,79 @@
+package esl
+
+import (
+	"encoding/xml"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A transfer to a number without a route succeeds, and the server then hangs up on the caller. No command
+// tests a number, so the only check is to read the context.
+
+// LocateContext returns the command whose response Unroutable takes.
+func LocateContext(context string) Command {
+	return API("xml_locate dialplan context name %s", Name(context))
+}
+
+type action struct {
+	Application string `xml:"application,attr"`
+}
+
+type condition struct {
+	Field       string      `xml:"field,attr"`
+	Expression  string      `xml:"expression,attr"`
+	Break       string      `xml:"break,attr"`
+	Actions     []action    `xml:"action"`
+	AntiActions []action    `xml:"anti-action"`
+	Nested      []condition `xml:"condition"`
+}
+
+// passive are the applications that connect a caller to nothing.
+var passive = []string{"set", "unset", "export", "multiset", "hash", "db", "log", "info", "sleep", "limit", "hangup", "respond"}
+
+func connects(actions []action) bool {
+	return slices.ContainsFunc(actions, func(a action) bool { return !slices.Contains(passive, a.Application) })
+}
+
+// excludes reports whether a condition is certain to fail for a number.
+func (c condition) excludes(number string) bool {
+	if c.Field != "destination_number" && c.Field != "${destination_number}" || strings.Contains(c.Expression, "${") || strings.HasPrefix(c.Expression, "/") {
+		return false
+	}
+	pattern, err := regexp.Compile(c.Expression)
+	return err == nil && !pattern.MatchString(number)
+}
+
+// mayConnect reports whether an extension's conditions may lead a number to an application that connects it.
+func mayConnect(conditions []condition, number string) bool {
+	for _, c := range conditions {
+		excluded := c.excludes(number)
+		if connects(c.AntiActions) || !excluded && (connects(c.Actions) || mayConnect(c.Nested, number)) {
+			return true
+		}
+		if excluded && (c.Break == "" || c.Break == "on-false") {
+			break
+		}
+	}
+	return false
+}
+
+// Unroutable reports whether a context of the XML dialplan is certain to have no route for a number. It
+// is false if the context cannot be read, or if a route depends on anything but the number.
+func Unroutable(context, number string) bool {
+	var parsed struct {
+		XMLName    xml.Name `xml:"context"`
+		Extensions []struct {
+			Conditions []condition `xml:"condition"`
+		} `xml:"extension"`
+	}
+	if xml.Unmarshal([]byte(context), &parsed) != nil || len(parsed.Extensions) == 0 {
+		return false
+	}
+	for _, x := range parsed.Extensions {
+		if mayConnect(x.Conditions, number) {
+			return false
+		}
+	}
+	return true
+}
