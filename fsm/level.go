@@ -30,6 +30,7 @@ const (
 	LevelRevisions    = state.LevelRevisions    // the Asterisk driver notes when the switch's lists have corrected its channels
 
 	LevelFollowedCalls = state.LevelFollowedCalls // a softswitch's driver begins and ends its calls
+	LevelFreeSWITCH    = state.LevelFreeSWITCH    // a switch can have the protocol freeswitch
 	LevelOneReplayRule = state.LevelOneReplayRule // a CSTA client resumes from its confirmed position even if its node was lost
 
 	LevelJournal           = state.LevelJournal           // journals, webhook queues and keyed requests
@@ -90,6 +91,9 @@ func Needs(c *fsmpb.Command) uint32 {
 	case *fsmpb.Command_Bootstrap:
 		return max(k.Bootstrap.Level, state.BaseLevel)
 	case *fsmpb.Command_PutSwitch:
+		if k.PutSwitch.GetSwitch().GetProtocol() == "freeswitch" {
+			return state.LevelFreeSWITCH
+		}
 		if sw := k.PutSwitch.GetSwitch(); sw.GetIsland() != "" && !state.SpeaksCSTA(sw) {
 			return state.LevelIslandRecords
 		}

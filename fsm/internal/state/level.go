@@ -245,6 +245,9 @@ const (
 	// LevelCallIdentity: package identity decides which call a switch's ID means after a gap.
 	LevelCallIdentity = 13
 
+	// LevelFreeSWITCH: a switch can have the protocol freeswitch.
+	LevelFreeSWITCH = 13
+
 	// LevelPassedOnCalls: on every switch, a resync keeps a call that went on to an unmonitored device.
 	LevelPassedOnCalls = 13
 
