@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/linkd/links/amilink"
 	"github.com/holdline/holdline/linkd/links/cstalink"
+	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/linkd/links/xsilink"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/tlsfiles"
@@ -75,11 +76,11 @@ func needs(condition string) *unmet {
 
 // unmetInSwitch tells why a setting of the switch block has no effect; nil: it has.
 func (s *Switch) unmetInSwitch(name string) *unmet {
-	own := s.cstaSettings()
+	own, softswitch := s.cstaSettings(), protocols.All.Named(string(s.Protocol)).Softswitch
 	switch {
 	case name == "failback_after" && s.Failback != "auto":
 		return needs(`failback = "auto"`)
-	case name == "public_numbers" && s.Protocol != "asterisk":
+	case name == "public_numbers" && !softswitch:
 		return s.otherProtocol()
 	case s.Protocol == "csta":
 		if (name == "session" || name == "application") && own.Association != "explicit" {
@@ -90,7 +91,7 @@ func (s *Switch) unmetInSwitch(name string) *unmet {
 		return s.unmetForTLS(name)
 	case name == "protocol_version" && s.Protocol == "broadworks":
 		return &unmet{"outside the broadworks block", "move it there"}
-	case name == "application" && s.Protocol == "asterisk", name == "monitor_lag", named(setting.Fields(reflect.ValueOf(own).Elem()), name).Name != "":
+	case name == "application" && softswitch, name == "monitor_lag", named(setting.Fields(reflect.ValueOf(own).Elem()), name).Name != "":
 		return s.otherProtocol()
 	}
 	return nil

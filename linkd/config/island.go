@@ -8,7 +8,7 @@ import (
 // checkIsland rejects BroadWorks, whose events are acknowledged by their numbers in one log.
 func (d *decoder) checkIsland(s *Switch) {
 	if s.Island != "" && s.Protocol == "broadworks" {
-		d.errorf(d.at[&s.Island], "switch %q has protocol = %q: island is for CSTA and Asterisk", s.Name, s.Protocol)
+		d.errorf(d.at[&s.Island], "switch %q has protocol = %q: island is for CSTA, Asterisk and FreeSWITCH", s.Name, s.Protocol)
 	}
 }
 

@@ -68,7 +68,7 @@ func (l *link) openThrough(ctx context.Context, c *config, node string) (driver.
 		}
 		return nil, fmt.Errorf("node %s tunnels only to the addresses of configured links, not to %s", node, address)
 	}
-	conn, err := l.openBy(ctx, c, relay, func(ctx context.Context) (net.Conn, error) { return relay(ctx, c.Address) })
+	conn, err := l.openBy(ctx, c, node, relay, func(ctx context.Context) (net.Conn, error) { return relay(ctx, c.Address) })
 	if err != nil {
 		return nil, fmt.Errorf("open the link through island node %s: %w", node, err)
 	}

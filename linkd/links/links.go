@@ -130,6 +130,7 @@ type Manager struct {
 	placer   atomic.Pointer[placer] // nil: this node does not lead
 	draining atomic.Int32           // connections that are read on after leadership was lost
 	current  atomic.Bool            // the state is of now, not an old one that is being brought up to date
+	shared   sync.Map               // driver.Link.Shared
 
 	// A link's lock comes before this one.
 	mu      sync.Mutex

@@ -24,7 +24,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 		return l.openThrough(ctx, c, alone)
 	}
 	relays := l.m.o.Relay != nil && l.m.leads() && c.sw.Island == ""
-	conn, err := l.openBy(ctx, c, l.m.dial, func(ctx context.Context) (net.Conn, error) {
+	conn, err := l.openBy(ctx, c, "", l.m.dial, func(ctx context.Context) (net.Conn, error) {
 		if relays { // in time for the choice of a link
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, c.settings.ConnectTimeout/2)
@@ -40,7 +40,7 @@ func (l *link) open(ctx context.Context, c *config) (driver.Conn, error) {
 			break
 		}
 		way := l.name + " " + c.Address // it may not know yet that the link has moved
-		conn, far := l.openBy(ctx, c, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
+		conn, far := l.openBy(ctx, c, node, l.m.dial, func(ctx context.Context) (net.Conn, error) { return l.m.o.Relay(ctx, node, way) })
 		if far == nil {
 			l.m.log.Warn("switch unreachable from this node: tunnelling the link through another node", "link", l.name, "through", node, "reason", err)
 			l.via(node)
@@ -57,8 +57,8 @@ func (l *link) via(node string) {
 }
 
 // openBy opens the link; its connection to the link's address comes about by dial, those to others by
-// dialOther.
-func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Context, string) (net.Conn, error), dial func(context.Context) (net.Conn, error)) (driver.Conn, error) {
+// dialOther. via is the node through which dial tunnels.
+func (l *link) openBy(ctx context.Context, c *config, via string, dialOther func(context.Context, string) (net.Conn, error), dial func(context.Context) (net.Conn, error)) (driver.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.settings.ConnectTimeout)
 	defer cancel()
 	v := l.m.o.Replica.View()
@@ -81,7 +81,7 @@ func (l *link) openBy(ctx context.Context, c *config, dialOther func(context.Con
 		State:    driverState{l.m, c.Switch, l.name}, Odd: func(what string) { l.m.metrics.frames.WithLabelValues(l.name, what).Inc() }, Logger: l.m.log,
 	}
 	own.Relay, own.MayOverhear = &linkRelay{l: l}, l.m.mayOverhear(c.Switch)
-	own.Siblings = l.siblingConns
+	own.Siblings, own.Shared, own.Via = l.siblingConns, &l.m.shared, via
 	own.Overheard = func() []*driver.Order { return l.m.overheard(c.Switch) }
 	if l.m.o.Files != nil {
 		own.Files = l.m.o.Files(c.Switch)

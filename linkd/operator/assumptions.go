@@ -3,7 +3,7 @@ package operator
 import "github.com/holdline/holdline/linkd/links/driver"
 
 // adviceKinds are the findings for the settings that a driver finds missing.
-var adviceKinds = map[string]Kind{driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing}
+var adviceKinds = map[string]Kind{driver.AliasMissing: AliasMissing, driver.PublicNumbersMissing: PublicNumbersMissing, driver.ModuleMissing: ModuleMissing}
 
 // assumptions notes each assumption of the guarantees that a switch breaks, and each advice of its
 // driver, once per switch.

@@ -61,6 +61,7 @@ const (
 	AssumptionBroken
 	AliasMissing
 	PublicNumbersMissing
+	ModuleMissing
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -112,6 +113,7 @@ var kinds = [...]struct{ name, cause string }{
 	GroupsOpen:           {"groups_open", "configurationOrCustomizationError"},
 	AliasMissing:         {driver.AliasMissing, "configurationOrCustomizationError"},
 	PublicNumbersMissing: {driver.PublicNumbersMissing, "configurationOrCustomizationError"},
+	ModuleMissing:        {driver.ModuleMissing, "configurationOrCustomizationError"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
 	SettingsDiffer:       {"settings_differ", "configurationOrCustomizationError"},
 }

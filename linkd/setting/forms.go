@@ -88,7 +88,8 @@ var forms = map[string]form{
 	"variable": {"up to 32 letters, digits, '.' or '_', the first a letter, and not HOLDLINE_...", func(s string) bool {
 		return isVariable(s) && !strings.HasPrefix(s, "HOLDLINE_")
 	}},
-	"text": {"1 to 255 bytes", func(s string) bool { return s != "" && len(s) <= 255 }},
+	"domain": {"a domain or context: up to 255 letters, digits, '.', '_' or '-', the first a letter or digit", regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$`).MatchString},
+	"text":   {"1 to 255 bytes", func(s string) bool { return s != "" && len(s) <= 255 }},
 }
 
 // isAddress: a listener may leave the host out and take port 0, any free one.

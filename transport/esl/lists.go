@@ -78,6 +78,26 @@ func (c *Client) Channels(ctx context.Context, h Headers, candidates []string) (
 	return dumps, nil
 }
 
+// Rooms returns the Conference-Unique-ID of each channel that is in a conference room.
+func (c *Client) Rooms(ctx context.Context) (map[string]string, error) {
+	r, err := c.Do(ctx, API("conference json_list"))
+	if err != nil {
+		return nil, err
+	}
+	var list []struct {
+		ID      string `json:"conference_uuid"`
+		Members []struct{ UUID string }
+	}
+	_ = json.Unmarshal([]byte(r[0].Text), &list) // without mod_conference there are none
+	rooms := make(map[string]string)
+	for _, room := range list {
+		for _, member := range room.Members {
+			rooms[member.UUID] = room.ID
+		}
+	}
+	return rooms, nil
+}
+
 // Registration is one phone's registration.
 type Registration struct{ User, Domain, CallID string }
 

@@ -36,8 +36,8 @@ func (p *picture) deviceOf(key callgraph.MemberKey) string {
 	return p.memberDevice(key, "")
 }
 
-// takeQueues takes the queues and members of a picture that was drawn from lists.
-func (p *picture) takeQueues(drawn *picture) {
+// TakeQueues takes the queues and members of a picture that was drawn from lists.
+func (p *picture) TakeQueues(drawn *picture) {
 	p.contexts = drawn.contexts
 	p.TakeMembers(drawn.Graph)
 }

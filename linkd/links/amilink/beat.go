@@ -29,21 +29,16 @@ func (c *Conn) fence(passed func(error)) error {
 func (c *Conn) heartbeat(passed func(error)) error {
 	stalled := false
 	c.InTurn(func() {
+		c.Tick()
 		limit := quiet
 		if c.Sink == nil {
 			limit += silent
-			c.catchUp()
-			c.followRevision(func() {})
-			c.Uncommitted() // notes what is committed while the state still has its ID
 		} else {
 			c.guardTaps()
 		}
 		c.missing.check(time.Now())
-		c.advice.check(c.picture)
-		stalled = time.Since(c.heard) >= limit
-		if time.Since(c.listed) >= membersEvery {
-			c.lookAtMembers()
-		}
+		c.advice.check(c.Picture)
+		stalled = time.Since(c.Heard) >= limit
 	})
 	if stalled {
 		return c.fence(passed)
@@ -81,29 +76,4 @@ func (c *Conn) beat() {
 			}
 		}
 	}
-}
-
-// minWake spaces the fences for one timer if Asterisk's clock runs slower than this node's.
-const minWake = 50 * time.Millisecond
-
-// wake has the leader set a fence when the picture's next timer is due, unless an event runs the
-// timer first. It must be called in turn.
-func (c *Conn) wake() {
-	at, after := c.picture.NextDue()
-	if c.Sink == nil {
-		at = time.Time{}
-	}
-	if at.Equal(c.wakeAt) {
-		return
-	}
-	c.waker.Stop()
-	if c.wakeAt, c.waker = at, nil; at.IsZero() {
-		return
-	}
-	c.waker = c.After(max(after-time.Since(c.heard), minWake), func() {
-		_ = c.fence(func(error) { // a failure ends the connection
-			c.wakeAt = time.Time{}
-			c.wake()
-		})
-	})
 }

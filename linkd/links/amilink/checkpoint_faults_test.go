@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -26,13 +27,15 @@ func trunkChannel(id string) *ami.Message {
 func TestStandbyWithoutOriginKeepsItsNewerCalls(t *testing.T) {
 	l, _ := consultingLeader(t)
 	standby := connection(l.state, l.lists(nil))
-	standby.checkpoint.origin.Store(nil) // as after maxOrigin events
+	for range graphlink.MaxOrigin + 1 {
+		standby.Follow(message("Cdr", nil))
+	}
 	l.play(trunkChannel("new"))
 	standby.event(trunkChannel("new"))
 	standby.event(message("VarSet", map[string]string{"Uniqueid": "new", "Variable": to, "Value": "1004"}))
 
-	standby.takeCheckpoint()
-	p := standby.picture
+	standby.TakeCheckpoint()
+	p := standby.Picture
 	if called := p.Calls["new"].Called; called != "1004" {
 		t.Errorf("the new call is to %q", called)
 	}
@@ -48,7 +51,7 @@ func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
 		l, _ := consultingLeader(t)
 		m := trunkChannel("other")
 		l.play(m)
-		l.state.apply(l.nextCheckpoint(true))
+		l.state.apply(l.NextCheckpoint(true))
 		delete(l.state.notes, key)
 		for _, exact := range []bool{false, true} {
 			now := l.lists(nil)
@@ -56,9 +59,9 @@ func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
 				now.span = []*ami.Message{m}
 			}
 			c := connection(l.state, now)
-			c.takeCheckpoint()
-			for id := range l.picture.Channels {
-				if x := c.picture.Channels[id]; x == nil || x.Call == nil || id != "other" && x.Listed {
+			c.TakeCheckpoint()
+			for id := range l.Picture.Channels {
+				if x := c.Picture.Channels[id]; x == nil || x.Call == nil || id != "other" && x.Listed {
 					t.Errorf("without %s, channel %s is %+v", key, id, x)
 				}
 			}
@@ -68,20 +71,20 @@ func TestMissingNoteAffectsOnlyItsCall(t *testing.T) {
 
 func TestNewClaimCorrectsTheNotes(t *testing.T) {
 	l, rest := consultingLeader(t)
-	l.factsOf(trunkChannel("rejected"))
-	l.nextCheckpoint(true)
-	l.factsOf(trunkChannel("queued"))
-	queued := l.nextCheckpoint(true)
+	l.FactsOf(trunkChannel("rejected"))
+	l.NextCheckpoint(true)
+	l.FactsOf(trunkChannel("queued"))
+	queued := l.NextCheckpoint(true)
 	l.state.notes[channelNote+"foreign"] = "name=x&"
 	l.state.claims += 2 // another node's, then this one's
 
-	l.factsOf(message("Hangup", map[string]string{"Uniqueid": "queued"}))
-	next := l.nextCheckpoint(true)
+	l.FactsOf(message("Hangup", map[string]string{"Uniqueid": "queued"}))
+	next := l.NextCheckpoint(true)
 	l.state.apply(slices.Concat(queued, next))
 	l.play(rest[0])
 	notes := l.state.Notes()
-	if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.picture.Notes()) {
-		t.Errorf("the state's notes are\n%v, want\n%v", notes, l.picture.Notes())
+	if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.Picture.Notes()) {
+		t.Errorf("the state's notes are\n%v, want\n%v", notes, l.Picture.Notes())
 	}
 }
 
@@ -100,13 +103,14 @@ func TestStandbyWaitsForACheckpointThatMovesAhead(t *testing.T) {
 	l, _ := consultingLeader(t)
 	standby := connection(l.state, l.lists(nil))
 	first, second := trunkChannel("first"), trunkChannel("second")
+	drawn := standby.Picture // a checkpoint replaces it
 	l.play(first)
-	standby.notebook = advancing{l.state, func() { l.play(second) }}
-	if standby.event(first); standby.checkpoint.taken {
+	standby.Notebook = advancing{l.state, func() { l.play(second) }}
+	if standby.event(first); standby.Picture != drawn {
 		t.Fatal("took a checkpoint whose event has not arrived")
 	}
-	standby.notebook = l.state
-	if standby.event(second); !standby.checkpoint.taken {
+	standby.Notebook = l.state
+	if standby.event(second); standby.Picture == drawn {
 		t.Error("did not take the checkpoint at its event")
 	}
 }

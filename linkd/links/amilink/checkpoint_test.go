@@ -35,6 +35,7 @@ func (n *notebook) Aliases(dn string) []string        { return aliases[dn] }
 func (n *notebook) Parts(device string) []driver.Part { return stateOf(n.calls)(device) }
 func (n *notebook) Led() (uint64, bool)               { return 1 + n.claims, false }
 func (n *notebook) Level() uint32                     { return n.level }
+func (n *notebook) Heard(string) (some, all bool)     { return false, false }
 func (n *notebook) KeepsNotes() bool                  { return true }
 func (n *notebook) Note(key string) string            { return n.notes[key] }
 func (n *notebook) Notes() map[string]string          { return maps.Clone(n.notes) }
@@ -50,8 +51,7 @@ func (n *notebook) apply(batches [][]*fsmpb.Note) {
 // connection is one without a network that has just read the lists.
 func connection(state *notebook, l lists) *Conn {
 	c := newConn(&driver.Link{Logger: hclog.NewNullLogger(), State: state}, nil, &Settings{Context: "from-internal"})
-	c.reading = &reading{whole: true, span: l.span}
-	c.looked(l, nil)
+	c.TakeLists(l, l.span, false)
 	return c
 }
 
@@ -69,16 +69,16 @@ func newLeaderAt(t *testing.T, level uint32) *leader {
 	l := &leader{state: &notebook{level: level, notes: make(map[string]string), calls: draw(lists{}, everybody, nobody)}, start: before(t)}
 	l.start.wrapUp = quiet
 	l.Conn, l.pbx = connection(l.state, l.start), newPBX(l.start)
-	l.takeCheckpoint()
-	l.state.calls = l.picture
+	l.TakeCheckpoint()
+	l.state.calls = l.Picture
 	return l
 }
 
 // play commits an event, and returns its facts.
 func (l *leader) play(m *ami.Message) []*fsmpb.Fact {
-	facts := l.factsOf(m)
-	l.follow(m)
-	l.state.apply(l.nextCheckpoint(len(facts) > 0))
+	facts := l.FactsOf(m)
+	l.Follow(m)
+	l.state.apply(l.NextCheckpoint(len(facts) > 0))
 	l.pbx.event(m)
 	return facts
 }
@@ -91,7 +91,7 @@ func (l *leader) lists(history []*ami.Message) lists {
 		}
 	}
 	now.queues = slices.DeleteFunc(now.queues, func(m *ami.Message) bool { // one that was there before the recording
-		return m.Event() == "QueueMember" && l.picture.Members[keyOf(m)] == ""
+		return m.Event() == "QueueMember" && l.Picture.Members[keyOf(m)] == ""
 	})
 	now.wrapUp = l.start.wrapUp
 	return now
@@ -187,10 +187,10 @@ func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLe
 			for i, m := range events {
 				all = append(all, l.play(m)...)
 				notes := l.state.Notes()
-				if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.picture.Notes()) {
-					t.Fatalf("after event %d, %s, the state's notes are\n%v, want\n%v", i, m.Event(), notes, l.picture.Notes())
+				if delete(notes, callgraph.PositionKey); !maps.Equal(notes, l.Picture.Notes()) {
+					t.Fatalf("after event %d, %s, the state's notes are\n%v, want\n%v", i, m.Event(), notes, l.Picture.Notes())
 				}
-				want := describe(l.picture.Graph)
+				want := describe(l.Picture.Graph)
 				for _, standsBy := range []int{0, 3} {
 					successors = append(successors, &successor{Conn: connection(l.state, l.lists(events[:i+1])), leads: i + standsBy,
 						when: fmt.Sprintf("restarted after event %d, %s, and standing by for %d", i, m.Event(), standsBy)})
@@ -200,16 +200,16 @@ func restartsChangeNothing(t *testing.T, level uint32, recordings []string, atLe
 					if i <= s.leads {
 						s.event(m)
 					} else {
-						s.facts = append(s.facts, s.factsOf(m)...)
+						s.facts = append(s.facts, s.FactsOf(m)...)
 					}
 				}
 				for _, s := range successors {
 					if i != s.leads {
 						continue
 					}
-					s.takeCheckpoint()
-					if s.from = len(all); !slices.Equal(describe(s.picture.Graph), want) {
-						t.Fatalf("%s:\n%s", s.when, differing(describe(s.picture.Graph), want))
+					s.TakeCheckpoint()
+					if s.from = len(all); !slices.Equal(describe(s.Picture.Graph), want) {
+						t.Fatalf("%s:\n%s", s.when, differing(describe(s.Picture.Graph), want))
 					}
 				}
 			}
@@ -239,17 +239,17 @@ func TestStandbyReplaysEventsAfterTheCheckpoint(t *testing.T) {
 		standby.event(m)
 	}
 	l.play(events[start])
-	standby.catchUp()
+	standby.CatchUp()
 	var want, got []*fsmpb.Fact
 	for _, m := range events[start+1:] {
-		want = append(want, l.factsOf(m)...)
+		want = append(want, l.FactsOf(m)...)
 	}
-	for _, k := range standby.kept.facts {
-		if k.fact.Arrived == 0 {
-			t.Errorf("kept %v without its time of arrival", k.fact)
+	for _, k := range standby.Backlog() {
+		if k.Arrived == 0 {
+			t.Errorf("kept %v without its time of arrival", k)
 		}
-		k.fact.Arrived = 0
-		got = append(got, k.fact)
+		k.Arrived = 0
+		got = append(got, k)
 	}
 	if len(want) < 5 || !slices.EqualFunc(got, want, func(a, b *fsmpb.Fact) bool { return proto.Equal(a, b) }) {
 		t.Errorf("kept\n%v, want\n%v", got, want)
@@ -287,10 +287,10 @@ func TestListsOverruleAnOutdatedCheckpoint(t *testing.T) {
 			}
 		}
 		c := connection(l.state, now)
-		c.takeCheckpoint()
-		c.picture.HoldsAs(l.state.Parts)
-		clear(c.picture.Agents)
-		if got := strings.Trim(c.picture.shape(), "; "); got != x.want {
+		c.TakeCheckpoint()
+		c.Picture.HoldsAs(l.state.Parts)
+		clear(c.Picture.Agents)
+		if got := strings.Trim(c.Picture.shape(), "; "); got != x.want {
 			t.Errorf("%s, without the events from %s to %s: %q, want %q", x.name, x.from, x.until, got, x.want)
 		}
 	}
@@ -302,7 +302,7 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 	for _, m := range events[:slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == "Hold" })] {
 		l.play(m)
 	}
-	l.picture.Variables, l.picture.Routes = []string{"TICKET"}, func() bool { return true }
+	l.Picture.Variables, l.Picture.Routes = []string{"TICKET"}, func() bool { return true }
 	agent := events[0].Get("Uniqueid")
 	for id, name := range map[string]string{"r": "Local/s@holdline-record-01;2", "s": "PJSIP/1003-02", "w": "PJSIP/trunk-03"} {
 		l.play(message("Newchannel", map[string]string{"Uniqueid": id, "Channel": name, "ChannelStateDesc": "Ring", "CallerIDName": "Pat Caller"}))
@@ -315,8 +315,8 @@ func TestNotesOfRoutePointsAndTaps(t *testing.T) {
 		l.play(message("VarSet", map[string]string{"Uniqueid": v[0], "Variable": v[1], "Value": v[2]}))
 	}
 	restored, _ := callgraph.Restore(l.state.notes, everybody)
-	restored.Agents = l.picture.Agents
-	if got, want := describe(restored), describe(l.picture.Graph); !slices.Equal(got, want) {
+	restored.Agents = l.Picture.Agents
+	if got, want := describe(restored), describe(l.Picture.Graph); !slices.Equal(got, want) {
 		t.Error(differing(got, want))
 	}
 	l.play(message("VarSet", map[string]string{"Uniqueid": "w", "Variable": digitsVariable, "Value": "73914682"}))
@@ -337,11 +337,11 @@ func TestLargeCheckpointIsValidOnlyWhenComplete(t *testing.T) {
 	l := newLeader(t)
 	for i := range 1000 {
 		m := message("Newchannel", map[string]string{"Uniqueid": fmt.Sprint("1.", i), "Channel": fmt.Sprint("PJSIP/trunk-", i), "ChannelStateDesc": "Ring"})
-		l.factsOf(m)
-		l.follow(m)
+		l.FactsOf(m)
+		l.Follow(m)
 	}
 	l.state.notes[callgraph.PositionKey] = "earlier"
-	batches := l.nextCheckpoint(false)
+	batches := l.NextCheckpoint(false)
 	for i := range batches {
 		if l.state.apply(batches[i : i+1]); len(batches) < 2 || (l.state.Note(callgraph.PositionKey) != "") != (i == len(batches)-1) {
 			t.Errorf("after part %d of %d the position is %q", i+1, len(batches), l.state.Note(callgraph.PositionKey))

@@ -23,10 +23,10 @@ func (r *request) clearsConsulters() []*callgraph.Channel {
 	if !r.clears() || r.First == nil {
 		return nil
 	}
-	of, device := r.picture.Calls[r.First.Call], r.picture.Resolve(r.First.Device)
-	others := r.picture.bystanders(of)
+	of, device := r.Picture.Calls[r.First.Call], r.Picture.Resolve(r.First.Device)
+	others := r.Picture.bystanders(of)
 	last := len(others) == 1 && others[0].Device == device
-	return slices.DeleteFunc(r.picture.Consulters(of), func(x *callgraph.Channel) bool {
+	return slices.DeleteFunc(r.Picture.Consulters(of), func(x *callgraph.Channel) bool {
 		return r.Request.Service == fsmpb.Service_CLEAR_CONNECTION && x.Device != device && !(last && x.Swapped && x.Call == of)
 	})
 }
@@ -35,7 +35,7 @@ func (r *request) clearsConsulters() []*callgraph.Channel {
 func (r *request) clearConsulting() error {
 	var consulters []*callgraph.Channel
 	var of *callgraph.Call
-	if r.InTurn(func() { consulters, of = r.clearsConsulters(), r.picture.Calls[r.First.Call] }); len(consulters) == 0 {
+	if r.InTurn(func() { consulters, of = r.clearsConsulters(), r.Picture.Calls[r.First.Call] }); len(consulters) == 0 {
 		return errWrongState // an earlier request has ended the consultation
 	}
 	return r.leaveSide(consulters, of, r.Request.Service == fsmpb.Service_CLEAR_CALL)
@@ -47,7 +47,7 @@ func (r *request) leaveSide(consulters []*callgraph.Channel, of *callgraph.Call,
 	var cancelled, swapped, others []*callgraph.Channel
 	conference := false
 	r.InTurn(func() {
-		others, conference = r.picture.bystanders(of), len(of.Talking("")) > 2
+		others, conference = r.Picture.bystanders(of), len(of.Talking("")) > 2
 		for _, c := range consulters {
 			if c.ConsultsIn(of) {
 				cancelled = append(cancelled, c)
@@ -56,7 +56,7 @@ func (r *request) leaveSide(consulters []*callgraph.Channel, of *callgraph.Call,
 			}
 		}
 		if len(others) == 0 && len(swapped) > 0 { // only a Local channel is left to hang up
-			others = slices.DeleteFunc(slices.Clone(r.picture.Bridges[swapped[0].Bridge]), func(x *callgraph.Channel) bool { return !x.IsWire() })
+			others = slices.DeleteFunc(slices.Clone(r.Picture.Bridges[swapped[0].Bridge]), func(x *callgraph.Channel) bool { return !x.IsWire() })
 		}
 	})
 	if len(cancelled) == 0 && (len(others) == 0 || conference && !all) {
@@ -72,7 +72,7 @@ func (r *request) leaveSide(consulters []*callgraph.Channel, of *callgraph.Call,
 		if !conference || !all {
 			return r.do(cancel) // Asterisk hangs up the consulted party
 		}
-		if err := r.await(cancel, func() bool { return r.picture.HeldCall(c) == nil }); err != nil {
+		if err := r.await(cancel, func() bool { return r.Picture.HeldCall(c) == nil }); err != nil {
 			return err
 		}
 	}

@@ -63,7 +63,7 @@ func TestReconnectEndsAFirstCallThatEndsInALocalChannel(t *testing.T) {
 		k := newConsole(t)
 		k.values[agent+" FEATURE(atxferswap)"] = "4"
 		k.playUntil(k.playUntil(k.playUntil(events, "Hold", ""), "Hold", ""), "Unhold", "")
-		k.conn.InTurn(func() { k.conn.picture.Channels[first].Device = "" }) // the bridge peer is now a Local channel
+		k.conn.InTurn(func() { k.conn.Picture.Channels[first].Device = "" }) // the bridge peer is now a Local channel
 		k.conn.Execute(1, func() (*driver.Order, error) {
 			return &driver.Order{
 				Request: &fsmpb.Request{Service: fsmpb.Service_RECONNECT_CALL},
@@ -82,7 +82,7 @@ func TestReconnectEndsAFirstCallThatEndsInALocalChannel(t *testing.T) {
 func TestConsultationVariablesStayInTheConsultation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, rest := answeredCall(t)
-		k.conn.InTurn(func() { k.conn.own.Variables, k.conn.picture.Variables = setting.List("TICKET"), []string{"TICKET"} })
+		k.conn.InTurn(func() { k.conn.own.Variables, k.conn.Picture.Variables = setting.List("TICKET"), []string{"TICKET"} })
 		k.values[agentChannel+" CHANNEL(dtmf_features)"] = "T"
 		k.set(customer, "__TICKET", "FIRST")
 		k.conn.Execute(1, func() (*driver.Order, error) {

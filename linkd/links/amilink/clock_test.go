@@ -46,7 +46,7 @@ func TestClockSetBackWhileWrappingUp(t *testing.T) {
 			m = later(m, step)
 			end = m.Time()
 			for _, p := range all {
-				p.event(m)
+				p.Take(m)
 			}
 		}
 		return end
@@ -58,7 +58,7 @@ func TestClockSetBackWhileWrappingUp(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, p := range all {
-				p.event(m)
+				p.Take(m)
 			}
 		}
 	}

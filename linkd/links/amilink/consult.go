@@ -1,11 +1,11 @@
 package amilink
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -13,7 +13,7 @@ import (
 // talks in the other. Calls that a phone has on two channels are the phone's to join.
 
 // errNoFeature refuses a request that Asterisk would send to the other party as DTMF.
-var errNoFeature = refused("operation", "requestIncompatibleWithConnection")
+var errNoFeature = graphlink.ErrIncompatible
 
 func (r *request) consult() error {
 	exten, err := r.destination()
@@ -31,12 +31,12 @@ func (r *request) consult() error {
 	var restrict []ami.Action
 	if r.InTurn(func() {
 		switch first = c.Call; {
-		case r.picture.HeldCall(c) != nil || c.Held || r.picture.IsAlone(c):
+		case r.Picture.HeldCall(c) != nil || c.Held || r.Picture.IsAlone(c):
 			err = errWrongState
-		case c.Restricted && !r.picture.trusted(c): // Atxfer would lift the restriction
+		case c.Restricted && !r.Picture.trusted(c): // Atxfer would lift the restriction
 			err = errNoFeature
 		}
-		restrict = r.picture.restrictTransfers(first)
+		restrict = r.Picture.restrictTransfers(first)
 	}); err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (r *request) consult() error {
 	case err != nil:
 		return err
 	case !strings.Contains(features, "T"):
-		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.intent)
+		r.log.Warn("consultation refused: the channel may not transfer; give the phone's endpoint set_var = CHANNEL(dtmf_features)=T", "intent", r.Intent)
 		return errNoFeature
 	}
 	if err := r.do(restrict...); err != nil {
@@ -62,12 +62,12 @@ func (r *request) consult() error {
 	// No # ends the number: if Asterisk needs none, it starts a blind transfer.
 	return r.until(ami.NewAction("Atxfer", "Channel", c.ID, "Exten", exten, "Context", r.own.Context), func() bool {
 		switch {
-		case c.Call == nil || r.picture.Channels[c.ID] == nil:
-			r.result = refuse("operation", "invalidConnectionID")
+		case c.Call == nil || r.Picture.Channels[c.ID] == nil:
+			r.Result = refuse("operation", "invalidConnectionID")
 		case c.Call == first:
 			return false
 		default:
-			r.result.Connection = &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}
+			r.Result.Connection = &fsmpb.SwitchConn{Call: c.Call.Name, Device: c.Device}
 		}
 		return true
 	})
@@ -76,18 +76,9 @@ func (r *request) consult() error {
 // awaitBridge waits while a channel's call has been answered and its parties are still entering
 // their bridge. Established is reported at the answer, a moment before a transfer is possible.
 func (r *request) awaitBridge(c *callgraph.Channel) error {
-	w := &watcher{seen: make(chan error, 1), shows: func() bool {
-		return c.Call == nil || !r.picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.Answered && x.Dialler != nil }) == nil
-	}}
-	r.InTurn(func() {
-		if w.shows() {
-			w.seen <- nil
-		} else {
-			r.watchers = append(r.watchers, w)
-		}
-	})
-	defer r.InTurn(func() { r.watchers = slices.DeleteFunc(r.watchers, func(x *watcher) bool { return x == w }) })
-	if r.wait(w.seen) != nil {
+	if r.Await(nil, func() bool {
+		return c.Call == nil || !r.Picture.IsAlone(c) || c.Call.Find(func(x *callgraph.Channel) bool { return x.Answered && x.Dialler != nil }) == nil
+	}) != nil {
 		return errWrongState // nothing has been written
 	}
 	return nil
@@ -95,12 +86,9 @@ func (r *request) awaitBridge(c *callgraph.Channel) error {
 
 // consulting finds the channel that talks in the request's active call and holds its held one.
 func (r *request) consulting() (c *callgraph.Channel, active, held *callgraph.Call, err error) {
-	if c, err = r.connected(); err != nil {
-		return nil, nil, nil, err
-	}
 	r.InTurn(func() {
-		if active, held = c.Call, r.picture.HeldCall(c); held == nil || held.Name != r.Second.GetCall() {
-			err = errNoFeature
+		if c, held, err = r.Consulting(r.Picture.Graph); err == nil {
+			active = c.Call
 		}
 	})
 	return c, active, held, err
@@ -122,7 +110,7 @@ func (r *request) transfer() error {
 	if err != nil {
 		return err
 	}
-	return r.until(ami.NewAction("Hangup", "Channel", c.ID, "Cause", "16"), func() bool { return r.joined(active, held) })
+	return r.until(ami.NewAction("Hangup", "Channel", c.ID, "Cause", "16"), func() bool { return r.Joined(r.Picture.Graph, active, held) })
 }
 
 func (r *request) conference() error {
@@ -130,7 +118,7 @@ func (r *request) conference() error {
 	if err != nil {
 		return err
 	}
-	return r.feature(c, "atxferthreeway", r.until, func() bool { return r.joined(active, held) })
+	return r.feature(c, "atxferthreeway", r.until, func() bool { return r.Joined(r.Picture.Graph, active, held) })
 }
 
 func (r *request) alternate() error {
@@ -139,22 +127,6 @@ func (r *request) alternate() error {
 		return err
 	}
 	return r.feature(c, "atxferswap", r.until, func() bool { return c.Call == held })
-}
-
-// joined reports whether one of two calls is gone, and names the other in the result.
-func (r *request) joined(one, other *callgraph.Call) bool {
-	calls := r.picture.Calls
-	if calls[one.Name] == one && calls[other.Name] == other {
-		return false
-	}
-	if calls[one.Name] != one {
-		one = other
-	}
-	r.result.Connection = &fsmpb.SwitchConn{Call: one.Name, Device: r.First.Device}
-	if r.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.Parts) > 0 {
-		r.result.Connection.Device = one.Parts[len(one.Parts)-1].Device
-	}
-	return true
 }
 
 // feature enters a code of features.conf on a channel, as its user would. last writes its last digit.

@@ -2,9 +2,9 @@
 //
 // Every connection receives the same events of the whole PBX. A connection translates them into the
 // operations of its graph of channels (picture.go, package callgraph), so all connections derive the same
-// facts and a hot standby has a copy of each (standby.go). The graph begins with Asterisk's lists (load.go)
-// and the active link's checkpoint (checkpoint.go, revision.go). Device snapshots are read from it; the
-// lists are read again only for a resync (look.go).
+// facts and a hot standby has a copy of each (package graphlink). The graph begins with Asterisk's lists
+// (manager.go, load.go) and the active link's checkpoint. Device snapshots are read from it; the lists are
+// read again only for a resync.
 //
 // A call that Asterisk makes for a client has the intent's number as its first channel's ID
 // (makecall.go): a second one with the same ID isn't made while the first lives. Requests of several

@@ -12,6 +12,7 @@ import (
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -66,8 +67,8 @@ func (s *scene) play(events []*ami.Message) *scene {
 	for _, m := range events {
 		var facts []*fsmpb.Fact
 		s.p.Emit = func(f *fsmpb.Fact) { facts = append(facts, f) }
-		s.p.event(m)
-		numbered(facts, m)
+		s.p.Take(m)
+		graphlink.Number(facts, eventID(m))
 		for _, f := range facts {
 			emit(f)
 		}
@@ -352,7 +353,7 @@ func TestCallWithoutADNBelongsToOneTenant(t *testing.T) {
 		"another public number":          {scope{public: []string{"5559100"}}, nil, false},
 	} {
 		s := followingScene(t, x.scope)
-		s.p.event(message("DeviceStateChange", map[string]string{"Device": "Queue:7200_pause_Local/1201@from-queue/n"}))
+		s.p.Take(message("DeviceStateChange", map[string]string{"Device": "Queue:7200_pause_Local/1201@from-queue/n"}))
 		s.p.DialStrings["1202@from-queue/n"] = "Queue:7200_pause_Local/1202@from-queue/n" // from before the upgrade
 		dn := s.p.DN
 		s.p.DN = func(name string) string { return dn(strings.TrimPrefix(name, "acme-")) }
@@ -456,7 +457,7 @@ func TestLongListOfFollowedCallsIsDivided(t *testing.T) {
 	}
 	for n := range 200 {
 		if s.play([]*ami.Message{event("Newchannel", n, "Ring"), event("Newstate", n, "Up")}); n%10 == 0 {
-			s.p.Silently(func() { s.p.event(event("Hangup", n, "Up")) })
+			s.p.Silently(func() { s.p.Take(event("Hangup", n, "Up")) })
 		}
 	}
 	for _, f := range s.p.FollowedCalls() {

@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -21,11 +20,6 @@ type lists struct {
 	span   []*ami.Message // events from the first list to the fence
 	wrapUp time.Duration  // as the settings have it
 }
-
-// maxSpan bounds the events that may come while the lists are read.
-const maxSpan = 1 << 16
-
-var errSpan = errors.New("the event buffer overflowed while Asterisk's channel and queue lists were read")
 
 // draw makes a picture of the lists. It produces no facts.
 func draw(l lists, names callgraph.Directory, known callgraph.Known) *picture {
@@ -48,7 +42,7 @@ func draw(l lists, names callgraph.Directory, known callgraph.Known) *picture {
 	d.identifyByDials()
 	d.listing.Finish(idle, known)
 	for _, m := range l.span {
-		p.event(m)
+		p.Take(m)
 	}
 	p.Adopt(known)
 	return p

@@ -59,7 +59,7 @@ func TestListsSayWhatEventsDid(t *testing.T) {
 	events, rows, n := recorded(t, "snapshots")
 	live := draw(before(t), everybody, nobody)
 	for _, m := range events[:n] {
-		live.event(m)
+		live.Take(m)
 	}
 	for late := range n {
 		l := lists{span: events[n-late : n]}
@@ -149,7 +149,7 @@ func TestListedAtAnyTime(t *testing.T) {
 				}
 				l = before(t)
 			}
-			live.event(m)
+			live.Take(m)
 		}
 	}
 	if lists < 15 {
@@ -164,7 +164,7 @@ func TestHoldsInARoom(t *testing.T) {
 	unhold := slices.IndexFunc(all, func(m *ami.Message) bool { return m.Event() == "Unhold" })
 	l, live := lists{channels: all[hold+1 : unhold]}, draw(lists{}, everybody, nobody)
 	for _, m := range all[:unhold] {
-		live.event(m)
+		live.Take(m)
 	}
 	state := func(device string) []driver.Part {
 		return []driver.Part{{Tracking: []string{"1798074707.3"}, Holds: device == "1010"}}
@@ -191,7 +191,7 @@ func TestParkedCallsAreListedApart(t *testing.T) {
 	events, rows, n := recorded(t, "calls-parked-listed")
 	live := draw(before(t), everybody, nobody)
 	for _, m := range events[:n] {
-		live.event(m)
+		live.Take(m)
 	}
 	l := before(t)
 	for _, m := range rows {
@@ -269,7 +269,7 @@ func TestWrapUpOfTwoQueues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.p.event(m)
+		s.p.Take(m)
 	}
 	call := func(n, from, until int, queue string) {
 		caller := fmt.Sprintf("Channel: PJSIP/trunk-0%d\nUniqueid: 1.1%d\nLinkedid: 1.1%[1]d", n, n)
@@ -309,7 +309,7 @@ func TestWrapUpFollowsTheCall(t *testing.T) {
 		}
 		events, _, _ := recorded(t, name)
 		for _, m := range events {
-			p.event(m)
+			p.Take(m)
 		}
 		if !slices.Equal(told, []fsmpb.EventType{fsmpb.EventType_AGENT_BUSY_EVENT, fsmpb.EventType_AGENT_WORKING_AFTER_CALL_EVENT}) {
 			t.Errorf("%s: %v", name, told)

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
-	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -15,34 +15,11 @@ const (
 	answerAtOnce = "<sip:holdline.invalid>;answer-after=0"
 )
 
-// plainNumber removes the tel: scheme, its parameters and the visual separators from a number.
-// Any other text is returned as it is.
-func plainNumber(s string) string {
-	number := s
-	if len(s) > 4 && strings.EqualFold(s[:4], "tel:") {
-		number, _, _ = strings.Cut(s[4:], ";")
-		number = strings.ReplaceAll(number, "%23", "#")
-	}
-	if strings.HasPrefix(number, "+") {
-		number = strings.Replace(number, "(0)", "", 1) // the national prefix, as in +44 (0)20
-	}
-	number = strings.Map(func(r rune) rune {
-		if strings.ContainsRune(" \u00a0().-/", r) {
-			return -1
-		}
-		return r
-	}, number)
-	if !callgraph.IsNumber(number) {
-		return s
-	}
-	return number
-}
-
 // destination is the extension that a request dials.
 func (r *request) destination() (string, error) {
 	to := r.Request.Destination
 	if r.names.DN(to) == "" {
-		to = plainNumber(to)
+		to = graphlink.PlainNumber(to)
 	}
 	if to == "" || !dialable(to) {
 		return "", errDestination
@@ -55,7 +32,7 @@ func (r *request) makeCall() error {
 	if err != nil || !dialable(r.Request.Device) {
 		return errDestination
 	}
-	r.result.Connection = &fsmpb.SwitchConn{Call: r.channelID(), Device: r.Request.Device}
+	r.Result.Connection = &fsmpb.SwitchConn{Call: r.channelID(), Device: r.Request.Device}
 	variables, _ := r.assignments()
 	header := ""
 	if r.Request.Option == "doNotPrompt" {
@@ -78,8 +55,8 @@ func (r *request) makeCall() error {
 func (r *request) contacts(dn string) (string, error) {
 	var endpoints []string
 	r.InTurn(func() {
-		for _, name := range r.picture.Names(r.picture.Resolve(dn)) {
-			if r.picture.DialStrings[name] == "PJSIP/"+name && !r.picture.Unregistered[name] && dialable(name) {
+		for _, name := range r.Picture.Names(r.Picture.Resolve(dn)) {
+			if r.Picture.DialStrings[name] == "PJSIP/"+name && !r.Picture.Unregistered[name] && dialable(name) {
 				endpoints = append(endpoints, name)
 			}
 		}
@@ -108,7 +85,7 @@ func (r *request) contacts(dn string) (string, error) {
 // Originate's own CallerID would replace the phone's caller ID as well.
 func (r *request) ring(dn, shows, context, exten string, variables []ami.Header) error {
 	var phone string
-	r.InTurn(func() { phone = r.picture.dialString(dn) })
+	r.InTurn(func() { phone = r.Picture.dialString(dn) })
 	return r.originate(phone, context, exten, append(variables,
 		ami.Header{Key: "CONNECTEDLINE(num,i)", Value: shows}, ami.Header{Key: "CONNECTEDLINE(name,i)", Value: shows}, ami.Header{Key: to, Value: shows}))
 }
@@ -119,20 +96,20 @@ func (r *request) originate(channel, context, exten string, variables []ami.Head
 	made := make(chan error, 1)
 	r.InTurn(func() {
 		r.making[id] = func(ok bool) {
-			if !ok && r.picture.Channels[id] == nil {
-				r.result = refuse("operation", "invalidCallingDeviceID") // it isn't registered
+			if !ok && r.Picture.Channels[id] == nil {
+				r.Result = refuse("operation", "invalidCallingDeviceID") // it isn't registered
 			}
-			r.settle()
+			r.Settle()
 			made <- nil
 		}
 	})
 	if err := r.do(originateAction(id, channel, context, exten, variables)); err != nil {
-		if _, isRefusal := errors.AsType[*refusal](err); isRefusal || errors.Is(err, ami.ErrRefused) || !r.written {
+		if _, isRefusal := errors.AsType[*graphlink.Refusal](err); isRefusal || errors.Is(err, ami.ErrRefused) || !r.Written {
 			r.InTurn(func() { delete(r.making, id) })
 		}
 		return err
 	}
-	return r.wait(made) // a later channel still gives the outcome
+	return r.Receive(made) // a later channel still gives the outcome
 }
 
 func originateAction(id, channel, context, exten string, variables []ami.Header) ami.Action {

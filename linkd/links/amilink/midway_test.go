@@ -144,7 +144,7 @@ func beginsMidway(t *testing.T, current bool) {
 			live, r, told := draw(start, everybody, nobody), newPBX(start), make(joined)
 			live.Emit = told.told
 			for _, m := range events[:begin] {
-				live.event(m)
+				live.Take(m)
 				r.event(m)
 			}
 			state := callgraph.Known(nobody)
@@ -161,8 +161,8 @@ func beginsMidway(t *testing.T, current bool) {
 					t.Errorf("%s, begun before %d %s, %d events later: %q, want %q", name, begin, events[begin].Event(), i, got, want)
 					break
 				}
-				live.event(m)
-				drawn.event(m)
+				live.Take(m)
+				drawn.Take(m)
 			}
 		}
 	}
@@ -176,7 +176,7 @@ func TestPageBegunMidway(t *testing.T) {
 		if m.Event() == "BridgeEnter" {
 			break
 		}
-		live.event(m)
+		live.Take(m)
 		r.event(m)
 	}
 	const want = "1004 connected, 1010 alerting, 1011 alerting"
@@ -201,7 +201,7 @@ func TestHalfTold(t *testing.T) {
 					at := 1 + random.IntN(len(some.Headers)-1)
 					some.Headers = slices.Delete(some.Headers, at, at+1)
 				}
-				p.event(some)
+				p.Take(some)
 			}
 			p = draw(lists{channels: rows, span: events[random.IntN(len(events)):]}, everybody, nobody)
 			for _, device := range []string{"1001", "7001"} {

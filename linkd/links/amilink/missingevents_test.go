@@ -46,7 +46,7 @@ func TestCompleteStreamsMissNoEvents(t *testing.T) {
 				t.Fatalf("%s, at %v: %s", name, m.Headers, *report)
 			}
 			e.event(p, m, m.Time())
-			p.event(m)
+			p.Take(m)
 		}
 	}
 }

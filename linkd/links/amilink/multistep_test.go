@@ -131,7 +131,7 @@ func eachListing(t *testing.T, name string, s *scene, check func(l lists, when s
 				check(l, name+" before "+m.Get("Timestamp"))
 				l = before(t)
 			}
-			s.p.event(m)
+			s.p.Take(m)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func TestCallerIDOfPhone(t *testing.T) {
 		claim(events)
 		s := newScene(t)
 		for _, m := range events {
-			s.p.event(m)
+			s.p.Take(m)
 			s.check(m)
 			if got := s.p.DialStrings["1003"]; got != "PJSIP/1003" {
 				t.Fatalf("%s: after %s, 1003 is called at %s", name, m.Event(), got)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -46,13 +47,13 @@ func (r *request) record() error {
 		return err
 	}
 	name := r.channelID()
-	r.result.Option = name
+	r.Result.Option = name
 	a := originateAction(name, "Local/s@"+recordContext+"/n", recordContext, "idle", r.tapOn(c, ami.Header{Key: "HOLDLINE_NAME", Value: name}))
 	return r.until(a, func() bool {
-		if c.Recorded == nil && r.picture.HasEnded(name) {
-			r.result = refuse("systemResourceAvailibility", "resourceOutOfService") // a module is missing
+		if c.Recorded == nil && r.Picture.HasEnded(name) {
+			r.Result = refuse("systemResourceAvailibility", "resourceOutOfService") // a module is missing
 		}
-		return c.Recorded != nil || r.picture.HasEnded(name)
+		return c.Recorded != nil || r.Picture.HasEnded(name)
 	})
 }
 
@@ -106,21 +107,21 @@ func (r *request) listen() error {
 	}
 	joins, shows := r.names.Resolve(r.Request.Destination), ""
 	if r.InTurn(func() {
-		if c.Call == nil || !dialable(joins) || r.picture.DialStrings[r.picture.Endpoint(joins)] == "" || c.Call.Part(joins) != nil {
+		if c.Call == nil || !dialable(joins) || r.Picture.DialStrings[r.Picture.Endpoint(joins)] == "" || c.Call.Part(joins) != nil {
 			err = errDestination
 			return
 		}
-		shows, r.result.Connection = c.Device, &fsmpb.SwitchConn{Call: c.Call.Name, Device: joins}
+		shows, r.Result.Connection = c.Device, &fsmpb.SwitchConn{Call: c.Call.Name, Device: joins}
 	}); err != nil {
 		return err
 	}
 	mode := cmp.Or(r.Request.Option, "active")
 	if mode != "active" && mode != "silent" {
-		return refused("operation", "invalidParticipationType")
+		return graphlink.Refused("operation", "invalidParticipationType")
 	}
 	var conference bool
-	if r.InTurn(func() { conference = c.Room || len(r.picture.Bridges[c.Bridge]) > 2 }); conference && mode == "active" {
-		r.log.Warn("barge-in refused: in a conference only one party would hear the supervisor; use participationType silent", "intent", r.intent)
+	if r.InTurn(func() { conference = c.Room || len(r.Picture.Bridges[c.Bridge]) > 2 }); conference && mode == "active" {
+		r.log.Warn("barge-in refused: in a conference only one party would hear the supervisor; use participationType silent", "intent", r.Intent)
 		return errNoFeature // ChanSpy reaches its target and, in a bridge of two, the other party
 	}
 	if err := r.inDialplan(c.ID, listenContext, mode, errNoDialplan); err != nil {

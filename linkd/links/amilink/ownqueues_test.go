@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 )
 
 func TestTenantJoinsOnlyItsOwnQueues(t *testing.T) {
@@ -20,7 +21,7 @@ func TestTenantJoinsOnlyItsOwnQueues(t *testing.T) {
 		"foreign member":   {draw(byMember, everybody, nobody), true},
 	} {
 		for queue, own := range map[string]bool{"7010": true, "sales": true, "other": false, "1003": false} {
-			r := &request{Conn: &Conn{picture: c.p, own: new(Settings)}, Order: &driver.Order{Request: &fsmpb.Request{Device: "1051", Option: "loggedOn", Group: queue}}}
+			r := &request{Conn: &Conn{link: &link{Picture: c.p}, own: new(Settings)}, Task: &graphlink.Task{Order: &driver.Order{Request: &fsmpb.Request{Device: "1051", Option: "loggedOn", Group: queue}}}}
 			if actions, refusal := r.agent(); (len(actions) == 1) != (own || !c.tenants) || len(actions) == 0 && refusal.Value != "invalidAgentGroup" {
 				t.Errorf("%s, queue %s: %v, %v", name, queue, actions, refusal)
 			}

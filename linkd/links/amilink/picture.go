@@ -21,8 +21,14 @@ func newPicture(names callgraph.Directory) *picture {
 	return p
 }
 
-// event takes one event.
-func (p *picture) event(m *ami.Message) {
+// CallGraph implements graphlink.Picture.
+func (p *picture) CallGraph() *callgraph.Graph { return p.Graph }
+
+// Replace implements graphlink.Picture.
+func (p *picture) Replace(old *picture) { p.tenantID = old.tenantID }
+
+// Take implements graphlink.Picture.
+func (p *picture) Take(m *ami.Message) {
 	p.Apply(m.Time(), func() {
 		if f := handlers[m.Event()]; f != nil {
 			p.tenantID = p.tenantID || m.Event() == "Newchannel" && m.Get("Tenantid") != ""

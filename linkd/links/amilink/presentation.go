@@ -54,7 +54,7 @@ func (c *Conn) receiveEvent(m *ami.Message) {
 			if isNew {
 				c.event(m) // which produces no fact of an external caller
 			}
-			if x := c.picture.Touch(id); x != nil {
+			if x := c.Picture.Touch(id); x != nil {
 				if err == nil && c.names.Follows() {
 					x.Withheld = false // the dialplan may have changed an earlier reading
 				}

@@ -17,7 +17,7 @@ func records(t *testing.T, events []*ami.Message) (all []string) {
 	s := newScene(t)
 	s.put(&fsmpb.Command{Kind: &fsmpb.Command_Subscribe{Subscribe: &fsmpb.Subscriptions{Node: "n1", Items: []*fsmpb.Subscription{{Switch: "pbx"}}}}})
 	for _, m := range events {
-		s.p.event(m)
+		s.p.Take(m)
 	}
 	for x := range s.state.View().JournalAfter("pbx", 0) {
 		if c := fsm.EventOf(x).Call; c.GetEnded() {

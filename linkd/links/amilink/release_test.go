@@ -23,7 +23,7 @@ func digest(t *testing.T, name string) string {
 		sum.Write(b)
 	}
 	for _, m := range events {
-		p.event(m)
+		p.Take(m)
 		fmt.Fprintln(sum, p.Notes())
 	}
 	return fmt.Sprintf("%.8x", sum.Sum(nil))

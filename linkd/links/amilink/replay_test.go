@@ -251,7 +251,7 @@ func play(t *testing.T, events []*ami.Message) []string {
 	t.Helper()
 	s := newScene(t)
 	for _, m := range events {
-		s.p.event(m)
+		s.p.Take(m)
 		s.check(m)
 	}
 	s.over()

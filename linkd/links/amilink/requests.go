@@ -1,7 +1,6 @@
 package amilink
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,78 +10,38 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
 // Execute implements driver.Conn.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
-	c.Ask(driver.Traffic, func() {
-		earlier, started := c.started, make(chan struct{})
-		c.started = started
-		c.Go(func() {
-			if earlier != nil {
-				<-earlier
-			}
-			c.execute(intent, order, started, done)
-		})
-	}, done)
+	c.Tasks.Execute(intent, order, done, func(t *graphlink.Task) func() {
+		r := &request{Conn: c, Task: t}
+		if steps, call := r.script(); steps != nil {
+			return t.Script(call, func() error { return r.run(steps) })
+		}
+		return r.execute
+	})
 }
 
 // request is a client's request that is being carried out.
 type request struct {
 	*Conn
-	*driver.Order
-	intent   uint64
-	result   *fsmpb.Outcome
-	check    *ami.Action // asks whether the destination exists; nil: Asterisk checks that itself
-	open     int         // actions without an answer
-	finished func(error)
-	settled  bool
-
-	// Of a script.
-	still    func() error // reports why it may not go on
-	deadline time.Time
-	written  bool
+	*graphlink.Task
+	check *ami.Action // asks whether the destination exists; nil: Asterisk checks that itself
+	open  int         // actions without an answer
 }
 
-// execute closes started once the request has its place among those on its call.
-func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), started chan struct{}, done func(error)) {
-	o, err := order()
-	if err != nil {
-		close(started)
-		c.InTurn(func() {
-			c.Answered(driver.Traffic)
-			done(err)
-		})
-		return
-	}
-	r := &request{Conn: c, Order: o, intent: intent, result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}}
-	told := false
-	r.finished = func(err error) {
-		if !told {
-			told = true
-			c.Answered(driver.Traffic)
-			done(err)
-		}
-	}
-	r.still = func() error {
-		_, err := order()
-		return err
-	}
-	var steps script
-	var earlier <-chan struct{}
-	var release func()
-	c.InTurn(func() { steps, earlier, release = r.script() })
-	if close(started); steps != nil {
-		r.run(steps, earlier, release)
-		return
-	}
+// execute writes the actions of a request that is no script.
+func (r *request) execute() {
+	c := r.Conn
 	var actions []ami.Action
 	c.InTurn(func() {
 		var refusal *fsmpb.Outcome
 		if actions, refusal = r.actions(); refusal != nil {
-			r.result = refusal
-			r.settle()
+			r.Result = refusal
+			r.Settle()
 		}
 		r.open = len(actions)
 	})
@@ -94,8 +53,8 @@ func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), start
 	if digits {
 		patience += time.Duration(len(actions)) * digitTakes
 	}
-	limit := c.After(patience, func() { c.InTurn(func() { r.finished(driver.ErrTimeout) }) })
-	if r.check != nil && !r.destinationExists(limit, &told) {
+	limit := c.After(patience, func() { c.InTurn(func() { r.Finish(driver.ErrTimeout) }) })
+	if r.check != nil && !r.destinationExists(limit) {
 		return
 	}
 	for _, a := range actions {
@@ -120,16 +79,16 @@ func (c *Conn) execute(intent uint64, order func() (*driver.Order, error), start
 // destinationExists runs the request's check, and settles the request if it must not be sent.
 // Redirect and BlindTransfer accept any extension, and Asterisk then hangs up on the caller. Without
 // func_dialplan the value is empty and the request goes ahead.
-func (r *request) destinationExists(limit driver.Timer, finished *bool) bool {
+func (r *request) destinationExists(limit driver.Timer) bool {
 	exists := make(chan bool, 1)
 	if err := r.ask(*r.check, func(a ami.Answer, err error) {
 		unknown := err == nil && a.Response.Get("Value") == "0"
-		if unknown && !*finished {
+		if unknown && !r.Finished() {
 			limit.Stop()
-			r.result = refuse("operation", "invalidDestination")
-			r.settle()
+			r.Result = refuse("operation", "invalidDestination")
+			r.Settle()
 		}
-		exists <- !*finished
+		exists <- !r.Finished()
 	}); err != nil {
 		r.InTurn(func() { r.answered(err, limit) })
 		return false
@@ -150,16 +109,16 @@ func (r *request) answered(err error, limit driver.Timer) {
 	switch {
 	case channelGone(err) && r.clears(): // it ended with another one
 	case errors.Is(err, ami.ErrRefused):
-		r.result = r.refusedWith(err)
+		r.Result = r.refusedWith(err)
 	case err != nil: // the connection is over
-		r.finished(driver.ErrTimeout)
+		r.Finish(driver.ErrTimeout)
 		return
 	}
 	if r.open--; r.open > 0 {
 		return
 	}
 	limit.Stop()
-	r.settle()
+	r.Settle()
 }
 
 func (r *request) clears() bool {
@@ -174,15 +133,9 @@ func (c *Conn) made(id string, made bool) {
 	}
 }
 
-func (r *request) settle() {
-	r.result.Intent, r.settled = r.intent, true
-	r.Tell(driver.OutcomeFact(r.result))
-	r.finished(nil)
-}
-
 // channelID is the ID of the first channel of a call that an intent makes: Asterisk makes no second
 // one while it lives, whoever asks.
-func (r *request) channelID() string { return fmt.Sprintf("holdline-%s-%d", r.o.Cluster, r.intent) }
+func (r *request) channelID() string { return fmt.Sprintf("holdline-%s-%d", r.o.Cluster, r.Intent) }
 
 func refuse(category, value string) *fsmpb.Outcome {
 	return &fsmpb.Outcome{Result: fsmpb.OutcomeResult_REFUSED, Category: category, Value: value}
@@ -211,7 +164,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	goTo := func(name string, on *callgraph.Channel) []ami.Action {
 		r.check = new(ami.NewAction("Getvar", "Channel", on.ID, "Variable", fmt.Sprintf("DIALPLAN_EXISTS(%s,%s,1)", r.own.Context, exten)))
 		move := ami.NewAction(name, "Channel", on.ID, "Context", r.own.Context, "Exten", exten, "Priority", "1")
-		return append(slices.Concat(r.setVariables(on.Call), r.picture.restrictTransfers(on.Call)), move)
+		return append(slices.Concat(r.setVariables(on.Call), r.Picture.restrictTransfers(on.Call)), move)
 	}
 	for _, s := range []string{exten, q.Device, q.Group} {
 		if !dialable(s) {
@@ -229,7 +182,7 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 	default:
 		return nil, refuse("operation", "serviceNotSupported")
 	}
-	at := r.channels()
+	at := r.Channels(r.Picture.Graph)
 	if len(at) == 0 {
 		return nil, refuse("operation", "invalidConnectionID")
 	}
@@ -238,15 +191,9 @@ func (r *request) actions() (list []ami.Action, refusal *fsmpb.Outcome) {
 		for _, x := range at {
 			list = append(list, ami.NewAction("Hangup", "Channel", x.ID, "Cause", "16"))
 		}
-	case fsmpb.Service_DEFLECT_CALL: // who called is sent on
-		by := at[0]
-		if device := r.picture.Resolve(r.First.Device); by.Queue != device && by.App != device {
-			by = nil
-			if !at[0].Talks() {
-				by = cmp.Or(at[0].Source(), at[0].Call.Caller())
-			}
-		}
-		if by == nil {
+	case fsmpb.Service_DEFLECT_CALL:
+		by, err := r.Deflected(r.Picture.Graph)
+		if err != nil {
 			return nil, refuse("stateIncompatibility", "invalidConnectionState")
 		}
 		return goTo("Redirect", by), nil
@@ -272,28 +219,9 @@ func dialable(s string) bool {
 	return len(s) <= 80 && strings.Trim(strings.ToLower(s), "0123456789*#+._-abcdefghijklmnopqrstuvwxyz") == ""
 }
 
-// channels are those that a request is about: a device's in a call, or all of the call. Of a device's
-// channels, the one that is connected comes first.
-func (r *request) channels() (list []*callgraph.Channel) {
-	x := r.First
-	if x == nil {
-		return nil
-	}
-	device, all := r.picture.Resolve(x.Device), r.Request.Service == fsmpb.Service_CLEAR_CALL
-	for _, y := range r.picture.Calls[x.Call].Members() {
-		switch {
-		case y.Device == device && y.Talks() && !all:
-			list = slices.Insert(list, 0, y)
-		case !y.IsWire() && (y.Device == device || all), device != "" && (y.Queue == device || y.App == device):
-			list = append(list, y)
-		}
-	}
-	return list
-}
-
 // agent are the actions that change an agent's state: that of a device in one queue, or in all.
 func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
-	q, p := r.Request, r.picture
+	q, p := r.Request, r.Picture
 	device := p.Resolve(q.Device)
 	id, reason := p.AgentID(device), strings.TrimSpace(q.Reason)
 	if q.AgentId != "" && q.AgentId != id && p.Resolve(q.AgentId) != device {
@@ -343,7 +271,7 @@ func (r *request) agent() (list []ami.Action, refusal *fsmpb.Outcome) {
 // logOn returns the actions that add a device to the request's queue. An agent that is not ready stays
 // so. QueueAdd takes a reason only in recent versions, so QueuePause sets it.
 func (r *request) logOn(device, id string) []ami.Action {
-	p := r.picture
+	p := r.Picture
 	queue := p.QueueName(r.Request.Group)
 	interf, state := p.newMember(device, r.own)
 	add := []string{"Queue", queue, "Interface", interf, "StateInterface", state, "MemberName", id}

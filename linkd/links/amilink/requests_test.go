@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/secret"
 )
 
@@ -14,7 +15,7 @@ func TestActions(t *testing.T) {
 	events, _, n := recorded(t, "snapshots")
 	p := draw(before(t), everybody, nobody)
 	for _, m := range events[:n] {
-		p.event(m)
+		p.Take(m)
 	}
 	const held, ringing, waiting = "1797494364.83", "1797494366.85", "1797494366.87"
 	on := func(s fsmpb.Service, call, device, to string) *driver.Order {
@@ -49,7 +50,7 @@ func TestActions(t *testing.T) {
 		"log on nowhere":               {agent("loggedOn", ""), false, []string{"invalidAgentGroup"}},
 		"log a static member off":      {agent("loggedOff", ""), false, []string{"invalidAgentState"}},
 	} {
-		r := &request{Conn: &Conn{picture: p, names: p.Directory, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Order: x.order, result: &fsmpb.Outcome{}}
+		r := &request{Conn: &Conn{link: &link{Picture: p}, names: p.Directory, own: &Settings{Context: "from-internal", Notify: x.notify}, o: &driver.Link{}}, Task: &graphlink.Task{Order: x.order}}
 		actions, refusal := r.actions()
 		var got []string
 		for _, a := range actions {

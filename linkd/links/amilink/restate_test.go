@@ -8,6 +8,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 )
 
 // A connection may begin after any event. If a transfer or conference then precedes the resync, the
@@ -43,7 +44,7 @@ func TestMergerAfterAGapFollowsItsPartiesStates(t *testing.T) {
 				}
 			}
 			for _, m := range events[begin+1:] {
-				p.event(m)
+				p.Take(m)
 			}
 		}
 	}
@@ -72,10 +73,10 @@ func TestSnapshotBeforeAMergerIsNoPartOfItsEvent(t *testing.T) {
 	for heard, want := range map[string]int{"another": 3, eventID(m): 2} {
 		s := new(fsmpb.DeviceSnapshot)
 		facts, sent := []*fsmpb.Fact{{}, driver.SnapshotFact(s), {}}, new(factLog)
-		numbered(facts, m)
+		graphlink.Number(facts, eventID(m))
 		c := newLeader(t).Conn
 		c.o.State, c.Sink = heardOne{c.o.State, heard}, sent
-		c.forward(facts)
+		c.Forward(facts)
 		if len(*sent) != want || s.Began != 1 || facts[1].Event != "" || facts[2].Part != 2 {
 			t.Errorf("the state has event %s: sent %v, want %d facts, of which two are numbered", heard, *sent, want)
 		}

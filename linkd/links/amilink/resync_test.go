@@ -196,7 +196,7 @@ func TestResyncChangesNothing(t *testing.T) {
 			s, start := newScene(t), before(t)
 			x := newPBX(start)
 			for i, m := range events {
-				s.p.event(m)
+				s.p.Take(m)
 				if x.event(m); handlers[m.Event()] == nil && i+1 < len(events) && events[i+1].Time().Sub(m.Time()) < rest || name == "restart" {
 					continue // restart has a call that began before the recording
 				}
@@ -210,7 +210,7 @@ func TestResyncChangesNothing(t *testing.T) {
 					}
 					t.Fatalf("%s, the lists contradict the picture", when)
 				}
-				s.p.takeQueues(drawn)
+				s.p.TakeQueues(drawn)
 				s.resync(s.p, when)
 				resyncs++
 				if i+1 < len(events) && events[i+1].Time().Sub(m.Time()) >= rest && !s.p.bridging() {

@@ -10,13 +10,14 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
 // claimFor is how long a claim is used. The dialplan honours it for 5 s.
 const claimFor = 2 * time.Second
 
-var errLeft = refused("operation", fsm.LeftRoutePoint)
+var errLeft = graphlink.Refused("operation", fsm.LeftRoutePoint)
 
 // Route implements driver.Conn. Asterisk needs no registration, only the shipped dialplan.
 func (c *Conn) Route(device string, done func(up, answered bool), aborted func()) {
@@ -48,14 +49,14 @@ func (c *Conn) Route(device string, done func(up, answered bool), aborted func()
 // called in turn.
 func (r *request) waiter() *callgraph.Channel {
 	if id := r.Request.SwitchRoute; id != "" {
-		for _, c := range r.picture.WaitingAt(r.picture.Resolve(r.Request.Device)) {
+		for _, c := range r.Picture.WaitingAt(r.Picture.Resolve(r.Request.Device)) {
 			if c.Visit.ID == id {
 				return c
 			}
 		}
 	}
-	for _, c := range r.picture.Calls[r.First.GetCall()].Members() {
-		if c.Visit != nil && c.Queue == r.picture.Resolve(r.First.Device) {
+	for _, c := range r.Picture.Calls[r.First.GetCall()].Members() {
+		if c.Visit != nil && c.Queue == r.Picture.Resolve(r.First.Device) {
 			return c
 		}
 	}
@@ -76,7 +77,7 @@ func (r *request) command(next string, prepare func(channel string) error) error
 	if r.InTurn(func() {
 		if c = r.waiter(); c != nil {
 			if v, data = c.Visit, r.setVariables(c.Call); next == "select" {
-				data = append(data, r.picture.restrictTransfers(c.Call)...)
+				data = append(data, r.Picture.restrictTransfers(c.Call)...)
 			}
 		}
 	}); c == nil {
@@ -118,12 +119,12 @@ func (r *request) claim(c *callgraph.Channel, v *callgraph.Visit, next string, d
 	case !s.Stays() || s.Visit != v.ID || context != routeContext:
 		return gone
 	case time.Since(claimed) > claimFor:
-		return refused("systemResourceAvailibility", "resourceBusy")
+		return graphlink.Refused("systemResourceAvailibility", "resourceBusy")
 	}
 	var steps int
 	r.InTurn(func() { steps = v.Steps })
 	return r.until(ami.NewAction("Redirect", "Channel", c.ID, "Context", routeContext, "Exten", "command", "Priority", "1"), func() bool {
-		return c.Visit != v || r.picture.Channels[c.ID] == nil || v.Steps > steps && (next == "stop" || next == "play" && v.Playing != "")
+		return c.Visit != v || r.Picture.Channels[c.ID] == nil || v.Steps > steps && (next == "stop" || next == "play" && v.Playing != "")
 	})
 }
 
@@ -152,7 +153,7 @@ func (r *request) stopPlaying() error {
 func (r *request) play() error {
 	t, ok := driver.FindTreatment(r.Request, r.own.Prompts.Items())
 	if !ok {
-		return refused("operation", "invalidMsgID")
+		return graphlink.Refused("operation", "invalidMsgID")
 	}
 	return r.command("play", func(channel string) error {
 		return r.do(

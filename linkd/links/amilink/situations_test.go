@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/cstamap"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/ami"
 )
@@ -34,7 +35,7 @@ func callEvents(events []*ami.Message, p *picture) (all []*fsmpb.CallEvent) {
 		}
 	}
 	for _, m := range events {
-		p.event(m)
+		p.Take(m)
 	}
 	return all
 }
@@ -110,7 +111,7 @@ func TestServiceOfTwoEndpoints(t *testing.T) {
 		{"991002", "INUSE", "back_in_service 1002", "PJSIP/991002"},
 	} {
 		s.told = nil
-		s.p.event(message("DeviceStateChange", map[string]string{"Device": "PJSIP/" + x.endpoint, "State": x.state}))
+		s.p.Take(message("DeviceStateChange", map[string]string{"Device": "PJSIP/" + x.endpoint, "State": x.state}))
 		if told, dial := strings.Join(s.told, ", "), s.p.dialString("1002"); told != x.told || dial != x.dial {
 			t.Errorf("%s %s: %q, called at %s", x.endpoint, x.state, told, dial)
 		}
@@ -124,7 +125,7 @@ func TestAliasAddedDuringACall(t *testing.T) {
 	aliases = nil
 	p := draw(before(t), names, nobody)
 	for _, m := range events[:slices.IndexFunc(events, func(m *ami.Message) bool { return m.Event() == "HangupRequest" })] {
-		p.event(m)
+		p.Take(m)
 	}
 	aliases = saved
 	if calls := p.Snapshot("1002").Calls; len(calls) != 1 || calls[0].State != fsmpb.ConnectionState_CONNECTED || len(calls[0].Parties) != 2 {
@@ -215,15 +216,15 @@ func TestDeflectFindsTheCaller(t *testing.T) {
 		events, _, _ := recorded(t, name)
 		p := draw(before(t), everybody, nobody)
 		for _, m := range events {
-			if p.event(m); len(p.Snapshot("1001").Calls) > 0 {
+			if p.Take(m); len(p.Snapshot("1001").Calls) > 0 {
 				break
 			}
 		}
 		for _, device := range []string{"1001", "7001"} {
-			r := &request{Conn: &Conn{picture: p, names: p.Directory, own: &Settings{Context: "c"}}, Order: &driver.Order{
+			r := &request{Conn: &Conn{link: &link{Picture: p}, names: p.Directory, own: &Settings{Context: "c"}}, Task: &graphlink.Task{Order: &driver.Order{
 				Request: &fsmpb.Request{Service: fsmpb.Service_DEFLECT_CALL, Destination: "1004"},
 				First:   &fsmpb.SwitchConn{Call: p.Snapshot("1001").Calls[0].Call, Device: device},
-			}}
+			}}}
 			actions, refusal := r.actions()
 			if refusal != nil || !strings.HasPrefix(p.Channels[actions[0].Headers[0].Value].Name, want) {
 				t.Errorf("%s at %s: %v %v", name, device, actions, refusal)
@@ -235,7 +236,7 @@ func TestDeflectFindsTheCaller(t *testing.T) {
 func TestNewMember(t *testing.T) {
 	freePBX := &Settings{MemberInterface: "Local/{dn}@from-queue/n", MemberStateInterface: "hint:{dn}@ext-local"}
 	p := draw(before(t), everybody, nobody)
-	p.event(message("DeviceStateChange", map[string]string{"Device": "PJSIP/acme-desk-7", "State": "NOT_INUSE"}))
+	p.Take(message("DeviceStateChange", map[string]string{"Device": "PJSIP/acme-desk-7", "State": "NOT_INUSE"}))
 	for _, x := range []struct {
 		dn   string
 		own  *Settings
@@ -269,7 +270,7 @@ func TestLateHangupOfCancelledEndpoint(t *testing.T) {
 	live, x := draw(before(t), everybody, nobody), newPBX(before(t))
 	for j, m := range events[:i+1] {
 		if x.event(m); j != i {
-			live.event(m)
+			live.Take(m)
 		}
 	}
 	listed := draw(x.lists(nil), everybody, nobody)
@@ -288,13 +289,13 @@ func TestTransferOvertakesBridge(t *testing.T) {
 	for i, order := range [][]*ami.Message{{transfer, leave, enter}, {transfer, enter, leave}, {enter, transfer, leave}} {
 		s := newScene(t)
 		for _, m := range slices.Concat(events[:at], order) {
-			s.p.event(m)
+			s.p.Take(m)
 		}
 		if c := s.p.Channels[transfer.Get("TransfereeUniqueid")]; c.Bridge != enter.Get("BridgeUniqueid") {
 			t.Errorf("order %d: the transferee is in bridge %q", i, c.Bridge)
 		}
 		for _, m := range events[at+3:] {
-			s.p.event(m)
+			s.p.Take(m)
 		}
 		if s.over(); !slices.Equal(s.told, words(expected[name])) {
 			t.Errorf("order %d:\n%s", i, strings.Join(s.told, "\n"))

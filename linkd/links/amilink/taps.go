@@ -50,7 +50,7 @@ func (p *picture) tapVariable(c *callgraph.Channel, name, value string) {
 // audible lists the devices that a tap on a channel can carry: the parties of its call, also those
 // that still ring, and of the calls that its phone mixes in.
 func (c *Conn) audible(target *callgraph.Channel) (devices []string) {
-	p := c.picture
+	p := c.Picture
 	channels := p.Connected(target)
 	for _, part := range c.o.State.Parts(target.Device) {
 		for _, x := range p.Calls[part.Tracking[0]].Members() {
@@ -85,19 +85,19 @@ var changesAudience = map[string]bool{
 
 // guardTapsAfter checks the taps that an event may concern. It must be called in turn, on the active link.
 func (c *Conn) guardTapsAfter(m *ami.Message) {
-	if len(c.picture.Taps) == 0 {
+	if len(c.Picture.Taps) == 0 {
 		return
 	}
 	if name := m.Get("Variable"); !changesAudience[m.Event()] && name != recordingVariable && name != listeningVariable {
 		return
 	}
 	near := make(map[string]bool)
-	if x := c.picture.Channels[cmp.Or(m.Get("Uniqueid"), m.Get("DestUniqueid"))]; x != nil {
-		for _, y := range c.picture.Connected(cmp.Or(x.Tap.Target, x)) {
+	if x := c.Picture.Channels[cmp.Or(m.Get("Uniqueid"), m.Get("DestUniqueid"))]; x != nil {
+		for _, y := range c.Picture.Connected(cmp.Or(x.Tap.Target, x)) {
 			near[y.Device] = true
 		}
 	}
-	for id, x := range c.picture.Taps {
+	for id, x := range c.Picture.Taps {
 		if near[x.Tap.Target.Device] || c.guarded[id] != nil && c.guarded[id].barred {
 			c.guardTap(x)
 		}
@@ -107,15 +107,15 @@ func (c *Conn) guardTapsAfter(m *ami.Message) {
 // guardTaps checks every tap, because rights change without an event, and repeats refused actions.
 // It must be called in turn, on the active link.
 func (c *Conn) guardTaps() {
-	maps.DeleteFunc(c.guarded, func(id string, g *guardedTap) bool { return c.picture.Taps[id] == nil || g.refused })
-	for _, x := range c.picture.Taps {
+	maps.DeleteFunc(c.guarded, func(id string, g *guardedTap) bool { return c.Picture.Taps[id] == nil || g.refused })
+	for _, x := range c.Picture.Taps {
 		c.guardTap(x)
 	}
 }
 
 // guardTap gives a tap the muting that it must have, unless this link has done so already.
 func (c *Conn) guardTap(x *callgraph.Channel) {
-	want := muting{ended: c.picture.Channels[x.Tap.Target.ID] == nil}
+	want := muting{ended: c.Picture.Channels[x.Tap.Target.ID] == nil}
 	if !want.ended {
 		want.barred, want.paused = c.barred(x), x.Records != nil && x.Records.Paused
 	}

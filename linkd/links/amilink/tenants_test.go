@@ -7,6 +7,7 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -46,7 +47,7 @@ func TestMembersOfOtherTenants(t *testing.T) {
 
 func TestPauseSparesAnotherTenantWithTheSameInterface(t *testing.T) {
 	p := tenants([3]string{"sales", "Local/1051@agents", "PJSIP/acme-desk-7"}, [3]string{"other", "Local/1051@agents", "PJSIP/beta-1051"})
-	r := &request{Conn: &Conn{picture: p}, Order: &driver.Order{Request: &fsmpb.Request{Device: "1051", Option: "notReady"}}}
+	r := &request{Conn: &Conn{link: &link{Picture: p}}, Task: &graphlink.Task{Order: &driver.Order{Request: &fsmpb.Request{Device: "1051", Option: "notReady"}}}}
 	if actions, _ := r.agent(); len(actions) != 1 || !slices.Contains(actions[0].Headers, ami.Header{Key: "Queue", Value: "sales"}) {
 		t.Errorf("actions %v", actions)
 	}

@@ -48,14 +48,14 @@ func (p *picture) restrictTransfers(c *callgraph.Call) (list []ami.Action) {
 // party's restriction to the Local channels that its call passes through later. It must be called
 // in turn, on the active link.
 func (c *Conn) guardTransfers(m *ami.Message) {
-	x := c.picture.Channels[m.Get("Uniqueid")]
+	x := c.Picture.Channels[m.Get("Uniqueid")]
 	switch {
 	case x == nil:
-	case m.Event() == "VarSet" && m.Get("Variable") == formerTransferVariable && c.picture.trusted(x):
+	case m.Event() == "VarSet" && m.Get("Variable") == formerTransferVariable && c.Picture.trusted(x):
 		c.setTransferContext(x, cmp.Or(strings.Clone(m.Get("Value")), x.Context))
 	case m.Event() == "BridgeEnter":
-		joined := c.picture.Connected(x)
-		if !slices.ContainsFunc(joined, func(y *callgraph.Channel) bool { return y.Restricted && !y.IsWire() && !c.picture.trusted(y) }) {
+		joined := c.Picture.Connected(x)
+		if !slices.ContainsFunc(joined, func(y *callgraph.Channel) bool { return y.Restricted && !y.IsWire() && !c.Picture.trusted(y) }) {
 			return
 		}
 		for _, y := range joined {

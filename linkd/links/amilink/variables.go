@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
 	"github.com/holdline/holdline/transport/ami"
 )
 
@@ -102,7 +103,7 @@ func (r *request) assignments() (list []ami.Header, skipped bool) {
 			list = append(list, ami.Header{Key: "__" + v.Name, Value: string(v.Value)})
 		default:
 			skipped = true
-			r.log.Warn("variable not set on the channel: its value contains dialplan syntax", "intent", r.intent, "variable", v.Name)
+			r.log.Warn("variable not set on the channel: its value contains dialplan syntax", "intent", r.Intent, "variable", v.Name)
 		}
 	}
 	return list, skipped
@@ -113,7 +114,7 @@ func (r *request) setVariables(c *callgraph.Call) (list []ami.Action) {
 	set, _ := r.assignments()
 	for _, x := range c.Members() {
 		for _, v := range set {
-			if !x.Hanging && r.picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
+			if !x.Hanging && r.Picture.HeldCall(x) == nil && (x.Talks() || x.Visit != nil) {
 				list = append(list, setvar(x.ID, v.Key, v.Value))
 			}
 		}
@@ -152,9 +153,9 @@ func setvar(channel, name, value string) ami.Action {
 // associate is AssociateData. The state keeps all of the data; Asterisk gets the listed variables.
 func (r *request) associate() error {
 	if _, skipped := r.assignments(); skipped {
-		return refused("operation", "invalidParameterValue")
+		return graphlink.Refused("operation", "invalidParameterValue")
 	}
 	var actions []ami.Action
-	r.InTurn(func() { actions = r.setVariables(r.picture.Calls[r.First.GetCall()]) })
+	r.InTurn(func() { actions = r.setVariables(r.Picture.Calls[r.First.GetCall()]) })
 	return r.do(actions...)
 }

@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"reflect"
 	"slices"
@@ -23,6 +24,11 @@ type Protocol struct {
 	// Forgets says that such a switch may lose calls without a word: then a client's
 	// snapshot is asked of the switch each time, however well the state is known.
 	Forgets bool
+	// Softswitch says that the switch reports its whole PBX without monitors, so that the driver follows
+	// calls at no DN too.
+	Softswitch bool
+	// GlobalQueues says that tenants of one server share the names of their queues.
+	GlobalQueues bool
 	// Settings are a switch's for this driver alone: a struct with the tags of package
 	// setting. In a node's file they stand among those of every switch, or, if this is a nil
 	// pointer to the struct, in a block of the protocol's name; that may be Checked and
@@ -51,6 +57,12 @@ func (ps Protocols) Find(protocol string, level uint32) (Protocol, bool) {
 // Forgets tells whether a switch of a protocol may lose calls without a word.
 func (ps Protocols) Forgets(protocol string) bool {
 	return slices.ContainsFunc(ps, func(p Protocol) bool { return p.Name == protocol && p.Forgets })
+}
+
+// Named returns the driver of a protocol at any feature level; the zero value if there is none.
+func (ps Protocols) Named(protocol string) Protocol {
+	p, _ := ps.Find(protocol, math.MaxUint32)
+	return p
 }
 
 // Names are the protocols' names.
@@ -120,6 +132,10 @@ type Link struct {
 	Overheard func() []*Order
 	// Siblings returns this node's open connections of the switch's other links. May be nil.
 	Siblings func() []Conn
+	// Shared is the same for all links of this node, for a driver whose links share connections. May be nil.
+	Shared *sync.Map
+	// Via is the node through which Dial tunnels; empty: none.
+	Via string
 	// Relay is for a driver that relays messages. Nil: it relays none.
 	Relay Relay
 }
@@ -198,7 +214,7 @@ type Scope interface {
 
 // Advice is a setting that a driver finds missing.
 type Advice struct {
-	Name   string // AliasMissing or PublicNumbersMissing
+	Name   string // one of the names below
 	Text   string // completes "the switch ..."
 	Remedy string
 }
@@ -207,6 +223,7 @@ type Advice struct {
 const (
 	AliasMissing         = "alias_missing"
 	PublicNumbersMissing = "public_numbers_missing"
+	ModuleMissing        = "module_missing"
 )
 
 // Adviser is implemented by a Conn that finds missing settings.

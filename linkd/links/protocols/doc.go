@@ -6,8 +6,9 @@ import (
 	"github.com/holdline/holdline/linkd/links/amilink"
 	"github.com/holdline/holdline/linkd/links/cstalink"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/esllink"
 	"github.com/holdline/holdline/linkd/links/xsilink"
 )
 
 // All are the protocols; a switch speaks the first if nothing else is said.
-var All = driver.Protocols{cstalink.Protocol(), xsilink.Protocol(), amilink.Protocol()}
+var All = driver.Protocols{cstalink.Protocol(), xsilink.Protocol(), amilink.Protocol(), esllink.Protocol()}

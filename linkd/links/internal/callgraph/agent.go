@@ -23,7 +23,8 @@ type Agent struct {
 	ID, reason string // as they were last reported
 }
 
-// MemberKey identifies a queue member by the PBX's names.
+// MemberKey identifies a queue member by the PBX's names. An agent that is logged on to no queue has an
+// empty Queue.
 type MemberKey struct{ Queue, Interface string }
 
 // Member is a device in one queue.
@@ -80,6 +81,24 @@ func (g *Graph) RemoveMember(device string, key MemberKey) {
 	}
 }
 
+// SetMembers replaces the members with an interface at a device, in one change.
+func (g *Graph) SetMembers(device, interf string, members []Member) {
+	if g.Agents[device] == nil && len(members) == 0 {
+		return
+	}
+	a, before := g.agentAt(device), g.memberships(device)
+	a.Members = slices.DeleteFunc(a.Members, func(x *Member) bool {
+		if x.Interface == interf {
+			delete(g.Members, x.MemberKey)
+		}
+		return x.Interface == interf
+	})
+	for _, m := range members {
+		a.Members, g.Members[m.MemberKey] = append(a.Members, &m), device
+	}
+	g.membersChanged(device, before)
+}
+
 // TakeMembers takes the queues and members of a graph drawn from lists, and reports the agents
 // that change. A reload adds and removes members without events.
 func (g *Graph) TakeMembers(drawn *Graph) {
@@ -109,7 +128,9 @@ func (g *Graph) memberships(device string) *fsmpb.Memberships {
 			if x.Paused {
 				m.Reason = printable(x.Reason)
 			}
-			all.Items = append(all.Items, m)
+			if x.Queue != "" {
+				all.Items = append(all.Items, m)
+			}
 		}
 	}
 	slices.SortStableFunc(all.Items, func(a, b *fsmpb.Membership) int { return cmp.Compare(a.Queue, b.Queue) })

@@ -54,6 +54,20 @@ func (g *Graph) EnterBridge(c *Channel, b Bridge, replaces bool) {
 	g.meet(c)
 }
 
+// BridgeTwo is EnterBridge for two channels that enter a bridge of their own at once. If they are in
+// different calls, the second one moves.
+func (g *Graph) BridgeTwo(stays, moves *Channel, bridge string) {
+	for _, c := range []*Channel{stays, moves} {
+		if c.Call == nil { // it was transferred away, and yet it goes on
+			g.enter(c, g.newCall(c.ID))
+		}
+		g.changed.channel(c)
+		g.addToBridge(c, bridge)
+	}
+	g.meet(moves)
+	g.meet(stays)
+}
+
 // LeaveBridge takes a channel's exit from a bridge.
 func (g *Graph) LeaveBridge(c *Channel, b Bridge) {
 	if c == nil {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -34,6 +35,7 @@ type Channel struct {
 	Abandoned bool     // its dial ended without an answer
 	Dialler   *Channel // the channel that called it, until one of the two leaves a bridge
 	Pair      *Channel // the other half of a local pair
+	Alerts    bool     // the PBX itself calls it, and nothing shows yet that this is to make a call for it
 	ringing   bool
 	awaits    *Channel // it has picked up, and this local channel has not joined the caller yet
 	refusal   string   // the cause with which its party has refused the dial
@@ -77,6 +79,12 @@ type Channel struct {
 	request   int  // the place of its hangup request in its call; 0: it made none
 	leftFirst bool // it left its last bridge while the other party was still in it
 	released  bool // its connection was cleared ahead of its hang-up
+
+	// For a PBX whose events can change places: the numbers of the last ones that have changed its hold, and
+	// its bridge or queue.
+	HoldEvent, MoveEvent int64
+
+	dormant bool // the PBX has restarted, and may still bring it back
 
 	// From lists.
 	Listed  bool // it was first seen in a list
@@ -161,6 +169,10 @@ func (g *Graph) Hold(c *Channel, held bool, line string) {
 	if !c.InCall() {
 		return
 	}
+	if t := (timer{kind: retrieveTimer, subject: c.ID}); g.runs(t) {
+		g.cancel(t.kind, "", c.ID)
+		g.Hold(c, false, "")
+	}
 	c.Held, c.unsure, c.resuming, c.heldPeer = held, false, false, ""
 	if members := g.Bridges[c.Bridge]; held && len(members) == 2 && !c.Room {
 		c.heldPeer = members[1-slices.Index(members, c)].ID
@@ -169,6 +181,17 @@ func (g *Graph) Hold(c *Channel, held bool, line string) {
 		c.heldLine = strings.Clone(line)
 	}
 	g.update(c.Call, c.Device, detail{})
+}
+
+// retrieveWait is how long a hang-up may follow the end of its channel's hold. One thread fires both.
+const retrieveWait = 50 * time.Millisecond
+
+// RetrieveSoon takes the end of a hold from a PBX that also reports one just before the holder's hang-up
+// or transfer.
+func (g *Graph) RetrieveSoon(c *Channel) {
+	if t := (timer{kind: retrieveTimer, subject: c.ID}); c.Held && !g.runs(t) {
+		g.later(retrieveWait, t)
+	}
 }
 
 // state returns the channel's ECMA-269 connection state; null if it has no connection to report.
@@ -184,7 +207,7 @@ func (c *Channel) state() fsmpb.ConnectionState {
 		return fsmpb.ConnectionState_CONNECTED
 	case !c.ringing:
 		return fsmpb.ConnectionState_NULL
-	case !c.Call.alone(c):
+	case !c.Call.alone(c), c.Alerts:
 		return fsmpb.ConnectionState_ALERTING
 	case c.Call.clicked:
 		return fsmpb.ConnectionState_INITIATED // its own phone rings for the call that it is to make

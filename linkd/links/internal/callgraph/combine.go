@@ -48,7 +48,7 @@ func (g *Graph) Confirmed(known *Graph) func(id string) bool {
 			}
 			c, d := known.Channels[id], g.Channels[id]
 			others, seen := agrees[s.root(id)]
-			agrees[s.root(id)] = (others || !seen) && c != nil && d != nil && c.confirmedBy(d) && c.Visit.same(d.Visit)
+			agrees[s.root(id)] = (others || !seen) && c != nil && (d == nil && c.dormant || d != nil && c.confirmedBy(d) && c.Visit.same(d.Visit))
 		}
 	}
 	return func(id string) bool { return agrees[s.root(id)] }
@@ -87,6 +87,18 @@ func (g *Graph) takeCalls(known *Graph, takes func(id string) bool) {
 
 // TakeConfirmedCalls replaces the calls of a graph from lists by those of known, where they agree.
 func (g *Graph) TakeConfirmedCalls(known *Graph) { g.takeCalls(known, g.Confirmed(known)) }
+
+// TakeCallsOf replaces the groups of some channels by those of known.
+func (g *Graph) TakeCallsOf(known *Graph, ids []string) {
+	s := make(groups)
+	s.link(g)
+	s.link(known)
+	roots := make(map[string]bool)
+	for _, id := range ids {
+		roots[s.root(id)] = true
+	}
+	g.takeCalls(known, func(id string) bool { return roots[s.root(id)] })
+}
 
 // TakeListedCalls is takeCalls for a graph that may be ahead of known, without the events to replay.
 // It takes only the confirmed groups that began before its lists, and keeps its other timers.

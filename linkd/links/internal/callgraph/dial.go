@@ -127,7 +127,9 @@ func (g *Graph) Originate(to *Channel, line string) {
 	if !to.Call.requested && to.Call.Caller() == nil {
 		to.Call.Called = "" // a local channel's extension is the caller's own number
 	}
-	to.Call.clicked = true
+	if to.Call.clicked = true; to.Alerts {
+		to.Call.Calling = to.Device
+	}
 	g.refresh(to.Call, detail{})
 }
 
@@ -160,6 +162,7 @@ type DialResult struct {
 	Answered    bool
 	Unconfirmed bool   // the party that has answered may still have to accept the call
 	Forward     string // the number to which the phone has sent the call
+	PickedUp    bool   // another phone has taken the call
 	TimedOut    bool
 	Failure     string // the ECMA-269 cause with which the party cannot be reached
 }
@@ -193,6 +196,9 @@ func (g *Graph) EndDial(from, to *Channel, r DialResult) {
 			g.report(to.Call, fsmpb.EventType_DIVERTED, to.Device, w)
 		}
 		g.drop(to, w)
+	case r.PickedUp:
+		by := cmp.Or(to.Call.Find(func(x *Channel) bool { return x.Phase == PhaseUp && !x.Talks() }), new(Channel))
+		g.drop(to, detail{cause: "callPickup", to: partyOr(by.Device)})
 	case r.TimedOut && g.timedOut(from, to):
 		g.drop(to, detail{cause: "callNotAnswered", to: partyOr("")})
 	case r.Failure != "" && !to.IsWire():

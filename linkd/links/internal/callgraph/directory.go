@@ -43,6 +43,10 @@ type Dialect struct {
 	Predates func(a, b string) bool
 	// Namespace is the XML namespace of the private data with a caller's name.
 	Namespace string
+	// ListsHolds means that lists show every hold.
+	ListsHolds bool
+	// ListsRegistered means that lists have only the registered phones, so that any other is out of service.
+	ListsRegistered bool
 }
 
 // NameParts are the parts of a channel's name.

@@ -4,14 +4,15 @@
 // event into the operations of a [Graph], inside [Graph.Apply], and receives the facts through Graph.Emit.
 // The graph is a function of the events alone, their time included, so every node derives the same facts.
 //
-//	Channels    See, Create, EnterPhase, Pair, Hold, RequestHangup, EndDialplan, Hangup
+//	Channels    See, Create, EnterPhase, Pair, Hold, RetrieveSoon, RequestHangup, EndDialplan, Hangup
 //	Dials       BeginDial, Originate, EarlyMedia, EndDial
-//	Bridges     EnterBridge, LeaveBridge, MergeInto
+//	Bridges     EnterBridge, BridgeTwo, LeaveBridge, MergeInto
 //	Transfers   BlindTransfer, AttendedTransfer, Conference, PickUp, Park, Unpark
 //	Queues      JoinQueue, GiveUpQueue, LeaveQueue, ExplainExit
-//	Agents      PutMember, RemoveMember, ConnectAgent, CompleteAgent
+//	Agents      PutMember, RemoveMember, SetMembers, ConnectAgent, CompleteAgent
 //	Dialplan    SetData, Voicemail, RouteStep, Collect, Record, Listen
-//	Phones      SetEndpoint
+//	Phones      SetEndpoint, SetEndpointSoon
+//	Restarts    AwaitRecovery, Recover
 //
 // While the switch has a journal, calls are followed from their first channel to their last hang-up, also
 // at no DN (course.go, ownership.go).
@@ -19,8 +20,8 @@
 // A connection starts from the PBX's lists ([Listing]). They hold less than the events did, so the active
 // link replicates its graph ([Writer]), and a later connection continues from there ([Restore]).
 //
-// A driver reads the exported fields to translate requests. It sets only a channel's Withheld and
-// Restricted, and a tap's Client and Mode, which the graph cannot derive.
+// A driver reads the exported fields to translate requests. It sets only what the graph cannot derive: a
+// channel's Withheld, Restricted, Alerts, Dialled and event numbers, and a tap's Client and Mode.
 //
 // The package never parses a wire protocol, sends a command, or reads a clock.
 package callgraph

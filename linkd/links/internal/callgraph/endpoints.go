@@ -30,6 +30,23 @@ func (g *Graph) SetEndpoint(endpoint, dialString string, registered bool) {
 	}
 }
 
+// SetEndpointSoon is SetEndpoint once a registration has been stable for meetingWait. A phone that changes
+// its contact removes the old one and registers the new one. The endpoint is its own dial string.
+func (g *Graph) SetEndpointSoon(endpoint string, registered bool) {
+	g.cancel(registerTimer, endpoint, "")
+	g.cancel(unregisterTimer, endpoint, "")
+	t := timer{kind: unregisterTimer, device: endpoint}
+	if registered {
+		t.kind = registerTimer
+	}
+	g.later(meetingWait, t)
+}
+
+// EndpointWaits reports whether a change by SetEndpointSoon is still to come.
+func (g *Graph) EndpointWaits(endpoint string) bool {
+	return g.runs(timer{kind: registerTimer, device: endpoint}) || g.runs(timer{kind: unregisterTimer, device: endpoint})
+}
+
 // Endpoints yields the names of the phones and trunks, in no order. Below level 13, DialStrings also has
 // other devices, and it keeps them through the upgrade.
 func (g *Graph) Endpoints(yield func(string) bool) {
@@ -42,7 +59,7 @@ func (g *Graph) Endpoints(yield func(string) bool) {
 
 // learn records the dial string of a phone that the PBX's list of endpoints lacks.
 func (g *Graph) learn(c *Channel) {
-	if c.Phone && g.DN(c.Endpoint) != "" {
+	if c.Phone && g.DN(c.Endpoint) != "" && !g.Dialect.ListsRegistered {
 		g.DialStrings[c.Endpoint] = c.parsed.DialString
 	}
 }
@@ -63,7 +80,13 @@ func (g *Graph) Endpoint(dn string) string {
 }
 
 // outOfService reports whether none of a device's endpoints is registered.
-func (g *Graph) outOfService(device string) bool { return g.Unregistered[g.Endpoint(device)] }
+func (g *Graph) outOfService(device string) bool {
+	endpoint := g.Endpoint(device)
+	if g.Dialect.ListsRegistered && g.DialStrings[endpoint] == "" {
+		return g.DN(device) != "" && g.Kind(device) == fsmpb.DeviceKind_STATION
+	}
+	return g.Unregistered[endpoint]
+}
 
 // ServiceFact returns the fact with a device's service state.
 func (g *Graph) ServiceFact(device string) *fsmpb.Fact {

@@ -17,6 +17,9 @@ var failures = map[int]string{
 	34: "networkCongestion", 38: "networkOutOfOrder", 42: "networkCongestion",
 }
 
+// Failure returns the ECMA-269 cause for a Q.850 cause of an unreachable destination; empty for any other.
+func Failure(q850 int) string { return failures[q850] }
+
 // RequestHangup takes a channel's request to hang up with a Q.850 cause. up means that it was answered.
 func (g *Graph) RequestHangup(c *Channel, q850 int, up bool) {
 	if c == nil {

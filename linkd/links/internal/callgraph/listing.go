@@ -28,6 +28,7 @@ type Row struct {
 	Bridge                             Bridge
 	Caller, Dialled, Ringing, Answered bool
 	Runs                               bool // an application that calls no other party
+	Held                               bool // its phone holds the call; see Dialect.ListsHolds
 	OffHold                            bool // no party holds it
 	Login                              bool // an agent's that stays off hook between calls
 }
@@ -38,7 +39,8 @@ func (l *Listing) Add(r Row) *Channel {
 	l.g.learn(c)
 	l.linked[c.ID], l.logins[c.ID] = r.Linked, r.Login
 	c.Caller, c.Dialled, c.ringing, c.Answered = r.Caller, r.Dialled, r.Ringing, r.Answered
-	c.Listed, c.unsure, c.runs, c.offHold, c.exten = true, true, r.Runs, r.OffHold, Address(r.Exten)
+	c.Listed, c.unsure, c.runs, c.offHold, c.exten = true, !l.g.Dialect.ListsHolds, r.Runs, r.OffHold, Address(r.Exten)
+	c.Held = r.Held
 	if r.Bridge.ID != "" && !r.Bridge.holds() {
 		l.g.addToBridge(c, r.Bridge.ID)
 	}

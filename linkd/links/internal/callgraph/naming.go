@@ -125,7 +125,7 @@ func (c *Call) partIn(known Known, of func(*Channel) []string) *driver.Part {
 }
 
 func (g *Graph) rename(c *Call, name string) {
-	if g.Calls[name] == nil {
+	if name != "" && g.Calls[name] == nil {
 		delete(g.Calls, c.Name)
 		c.Name = strings.Clone(name)
 		g.Calls[c.Name] = c

@@ -44,6 +44,7 @@ func (c *Channel) fields() []field {
 		{"agent", &c.agent}, {"call", &c.Call}, {"private", &c.private}, {"listens", &c.Listens},
 		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
 		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
+		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"dormant", &c.dormant},
 	}
 	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})
@@ -307,6 +308,18 @@ func (s *changes) timer(t timer, runs bool) {
 }
 
 func (s *changes) any() bool { return s == nil || len(s.channels)+len(s.calls)+len(s.timers) > 0 }
+
+// NotedChannels returns the channels of some notes, each with the name of its call.
+func NotedChannels(notes map[string]string) map[string]string {
+	calls := make(map[string]string)
+	for key, note := range notes {
+		if id, ok := strings.CutPrefix(key, channelKey); ok {
+			values, _ := url.ParseQuery(note) // a damaged note still names its channel
+			calls[id] = values.Get("call")
+		}
+	}
+	return calls
+}
 
 // Notes returns all notes of the graph.
 func (g *Graph) Notes() map[string]string {

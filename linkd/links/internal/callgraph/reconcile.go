@@ -17,7 +17,7 @@ import (
 func (g *Graph) AgreesWith(o *Graph) bool {
 	for id, c := range g.Channels {
 		switch d := o.Channels[id]; {
-		case g.mayBeUnlisted(c):
+		case g.mayBeUnlisted(c), d == nil && c.dormant:
 		case d == nil && !c.overdue && (c.Hanging || c.Abandoned || c.Call == nil || c.Call.ending):
 			c.overdue = true
 		case d == nil || !c.confirmedBy(d):
@@ -69,7 +69,7 @@ func (g *Graph) HoldsAs(known Known) {
 // KeepHolds takes the holds of an earlier graph. Lists lack those of a channel in a room or alone.
 func (g *Graph) KeepHolds(old *Graph) {
 	for id, c := range g.Channels {
-		if o := old.Channels[id]; o != nil && c.Call != nil && !c.Consulting {
+		if o := old.Channels[id]; o != nil && c.Call != nil && !c.Consulting && !g.Dialect.ListsHolds {
 			c.Held, c.unsure = c.Held || o.Held, c.unsure && o.unsure
 			g.update(c.Call, c.Device, detail{})
 		}

@@ -26,6 +26,11 @@ const (
 	wrapUpTimer = "wrapUp" // a wrap-up time of the agent at device is over
 	overTimer   = "over"   // no event names the ended channel any more
 	mergeTimer  = "merge"  // all channels of a merge have entered the bridge
+
+	retrieveTimer   = "retrieve"   // no hang-up has followed the end of the channel's hold
+	recoveryTimer   = "recovery"   // the PBX has not brought the channel back after its restart
+	registerTimer   = "register"   // the endpoint in device has stayed registered
+	unregisterTimer = "unregister" // it has stayed unregistered
 )
 
 // queueOf returns the queue of a timer. Housekeeping can wait for the next event. The other timers
@@ -64,6 +69,11 @@ func (g *Graph) schedule(t timer) {
 	}
 }
 
+// runs reports whether a timer of t's kind runs for its subject and device.
+func (g *Graph) runs(t timer) bool {
+	return slices.ContainsFunc(g.due, func(x timer) bool { return x.kind == t.kind && x.subject == t.subject && x.device == t.device })
+}
+
 // cancel stops the timers of a kind for a device and a subject.
 func (g *Graph) cancel(kind, device, subject string) {
 	g.due = slices.DeleteFunc(g.due, func(t timer) bool {
@@ -94,6 +104,12 @@ func (g *Graph) fire(t timer) {
 		g.answeredByDialplan(c, t.device)
 	case t.kind == exitTimer && c != nil:
 		g.settleExit(c)
+	case t.kind == retrieveTimer && c != nil:
+		g.Hold(c, false, "")
+	case t.kind == recoveryTimer && c != nil:
+		g.Hangup(c, 0)
+	case t.kind == registerTimer || t.kind == unregisterTimer:
+		g.SetEndpoint(t.device, t.device, t.kind == registerTimer)
 	case t.kind == freeTimer:
 		g.agentFree(t.device, t.subject)
 	case t.kind == wrapUpTimer && a != nil:

@@ -1,4 +1,4 @@
-package amilink
+package graphlink
 
 import (
 	"slices"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
-	"github.com/holdline/holdline/transport/ami"
 )
 
 // log is a state that has heard some events.
@@ -65,26 +64,5 @@ func TestStandbyTellsWhatTheLogLacks(t *testing.T) {
 		if len(k.facts) != 0 {
 			t.Errorf("%s: %d are kept on", name, len(k.facts))
 		}
-	}
-}
-
-// Two events of one moment have IDs of their own, and one has the same wherever it comes.
-func TestEventIDs(t *testing.T) {
-	seen := make(map[string]bool)
-	for name := range expected {
-		events, _, _ := recorded(t, name)
-		for _, m := range events {
-			id := eventID(m)
-			if seen[id] {
-				t.Errorf("%s comes twice: %v", id, m)
-			}
-			seen[id] = true
-			if again := eventID(&ami.Message{Headers: slices.Clone(m.Headers)}); again != id {
-				t.Errorf("%s is %s as well", id, again)
-			}
-		}
-	}
-	if len(seen) < 500 {
-		t.Errorf("%d events", len(seen))
 	}
 }

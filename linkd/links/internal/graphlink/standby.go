@@ -1,8 +1,6 @@
-package amilink
+package graphlink
 
 import (
-	"fmt"
-	"hash/fnv"
 	"slices"
 	"sync"
 	"time"
@@ -10,18 +8,15 @@ import (
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
-	"github.com/holdline/holdline/transport/ami"
 )
 
-// Every connection is told the same events, in the same words. So an event has an ID that is the
-// same on all of them, and the state machine knows which events it has: the facts of one that comes
-// from two connections count once. Who stands by keeps what it would have told, and who takes over
-// tells what follows the last event that the state has heard of.
+// An event has the same ID on every connection, and the state machine applies its facts once. A standby
+// keeps its facts in their order of arrival. When it becomes active, it commits those that follow the last
+// event that the state has. IDs are only matched, never ordered.
 //
-// What Asterisk's lists knew already when a connection began, and the log lacks, isn't there: the
-// comparison after a takeover finds it.
+// A change that the lists already showed when the connection began has no facts: the resync finds it.
 
-// keepFor is how long that is kept: much longer than there is no leader.
+// The limits of the kept facts, far above those of a time without a leader.
 const (
 	keepFor  = 10 * time.Minute
 	keepMost = 1 << 15 // facts
@@ -51,22 +46,9 @@ func (x keptFact) isCommitted(state driver.State) bool {
 	return all || x.committed
 }
 
-// eventID is the same on every connection, and no other event's: no two have the same text.
-func eventID(m *ami.Message) string {
-	h := fnv.New32a()
-	for _, x := range m.Headers {
-		_, _ = h.Write([]byte(x.Key + x.Value + "\n"))
-	}
-	return fmt.Sprintf("%s-%08x", m.Get("Timestamp"), h.Sum32())
-}
-
-// numbered gives the facts of an event its ID, except the snapshots that precede a merger.
-func numbered(facts []*fsmpb.Fact, m *ami.Message) {
+// Number gives the facts of an event its ID, except the snapshots that precede a merger.
+func Number(facts []*fsmpb.Fact, id string) {
 	facts = slices.DeleteFunc(slices.Clone(facts), func(f *fsmpb.Fact) bool { return f.GetDeviceSnapshot() != nil })
-	if len(facts) == 0 {
-		return
-	}
-	id := eventID(m)
 	for i, f := range facts {
 		f.Event, f.Part, f.Last = id, uint32(i+1), i == len(facts)-1
 	}
@@ -127,7 +109,7 @@ func (k *kept) left(state driver.State) (facts []*fsmpb.Fact) {
 
 // uncommitted is what follows the last event that the state has heard. If it has heard none of them,
 // those from before the last other connection's claim count no more if anything was compared since:
-// that connection began with Asterisk's lists, which knew them.
+// that connection began with the PBX's lists, which knew them.
 func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
 	for i, x := range slices.Backward(k.facts) {
 		if x.isCommitted(state) {
@@ -144,22 +126,25 @@ func (k *kept) uncommitted(state driver.State, claim uint64) []keptFact {
 	return nil
 }
 
+// Backlog removes the kept facts, and returns those that the Raft log lacks.
+func (c *Conn[E, L, P]) Backlog() []*fsmpb.Fact { return c.kept.left(c.o.State) }
+
 // Overlapped implements driver.Keeper. Even an idle PBX gives the proof: the active link moves its
 // checkpoint to the fence behind this connection's lists.
-func (c *Conn) Overlapped() bool {
+func (c *Conn[E, L, P]) Overlapped() bool {
 	k := &c.kept
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !k.overlapped && c.notebook != nil {
+	if !k.overlapped && c.Notebook != nil {
 		o := c.checkpoint.origin.Load()
-		k.overlapped = o != nil && o.has(c.notebook.Note(callgraph.PositionKey)) ||
+		k.overlapped = o != nil && o.has(c.Notebook.Note(callgraph.PositionKey)) ||
 			slices.ContainsFunc(k.facts, func(x keptFact) bool { return x.isCommitted(c.o.State) })
 	}
 	return k.overlapped
 }
 
 // Uncommitted implements driver.Keeper.
-func (c *Conn) Uncommitted() time.Time {
+func (c *Conn[E, L, P]) Uncommitted() time.Time {
 	c.kept.mu.Lock()
 	defer c.kept.mu.Unlock()
 	if left := c.kept.uncommitted(c.o.State, c.kept.claims[1]); len(left) > 0 {
@@ -168,9 +153,9 @@ func (c *Conn) Uncommitted() time.Time {
 	return time.Time{}
 }
 
-// forward sends the facts of events to the state. It omits a snapshot if the state has the event that
+// Forward sends the facts of events to the state. It omits a snapshot if the state has the event that
 // it precedes from another connection, because the snapshot would undo that event.
-func (c *Conn) forward(facts []*fsmpb.Fact) {
+func (c *Conn[E, L, P]) Forward(facts []*fsmpb.Fact) {
 	outdated := make(map[*fsmpb.Fact]bool)
 	next := ""
 	for _, f := range slices.Backward(facts) {

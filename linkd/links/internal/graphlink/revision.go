@@ -1,21 +1,20 @@
-package amilink
+package graphlink
 
 import "github.com/holdline/holdline/linkd/links/internal/callgraph"
 
-// All pictures are equal as long as they follow from the events alone. When Asterisk's lists correct the
+// All pictures are equal as long as they follow from the events alone. When the PBX's lists correct the
 // active link's, as after a Hangup that never came, no event tells the standbys. So the active link
 // notes a revision. A standby that finds one reads the lists too, and takes the checkpoint again.
 
 // followRevision calls done once the picture includes the last revision, or the lists could not be read.
-// It must be called in turn.
-func (c *Conn) followRevision(done func()) {
+func (c *Conn[E, L, P]) followRevision(done func()) {
 	k := &c.checkpoint
-	if c.notebook == nil || !k.taken || c.Sink != nil || c.notebook.Note(callgraph.RevisionKey) == k.revision {
+	if c.Notebook == nil || !k.taken || c.Sink != nil || c.Notebook.Note(callgraph.RevisionKey) == k.revision {
 		done()
 		return
 	}
-	revision := c.notebook.Note(callgraph.RevisionKey)
-	c.picture.ExpectHangups(c.notebook)
+	revision := c.Notebook.Note(callgraph.RevisionKey)
+	c.graph().ExpectHangups(c.Notebook)
 	r := c.reading
 	if r == nil || !r.revises { // any other may have read its lists before the revision
 		r = c.nextReading()
@@ -31,7 +30,7 @@ func (c *Conn) followRevision(done func()) {
 }
 
 // awaitRevision is followRevision for a connection that is about to lead.
-func (c *Conn) awaitRevision() {
+func (c *Conn[E, L, P]) awaitRevision() {
 	followed := make(chan struct{})
 	c.InTurn(func() { c.followRevision(func() { close(followed) }) })
 	select {

@@ -1,0 +1,235 @@
+package esllink
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
+	"github.com/holdline/holdline/linkd/setting"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+const (
+	// maxInbox bounds the messages that wait while the Raft log takes no facts.
+	maxInbox = 1 << 14
+	// membersEvery is how often agents and registrations are listed. No event reports a deleted agent or a tier.
+	membersEvery = time.Minute
+	// listLag is how far the channel list can be behind the events: 5.5 s was recorded.
+	listLag = 10 * time.Second
+	// eventLag is how long the event of a change that a dump shows may take to be fired.
+	eventLag = 250 * time.Millisecond
+	// maxRecovery bounds the wait for sofia recover.
+	maxRecovery = 10 * time.Minute
+)
+
+type link = graphlink.Conn[esl.Event, lists, *picture]
+
+var _ driver.Conn = (*Conn)(nil)
+
+// Conn is a link to one tenant of a FreeSWITCH.
+type Conn struct {
+	*link
+	o      *driver.Link
+	own    *Settings
+	tenant *tenant
+	server *server
+	inbox  chan func()
+	last   esl.Event // the event that is being handled
+
+	noCallCenter atomic.Bool
+	otherServer  atomic.Pointer[string] // the report that another link leads elsewhere
+}
+
+func newConn(l *driver.Link, own *Settings) *Conn {
+	c := &Conn{o: l, own: own, tenant: newTenant(l.State, own), inbox: make(chan func(), maxInbox)}
+	c.link = graphlink.New(l, socket{c}, newPicture(c.tenant), graphlink.Traits{
+		Contradiction: "FreeSWITCH's channels contradict its events", MembersEvery: membersEvery, RacingLists: true, Recovery: c.recovery,
+	})
+	return c
+}
+
+// start returns once the first picture is drawn.
+func (c *Conn) start(ctx context.Context) error {
+	c.Go(c.drain)
+	if err := c.Start(ctx); err != nil {
+		return fmt.Errorf("read FreeSWITCH's lists: %w", err)
+	}
+	c.Go(func() {
+		for range c.Every(time.Second) {
+			c.InTurn(c.Tick)
+			c.compareServers()
+		}
+	})
+	c.After(listLag, func() { // without a checkpoint, the first list may have lacked the youngest channels
+		if !c.Overlapped() {
+			c.InTurn(func() { c.Look(func(error) {}) })
+		}
+	})
+	return nil
+}
+
+// post queues a message without waiting, because the shared connection must always be read.
+func (c *Conn) post(handle func()) {
+	select {
+	case c.inbox <- handle:
+	default:
+		c.End(driver.ErrStalled)
+	}
+}
+
+// drain handles the messages, and ends the link after the last one of its connection.
+func (c *Conn) drain() {
+	for {
+		select {
+		case handle := <-c.inbox:
+			if c.Err() == nil { // or one before it may have been dropped
+				c.Hear(handle)
+			}
+		case <-c.server.client.Done():
+			if len(c.inbox) == 0 {
+				c.End(c.server.client.Err())
+			}
+		case <-c.Done():
+			return
+		}
+	}
+}
+
+// inPlace returns a callback for the client. It runs done in turn and once: in the place of the response,
+// or when the link ends.
+func (c *Conn) inPlace(done func(error)) func(error) {
+	stop := context.AfterFunc(c.Context(), func() { c.InTurn(func() { done(c.Err()) }) })
+	return func(err error) {
+		c.post(func() {
+			if stop() {
+				done(err)
+			}
+		})
+	}
+}
+
+func (c *Conn) event(e esl.Event) {
+	c.last = e
+	p := c.Picture
+	c.Handle(e, e.Fences(c.own.Domain))
+	if p.concerned {
+		traceEvent(c.o.Trace, e)
+	}
+	if p.outdated {
+		p.outdated = false
+		c.LookAtMembers()
+	}
+	c.Tasks.Watch()
+}
+
+// recovery is graphlink.Traits.Recovery. Calls wait for sofia recover as long as they would for a link.
+func (c *Conn) recovery(eventID string) time.Duration {
+	if strings.HasPrefix(eventID, c.last["Core-UUID"]+"/") {
+		return 0
+	}
+	linger := setting.Of[struct {
+		Text string `option:"linger" default:"30s"`
+	}](c.o.Options)
+	ms, _ := fsm.ParseLinger(linger.Text)
+	if ms == fsm.LingerForever {
+		return maxRecovery
+	}
+	return min(max(time.Duration(ms)*time.Millisecond, time.Millisecond), maxRecovery)
+}
+
+// compareServers notes another open link of the switch that leads to another process.
+func (c *Conn) compareServers() {
+	if c.o.Siblings == nil {
+		return
+	}
+	var report *string
+	for _, sibling := range c.o.Siblings() {
+		if o, ok := sibling.(*Conn); ok && o.Err() == nil && o.server.client.Core != c.server.client.Core {
+			report = new(fmt.Sprintf("%s behind links %s and %s", driver.DifferentServers, min(c.o.Name, o.o.Name), max(c.o.Name, o.o.Name)))
+		}
+	}
+	c.otherServer.Store(report)
+}
+
+// Close implements driver.Conn.
+func (c *Conn) Close() {
+	if c.End(driver.ErrClosed); c.server != nil {
+		c.server.remove(c)
+	}
+	c.Wait()
+}
+
+// Info implements driver.Conn.
+func (c *Conn) Info() driver.Info {
+	n := c.link.Info()
+	n.Edition, n.RTT = "FreeSWITCH "+c.server.client.Version, c.server.client.RoundTrip()
+	if other := c.otherServer.Load(); other != nil {
+		n.Lacks = *other
+	}
+	return n
+}
+
+// Advice implements driver.Adviser.
+func (c *Conn) Advice() []driver.Advice {
+	if !c.noCallCenter.Load() {
+		return nil
+	}
+	return []driver.Advice{{
+		Name: driver.ModuleMissing, Text: "reports no queues or agents, because FreeSWITCH has not loaded mod_callcenter",
+		Remedy: `add mod_callcenter to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`,
+	}}
+}
+
+// socket is a link as a graphlink.PBX.
+type socket struct{ *Conn }
+
+func (socket) EventID(e esl.Event) string   { return e.ID() }
+func (socket) ChannelID(e esl.Event) string { return e[channelID] }
+func (socket) IsShared(esl.Event) bool      { return true }
+
+func (c socket) Draw(l lists, span []esl.Event) *picture {
+	return draw(l, span, c.tenant, c.o.State.Parts)
+}
+
+func (c socket) Fence(passed func(error)) error {
+	done := c.inPlace(passed)
+	if err := c.server.client.Fence(esl.Name(c.own.Domain), done); err != nil {
+		done(err)
+	}
+	return nil
+}
+
+func (c socket) Read(whole bool, done func(lists, error)) {
+	calls, resync := make(map[string]string), false
+	if whole && c.Notebook != nil {
+		calls = callgraph.NotedChannels(c.Notebook.Notes())
+	}
+	c.InTurn(func() {
+		for id, x := range c.Picture.Channels {
+			if whole && x.Call != nil {
+				calls[id] = x.Call.Name
+			}
+		}
+		resync = whole && c.IsDrawn()
+	})
+	l, err := c.server.read(c.Context(), whole, slices.Collect(maps.Keys(calls)))
+	if err != nil {
+		c.InTurn(func() { done(l, err) })
+		return
+	}
+	if c.noCallCenter.Store(l.Missing); resync {
+		c.Pause(eventLag)
+	}
+	if l.calls = calls; !whole {
+		l.dumps = nil
+	}
+	_ = c.Fence(func(err error) { done(l, err) }) // it never fails
+}

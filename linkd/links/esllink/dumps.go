@@ -1,0 +1,168 @@
+package esllink
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// draw makes a picture of the lists, and applies the events since they were requested. It produces no facts.
+func draw(l lists, span []esl.Event, t *tenant, known callgraph.Known) *picture {
+	p := newPicture(t)
+	p.drawAgents(l.CallCenter)
+	for _, r := range l.registrations {
+		if r.Domain == t.domain {
+			p.registrations.put(r.User, r.CallID, registration{})
+		}
+	}
+	p.takeRegistrations(p.registrations)
+	d := drawing{picture: p, listing: p.List(), byID: make(map[string]esl.Event), holders: make(map[string]string), heirs: make(map[string]string), lists: l}
+	rows := d.selectRows()
+	for _, e := range rows {
+		d.add(e)
+	}
+	for _, step := range []func(*callgraph.Channel, esl.Event){d.connect, d.complete} {
+		for _, e := range rows {
+			step(p.Channels[e[channelID]], e)
+		}
+	}
+	d.listing.Finish(nil, known)
+	for _, e := range span {
+		p.Take(e)
+	}
+	p.Adopt(known)
+	p.outdated = false
+	return p
+}
+
+// drawing is a picture while it is made of dumps.
+type drawing struct {
+	*picture
+	listing *callgraph.Listing
+	byID    map[string]esl.Event // the dumps of all tenants
+	holders map[string]string    // the channel that holds each one while it runs att_xfer
+	heirs   map[string]string    // the transferee that has taken over the dial of each ended channel
+	lists
+}
+
+// selectRows returns the dumps of the tenant's channels, and of those that are joined to them.
+func (d drawing) selectRows() []esl.Event {
+	all := slices.DeleteFunc(slices.Clone(d.dumps), func(e esl.Event) bool { return e[channelID] == "" || hasEnded(e) })
+	for _, e := range all {
+		d.byID[e[channelID]], d.holders[e[variable+"soft_holding_uuid"]], d.heirs[e[variable+"att_xfer_kill_uuid"]] = e, e[channelID], e[channelID]
+	}
+	own := make(map[string]bool)
+	for count := -1; count < len(own); {
+		count = len(own)
+		for _, e := range all {
+			group := []string{e[channelID], d.diallerOf(e), d.peerOf(e), e[variable+"other_loopback_leg_uuid"]}
+			if slices.ContainsFunc(group, func(id string) bool { return own[id] }) || count == 0 && d.isOwn(e) {
+				for _, id := range slices.DeleteFunc(group, func(id string) bool { return id == "" }) {
+					own[id] = true
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(e esl.Event) bool { return !own[e[channelID]] })
+}
+
+func (d drawing) isOwn(e esl.Event) bool {
+	_, ownQueue := d.queue(d.queueOf(e))
+	return d.calls[e[channelID]] != "" || ownQueue || d.isNamedBy(e)
+}
+
+// diallerOf returns the live channel that calls a dump's, or has taken that one's place by a transfer.
+func (d drawing) diallerOf(e esl.Event) string {
+	id := diallerOf(e)
+	if id != "" && d.byID[id] == nil {
+		return d.heirs[id]
+	}
+	return id
+}
+
+// peerOf returns the answered channel that a dump's is bridged to. The variable outlives a bridge.
+func (d drawing) peerOf(e esl.Event) string {
+	peer := d.byID[e[variable+"bridge_uuid"]]
+	talks := func(e esl.Event) bool { return d.rooms[e[channelID]] == "" && (isAnswered(e) || !isOutbound(e)) }
+	if peer[variable+"bridge_uuid"] != e[channelID] || !talks(e) || !talks(peer) || d.holders[e[channelID]] != "" || d.holders[peer[channelID]] != "" {
+		return ""
+	}
+	return peer[channelID]
+}
+
+// queueOf returns the queue in which a dump's channel waits.
+func (d drawing) queueOf(e esl.Event) string {
+	if e[variable+"current_application"] != "callcenter" || d.peerOf(e) != "" || d.holders[e[channelID]] != "" {
+		return ""
+	}
+	return cmp.Or(e[variable+"cc_queue"], e[variable+"current_application_data"])
+}
+
+// bridgeOf returns the bridge of a dump's channel, as the events would have left it.
+func (d drawing) bridgeOf(e esl.Event) callgraph.Bridge {
+	if room := d.rooms[e[channelID]]; room != "" {
+		return callgraph.Bridge{ID: room, Kind: callgraph.RoomBridge}
+	}
+	if host := d.byID[e[variable+"current_application_data"]]; host != nil && e[variable+"current_application"] == "three_way" {
+		e = host
+	}
+	peer := cmp.Or(d.peerOf(e), d.holders[e[channelID]])
+	if peer == "" {
+		return callgraph.Bridge{}
+	}
+	return callgraph.Bridge{ID: pairID(e[channelID], peer)}
+}
+
+// callOf returns the name that the call of a dump's channel had, or else the ID of its caller.
+func (d drawing) callOf(e esl.Event) string {
+	return cmp.Or(d.calls[e[channelID]], d.calls[d.diallerOf(e)], d.calls[d.peerOf(e)], d.diallerOf(e), e[channelID])
+}
+
+func (d drawing) add(e esl.Event) {
+	outbound, answered := isOutbound(e), isAnswered(e)
+	r := callgraph.Row{
+		Sighting: d.sighting(e), Linked: d.callOf(e), Exten: e[variable+requestedTo], Bridge: d.bridgeOf(e), Held: e["Channel-Call-State"] == "HELD",
+		Caller: !outbound || answered && diallerOf(e) == "", Dialled: outbound, Answered: outbound && answered,
+		Ringing: outbound && !answered && (e["Channel-Call-State"] == "RINGING" || e["Channel-Call-State"] == "EARLY"),
+	}
+	if !outbound {
+		r.Exten, r.Runs = dialled(e), r.Bridge.ID == "" && e[variable+"current_application"] != "bridge"
+	}
+	if answered {
+		r.Phase = callgraph.PhaseUp
+	} else if r.Ringing {
+		r.Phase = callgraph.PhaseRinging
+	}
+	c := d.listing.Add(r)
+	c.Withheld, c.HoldEvent, c.MoveEvent = !outbound && withholds(e), e.Sequence(), e.Sequence()
+	if queue := d.queueOf(e); queue != "" {
+		queue, _ = d.queue(queue)
+		d.listing.Queued(c, queue)
+	}
+}
+
+// connect joins a channel with its bridge, its other half and its caller.
+func (d drawing) connect(c *callgraph.Channel, e esl.Event) {
+	d.Pair(c, d.Channels[e[variable+"other_loopback_leg_uuid"]])
+	d.listing.Bridged(c, false)
+	switch by := d.Channels[d.diallerOf(e)]; {
+	case c.Dialled && diallerOf(e) == "":
+		c.Alerts = c.Phone && e[variable+requestedTo] == ""
+		d.listing.Originated(c)
+	case by != nil && c.Bridge == "" && (!c.Answered || by.Queue != ""):
+		d.listing.DialledBy(c, by)
+	}
+}
+
+// complete adds what needs the whole call.
+func (d drawing) complete(c *callgraph.Channel, e esl.Event) {
+	if held := d.Channels[e[variable+"soft_holding_uuid"]]; held != nil && held.Call != c.Call && !c.IsWire() {
+		d.listing.Consults(c, held, false)
+	}
+	if a := d.agents[e[variable+"cc_agent"]]; a != nil && c.Answered && d.Resolve(a.user) == c.Device && d.Graph.Agents[c.Device] != nil {
+		d.listing.Serves(c, c.Device)
+	}
+	d.listing.Data(c, func(name string) string { return e[variable+name] })
+}

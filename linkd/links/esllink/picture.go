@@ -1,0 +1,249 @@
+package esllink
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// picture is a tenant's graph of channels, and translates events into its operations.
+type picture struct {
+	*callgraph.Graph
+	*tenant
+	agents        map[string]*agent // by name
+	registrations registrations
+
+	concerned bool // the last event was the tenant's
+	outdated  bool // an event has shown that agents or registrations must be listed again
+}
+
+func newPicture(t *tenant) *picture {
+	return &picture{Graph: callgraph.New(t.names), tenant: t, agents: make(map[string]*agent), registrations: make(registrations)}
+}
+
+// CallGraph implements graphlink.Picture.
+func (p *picture) CallGraph() *callgraph.Graph { return p.Graph }
+
+// Replace implements graphlink.Picture.
+func (p *picture) Replace(old *picture) {
+	p.Silently(func() { p.takeRegistrations(p.registrations.withRecent(old.registrations, p.Now)) })
+}
+
+// TakeQueues implements graphlink.Picture.
+func (p *picture) TakeQueues(drawn *picture) {
+	p.agents = drawn.agents
+	p.TakeMembers(drawn.Graph)
+	p.takeRegistrations(drawn.registrations.withRecent(p.registrations, p.Now))
+}
+
+// Take implements graphlink.Picture.
+func (p *picture) Take(e esl.Event) {
+	p.Apply(e.Time(), func() {
+		c := p.see(e)
+		if p.concerned = c != nil; c != nil && hasEnded(e) {
+			p.hangUp(c, e)
+			c = nil
+		}
+		switch e.Name() {
+		case "callcenter::info":
+			p.callCenter(c, e)
+		case "sofia::register", "sofia::unregister", "sofia::expire":
+			p.registered(e)
+		default:
+			if c != nil {
+				p.change(c, e)
+			}
+		}
+	})
+}
+
+// change applies an event of a live channel.
+func (p *picture) change(c *callgraph.Channel, e esl.Event) {
+	switch e.Name() {
+	case "CHANNEL_PROGRESS":
+		p.ring(c)
+	case "CHANNEL_PROGRESS_MEDIA":
+		if c.Dialled && c.Phase != callgraph.PhaseUp {
+			p.EarlyMedia(c)
+		}
+	case "CHANNEL_HOLD", "CHANNEL_UNHOLD":
+		if !c.Talks() || !advance(&c.HoldEvent, e) {
+			return
+		}
+		if e.Name() == "CHANNEL_HOLD" {
+			p.Hold(c, true, "")
+		} else {
+			p.RetrieveSoon(c)
+		}
+	case "CHANNEL_BRIDGE":
+		p.bridged(p.Touch(e["Bridge-A-Unique-ID"]), p.Touch(e["Bridge-B-Unique-ID"]), e)
+	case "CHANNEL_EXECUTE":
+		p.execute(c, e)
+	case "CHANNEL_EXECUTE_COMPLETE":
+		if advance(&c.MoveEvent, e) {
+			p.endConsultation(c)
+		}
+	case "conference::maintenance":
+		p.room(c, e)
+	case "valet_parking::info":
+		p.park(c, e)
+	}
+}
+
+// advance reports whether an event is later than the last one of its kind, and notes its number.
+func advance(last *int64, e esl.Event) bool {
+	if e.Sequence() < *last {
+		return false
+	}
+	*last = e.Sequence()
+	return true
+}
+
+// see returns the tenant's channel of an event, brought up to the event's state; nil if there is none.
+func (p *picture) see(e esl.Event) *callgraph.Channel {
+	c := p.Touch(e[channelID])
+	if c == nil {
+		// Other events than the hang-up can come long after the end.
+		if e[channelID] == "" || e["Channel-Name"] == "" || p.HasEnded(e[channelID]) || hasEnded(e) && e.Name() != "CHANNEL_HANGUP" || !p.owns(e) {
+			return nil
+		}
+		c = p.create(e)
+	}
+	p.Recover(c)
+	if c.Pair == nil && isLoopback(e) {
+		p.Pair(c, p.Touch(e[variable+"other_loopback_leg_uuid"]))
+	}
+	c.Withheld = c.Withheld || !isOutbound(e) && withholds(e)
+	if c.InCall() && !c.Consulting && (c.Call.Caller() == c || c.Call.Caller() == nil) {
+		for _, name := range p.Variables {
+			if value := e[variable+name]; value != "" {
+				p.SetData(c, name, value)
+			}
+		}
+	}
+	if isAnswered(e) && c.Phase != callgraph.PhaseUp {
+		p.answer(c, e)
+	}
+	return c
+}
+
+// owns reports whether a new channel is the tenant's, or is joined to one that is.
+func (p *picture) owns(e esl.Event) bool {
+	for _, id := range []string{diallerOf(e), e[variable+"other_loopback_leg_uuid"], e["Bridge-B-Unique-ID"]} {
+		if p.Channels[id] != nil {
+			return true
+		}
+	}
+	if queue := e["CC-Queue"]; queue != "" {
+		if _, own := p.queue(queue); own {
+			return true
+		}
+	}
+	return p.isNamedBy(e)
+}
+
+func (p *picture) create(e esl.Event) *callgraph.Channel {
+	c := p.See(p.sighting(e))
+	if !isOutbound(e) {
+		c.Withheld = withholds(e)
+		p.Create(c, e["Caller-Context"], dialled(e), true)
+		return c
+	}
+	to := e[variable+requestedTo]
+	p.Create(c, e["Caller-Context"], to, false)
+	switch from := p.dialler(e); {
+	case from != nil:
+		if e[variable+"cc_member_session_uuid"] != from.ID && !hasEnded(e) && advance(&from.MoveEvent, e) {
+			p.beforeDial(from, c)
+		}
+		p.BeginDial(from, c, "")
+	case diallerOf(e) != "":
+		c.Dialled = true // for a caller that has gone, or that a bridge will show
+	case to != "":
+		p.RequestedFor(c, to)
+		p.Originate(c, "")
+	default:
+		c.Alerts = c.Phone
+		p.Originate(c, "")
+	}
+	return c
+}
+
+// dialler returns the channel that calls an event's, or nil. A caller whose own events have not named the
+// tenant is created from the caller ID that it presents.
+func (p *picture) dialler(e esl.Event) *callgraph.Channel {
+	id := diallerOf(e)
+	if c := p.Touch(id); c != nil || id == "" || p.HasEnded(id) || isAnswered(e) || hasEnded(e) {
+		return c
+	}
+	c := p.See(callgraph.Sighting{
+		ID: id, Name: partyName(id, external), Number: e["Caller-Caller-ID-Number"], CallerName: callerName(e), Phase: callgraph.PhaseCalling,
+	})
+	c.Withheld = withholds(e)
+	p.Create(c, "", "", true)
+	return c
+}
+
+func (p *picture) setPhase(c *callgraph.Channel, phase string) {
+	p.See(callgraph.Sighting{ID: c.ID, Phase: phase})
+}
+
+func (p *picture) ring(c *callgraph.Channel) {
+	if c.Dialled && c.Phase != callgraph.PhaseUp {
+		p.setPhase(c, callgraph.PhaseRinging)
+		p.EnterPhase(c, "", false)
+	}
+}
+
+// answer connects a channel. A call that is held or ends at once has no BRIDGE, and early media have one
+// before the answer, so a dialled channel is bridged here.
+func (p *picture) answer(c *callgraph.Channel, e esl.Event) {
+	p.ring(c)
+	if p.setPhase(c, callgraph.PhaseUp); !c.Dialled {
+		p.EnterPhase(c, e[destination], true)
+		return
+	}
+	from, confirms := c.Dialler, e[variable+"group_confirm_key"] != ""
+	wins := from.InCall() && from.Queue == "" && !confirms
+	for _, x := range slices.Clone(c.Call.Members()) {
+		if wins && x.Dialler == from && x.Phase != callgraph.PhaseUp && x.Device != c.Device && x.Phone { // its HANGUP may come before or after
+			p.Hangup(x, causes["LOSE_RACE"])
+		}
+	}
+	if p.EndDial(from, c, callgraph.DialResult{Answered: true, Unconfirmed: confirms}); wins {
+		p.bridged(from, c, e)
+	}
+}
+
+// causes has the Q.850 numbers of the hang-up causes that the graph interprets.
+var causes = map[string]int{
+	"UNALLOCATED_NUMBER": 1, "NO_ROUTE_TRANSIT_NET": 3, "NO_ROUTE_DESTINATION": 3, "USER_BUSY": 17, "CALL_REJECTED": 17, "NO_USER_RESPONSE": 18,
+	"NO_ANSWER": 19, "ALLOTTED_TIMEOUT": 19, "SUBSCRIBER_ABSENT": 20, "USER_NOT_REGISTERED": 20, "LOSE_RACE": 26, "PICKED_OFF": 26,
+	"DESTINATION_OUT_OF_ORDER": 27, "GATEWAY_DOWN": 27, "INVALID_NUMBER_FORMAT": 28, "NORMAL_CIRCUIT_CONGESTION": 34,
+	"NETWORK_OUT_OF_ORDER": 38, "NORMAL_TEMPORARY_FAILURE": 38, "SWITCH_CONGESTION": 42,
+}
+
+// endedByParty reports whether the phone or the carrier has hung up, rather than the server.
+func endedByParty(e esl.Event) bool {
+	return e[variable+"sip_term_status"] != "" || strings.HasPrefix(e[variable+"sip_hangup_disposition"], "recv_")
+}
+
+func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
+	p.transferOnHangup(c, e)
+	cause, up := causes[e["Hangup-Cause"]], c.Phase == callgraph.PhaseUp
+	switch {
+	case c.Dialled && !c.Talks():
+		pickedUp := e["Hangup-Cause"] == "PICKED_OFF"
+		p.EndDial(c.Dialler, c, callgraph.DialResult{PickedUp: pickedUp, TimedOut: cause == 18 || cause == 19, Failure: callgraph.Failure(cause)})
+	case c.InCall() && len(c.Call.Channels) == 1 && !c.Phone && c.Queue == "" && cause == 0 && !endedByParty(e):
+		// The dialplan has ended a call that reached no party.
+	default:
+		p.RequestHangup(c, cause, up && !c.Dialled)
+	}
+	p.GiveUpQueue(c)
+	p.LeaveQueue(c)
+	p.unbridge(c)
+	p.Hangup(c, cause)
+}

@@ -1,0 +1,163 @@
+package esllink
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	inbound  = "delivered 1/101, established 1/101, "
+	consults = inbound + "held 1/101, originated 2/101, delivered 2/102, "
+	queued   = "queued 1/600, delivered 1/101, "
+)
+
+// flows has the events of each recording.
+var flows = map[string]string{
+	"agent-states": "agent_logged_on 101, agent_ready 101, agent_not_ready 101, agent_ready 101, agent_logged_off 101",
+	"click-to-call": inbound + "delivered 1/102, established 1/102, held 1/101, retrieved 1/101, transferred 1/101, " +
+		"delivered 1/103, established 1/103, cleared 1/103, cleared 1/102",
+	"conference-room":         inbound + "originated 2/102, conferenced 1/101, cleared 1/101, cleared 1/5559001, cleared 1/102",
+	"consultation-by-program": consults + "established 2/102, transferred 1/101, cleared 1/5559001, cleared 1/102",
+	"crash-and-recover": inbound + "originated 2/102, delivered 2/103, established 2/103, held 2/102, delivered 3/104, " +
+		"retrieved 2/102, cleared 1/5559001, cleared 2/102, cleared 1/101, cleared 2/103",
+	"events-change-places": inbound + "held 1/101, retrieved 1/101, cleared 1/5559001, cleared 1/101",
+	"inbound-hold":         inbound + "held 1/101, retrieved 1/101, cleared 1/5559001, cleared 1/101",
+	"not-answered": "originated 1/101, delivered 1/102, failed 1/102, cleared 1/101, cleared 1/102, " +
+		"originated 2/101, delivered 2/102, cleared 2/101, cleared 2/102, originated 3/101, failed 3/105, cleared 3/101, cleared 3/105, " +
+		"originated 4/101, failed 4/444, cleared 4/101, cleared 4/444",
+	"outbound-early-media": "originated 1/101, delivered 1/5559002, established 1/5559002, cleared 1/101, cleared 1/5559002",
+	"park":                 inbound + "transferred 1/101, originated 2/102, cleared 2/102, delivered 1/102, established 1/102, cleared 1/102, cleared 1/5559001",
+	"pickup":               "delivered 1/101, originated 2/102, cleared 2/102, diverted 1/101, delivered 1/102, established 1/102, cleared 1/102, cleared 1/5559001",
+	"queue-abandon":        queued + "cleared 1/5559001, cleared 1/600, cleared 1/101, queued 2/602, diverted 2/602, cleared 2/5559001",
+	"queue-answer": "queued 1/600, agent_ready 101, delivered 1/101, established 1/101, diverted 1/600, agent_busy 101, " +
+		"cleared 1/5559001, cleared 1/101, agent_working_after_call 101, agent_ready 101",
+	"queue-second-agent": queued + "diverted 1/101, delivered 1/102, established 1/102, diverted 1/600, agent_busy 102, cleared 1/102, cleared 1/5559001, agent_ready 102",
+	"registrations":      "back_in_service 105, out_of_service 105",
+	"ring-group":         "delivered 1/101, delivered 1/102, cleared 1/101, established 1/102, cleared 1/5559001, cleared 1/102",
+	"transfer-attended":  consults + "established 2/102, held 2/101, transferred 1/101, cleared 1/5559001, cleared 1/102",
+	"transfer-blind":     inbound + "held 1/101, transferred 1/101, delivered 1/102, established 1/102, cleared 1/5559001, cleared 1/102",
+	"two-tenants":        "",
+}
+
+func eachRecording(t *testing.T, test func(t *testing.T, name string, r recording)) {
+	for _, name := range slices.Sorted(maps.Keys(flows)) {
+		t.Run(name, func(t *testing.T) { test(t, name, load(t, name)) })
+	}
+}
+
+// run plays a recording to an active link, which it opens again after a restart, and returns the state.
+func run(t *testing.T, r recording, atMark func(p *pbx, c *Conn, mark string)) *cluster {
+	p, k := newPBX(t, r), newCluster()
+	c := p.connect(k)
+	k.lead(c)
+	for _, item := range r.Stream {
+		if mark := p.play(r, item); c.Err() != nil {
+			c = p.connect(k)
+			k.lead(c)
+		} else if want, ok := r.Calls[mark]; ok {
+			if got := calls(c); got != canonical(want) {
+				t.Errorf("at mark %s the calls are %q, want %q", mark, got, canonical(want))
+			}
+			atMark(p, c, mark)
+		}
+	}
+	time.Sleep(3 * time.Second)
+	c.InTurn(func() {
+		if len(c.Picture.Channels)+len(c.Picture.Calls)+len(c.Picture.Bridges) > 0 {
+			t.Errorf("left over: %v", c.Picture.Notes())
+		}
+	})
+	return k
+}
+
+func TestRecordingsGiveTheirEvents(t *testing.T) {
+	eachRecording(t, func(t *testing.T, name string, r recording) {
+		synctest.Test(t, func(t *testing.T) {
+			delete(r.Answers, "end") // a deleted agent has its own test
+			if got := run(t, r, func(*pbx, *Conn, string) {}).events(); got != flows[name] {
+				t.Errorf("%s\ngot  %s\nwant %s", r.About, got, flows[name])
+			}
+		})
+	})
+}
+
+// A resync must not report a gap, and a node without a checkpoint must find the same calls.
+func TestDumpsAgreeWithEvents(t *testing.T) {
+	eachRecording(t, func(t *testing.T, _ string, r recording) {
+		synctest.Test(t, func(t *testing.T) {
+			k := run(t, r, func(p *pbx, c *Conn, mark string) {
+				other := p.connect(newCluster())
+				if got, want := calls(other), calls(c); got != want {
+					t.Errorf("at mark %s the dumps give %q, want %q", mark, got, want)
+				}
+				other.Close()
+				c.InTurn(func() { c.Look(func(error) {}) })
+				time.Sleep(2 * eventLag)
+			})
+			if events := k.events(); strings.Contains(events, "gap") {
+				t.Error(events)
+			}
+		})
+	})
+}
+
+// With several event threads, any event can be overtaken by those of the next moments.
+func TestDelayedEventLeavesTheSameCalls(t *testing.T) {
+	eachRecording(t, func(t *testing.T, _ string, r recording) {
+		for i, item := range r.Stream {
+			for to := i + 1; to < min(i+6, len(r.Stream)) && header(item, "Event-Name") != "" && header(r.Stream[to], "Event-Name") != ""; to++ {
+				if testing.Short() && to != i+1 && to != i+5 {
+					continue
+				}
+				moved := r
+				moved.Stream = slices.Insert(slices.Delete(slices.Clone(r.Stream), i, i+1), to, item)
+				if synctest.Test(t, func(t *testing.T) { run(t, moved, func(*pbx, *Conn, string) {}) }); t.Failed() {
+					t.Fatalf("with %s %s behind %s", header(item, "Event-Name"), header(item, "Event-Sequence"), header(r.Stream[to], "Event-Sequence"))
+				}
+			}
+		}
+	})
+}
+
+// The leader is cut off before any event, and a standby that connected just before takes over some events
+// later. It continues by position, so numbers that step back lose nothing.
+func TestFailoverChangesNoEvent(t *testing.T) {
+	eachRecording(t, func(t *testing.T, name string, r recording) {
+		if name == "crash-and-recover" {
+			return // no connection survives it
+		}
+		delete(r.Answers, "end")
+		for cut := range r.Stream {
+			synctest.Test(t, func(t *testing.T) {
+				p, k := newPBX(t, r), newCluster()
+				leader := k.lead(p.connect(k))
+				var standby *Conn
+				for i, item := range r.Stream {
+					if i == cut || i == 0 && (strings.Contains(flows[name], "agent_") || name == "registrations") { // between marks, their lists are outdated
+						if standby == nil {
+							standby = p.connect(k)
+						}
+						synctest.Wait()
+						locked(k, func() bool { leader.cut = i == cut; return true })
+					}
+					if p.play(r, item); i == min(cut+4, len(r.Stream)-1) {
+						if !standby.Overlapped() {
+							t.Errorf("cut off at item %d: the standby has no proof", cut)
+						}
+						k.lead(standby)
+					}
+				}
+				if time.Sleep(3 * time.Second); k.events() != flows[name] {
+					t.Errorf("cut off at item %d:\ngot  %s\nwant %s", cut, k.events(), flows[name])
+				}
+			})
+			if t.Failed() {
+				return
+			}
+		}
+	})
+}

@@ -1,0 +1,394 @@
+package esllink
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// request is a client's request that is being carried out, on a goroutine of its own.
+type request struct {
+	*Conn
+	*graphlink.Task
+	refusal error // for a command that FreeSWITCH refuses
+}
+
+// scripts are the supported services. Route points, recording and listening in are not among them.
+var scripts = map[fsmpb.Service]func(*request) error{
+	fsmpb.Service_MAKE_CALL:            (*request).makeCall,
+	fsmpb.Service_ANSWER_CALL:          (*request).answer,
+	fsmpb.Service_CLEAR_CONNECTION:     (*request).clear,
+	fsmpb.Service_CLEAR_CALL:           (*request).clear,
+	fsmpb.Service_HOLD_CALL:            (*request).hold,
+	fsmpb.Service_RETRIEVE_CALL:        (*request).hold,
+	fsmpb.Service_DEFLECT_CALL:         (*request).deflect,
+	fsmpb.Service_SINGLE_STEP_TRANSFER: (*request).singleStepTransfer,
+	fsmpb.Service_CONSULTATION_CALL:    (*request).consult,
+	fsmpb.Service_RECONNECT_CALL:       (*request).endConsultation,
+	fsmpb.Service_TRANSFER_CALL:        (*request).endConsultation,
+	fsmpb.Service_CONFERENCE_CALL:      (*request).endConsultation,
+	fsmpb.Service_GENERATE_DIGITS:      (*request).digits,
+	fsmpb.Service_ASSOCIATE_DATA:       (*request).associate,
+	fsmpb.Service_SET_AGENT_STATE:      (*request).setAgentState,
+}
+
+var (
+	errCallingDevice = graphlink.Refused("operation", "invalidCallingDeviceID")
+	errValue         = graphlink.Refused("operation", "invalidParameterValue")
+	errAgentState    = graphlink.Refused("operation", "invalidAgentState")
+)
+
+// Execute implements driver.Conn.
+func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
+	c.Tasks.Execute(intent, order, done, func(t *graphlink.Task) func() {
+		return t.Script(t.First.GetCall(), func() error {
+			if script := scripts[t.Request.Service]; script != nil {
+				return script(&request{Conn: c, Task: t, refusal: graphlink.ErrNoConnection})
+			}
+			c.o.Logger.Info("request refused: Holdline does not offer this service on FreeSWITCH", "link", c.o.Name, "intent", intent, "service", t.Request.Service)
+			return graphlink.ErrNotSupported
+		})
+	})
+}
+
+// inPicture runs f in turn.
+func (r *request) inPicture(f func(p *picture) error) (err error) {
+	r.InTurn(func() { err = f(r.Picture) })
+	return err
+}
+
+// write sends commands together, and waits for the response to the last. With settles, that response
+// settles the request in its place among the events.
+func (r *request) write(settles bool, commands ...esl.Command) error {
+	if slices.ContainsFunc(commands, func(c esl.Command) bool { return c.Err() != nil }) {
+		return errValue
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+	if err := r.BeforeWrite(); err != nil {
+		return err
+	}
+	result := make(chan error, 1)
+	last := r.inPlace(func(err error) {
+		if errors.Is(err, esl.ErrRefused) {
+			r.o.Logger.Info("request refused", "link", r.o.Name, "intent", r.Intent, "error", err)
+			err = r.refusal
+		}
+		if err == nil && settles {
+			r.Settle()
+		}
+		result <- err
+	})
+	for i, command := range commands {
+		r.Count()
+		traceCommand(r.o.Trace, command)
+		if err := r.server.client.Send(command, func(_ string, err error) {
+			if i == len(commands)-1 {
+				last(err)
+			}
+		}); err != nil {
+			return err
+		}
+	}
+	return r.Receive(result)
+}
+
+// finish is write for a request's last commands.
+func (r *request) finish(commands ...esl.Command) error { return r.write(true, commands...) }
+
+// until writes commands, and settles the request at the event after which shows reports true.
+func (r *request) until(shows func(p *picture) bool, commands ...esl.Command) error {
+	return r.Until(func() error { return r.write(false, commands...) }, func() bool { return shows(r.Picture) })
+}
+
+// query returns the output of a command that changes nothing; empty if FreeSWITCH refuses it.
+func (r *request) query(command esl.Command) (output string, err error) {
+	r.Count()
+	texts, result := make(chan string, 1), make(chan error, 1)
+	if err = r.server.client.Send(command, func(text string, err error) {
+		texts <- text
+		result <- err
+	}); err == nil {
+		if err = r.Receive(result); err == nil {
+			return <-texts, nil
+		}
+	}
+	if errors.Is(err, esl.ErrRefused) || errors.Is(err, esl.ErrUnsafe) {
+		return "", nil
+	}
+	return "", err
+}
+
+// destination returns the number or DN that a request dials. With routed, it also refuses a number that the
+// dialplan is certain to lack, because FreeSWITCH would accept it and hang up on the caller.
+func (r *request) destination(routed bool) (esl.Word, error) {
+	number := r.Request.Destination
+	if dn := r.tenant.names.DN(number); dn != "" && esl.Name(dn).Valid() {
+		return esl.Name(dn), nil
+	}
+	number = graphlink.PlainNumber(number)
+	to := esl.Number(number)
+	if !to.Valid() {
+		return to, graphlink.ErrDestination
+	}
+	if !routed {
+		return to, nil
+	}
+	context, err := r.query(esl.LocateContext(r.own.Context))
+	if err == nil && esl.Unroutable(context, number) {
+		err = graphlink.ErrDestination
+	}
+	return to, err
+}
+
+// data yields the request's variables that the setting lists, with their values encoded.
+func (r *request) data(yield func(string, esl.Word) bool) {
+	for _, v := range r.Request.Data.GetNamed().GetVariables() {
+		if v.Element == 0 && slices.Contains(r.own.Variables.Items(), v.Name) && !yield(v.Name, esl.Data(string(v.Value))) {
+			return
+		}
+	}
+}
+
+// dialVariables returns the variables of a channel that the request creates.
+func (r *request) dialVariables() *esl.Variables {
+	v := new(esl.Variables)
+	v.Set("domain_name", esl.Name(r.own.Domain))
+	for name, value := range r.data {
+		v.Set(name, value)
+	}
+	return v
+}
+
+// setData returns the commands that put the request's data on the parties of a call. It must be called in turn.
+func (r *request) setData(call *callgraph.Call) (list []esl.Command) {
+	for _, x := range call.Members() {
+		for name, value := range r.data {
+			if x.Talks() && !x.Consulting {
+				list = append(list, esl.API("uuid_setvar %s %s %s", esl.ID(x.ID), esl.Name(name), value))
+			}
+		}
+	}
+	return list
+}
+
+func (r *request) associate() error {
+	var commands []esl.Command
+	r.InTurn(func() { commands = r.setData(r.Picture.Calls[r.First.GetCall()]) })
+	return r.finish(commands...)
+}
+
+// newChannelID returns the ID of the channel that the request creates. FreeSWITCH makes no second one while
+// it lives. It is a UUID, because FusionPBX's call records need that.
+func (r *request) newChannelID() string {
+	h := sha256.Sum256(fmt.Appendf(nil, "%s/%s/%d", r.o.Cluster, r.o.Switch, r.Intent))
+	h[6], h[8] = h[6]&0x0f|0x80, h[8]&0x3f|0x80 // version 8 of RFC 9562
+	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16])
+}
+
+// makeCall rings the caller's phone, and sends it into the dialplan when it answers.
+func (r *request) makeCall() error {
+	to, err := r.destination(false)
+	if err != nil {
+		return err
+	}
+	var user esl.Word
+	r.InTurn(func() { user = esl.Name(r.Picture.Endpoint(r.Picture.Resolve(r.Request.Device))) })
+	if !user.Valid() || r.tenant.names.DN(r.Request.Device) == "" && !callgraph.IsNumber(r.Request.Device) {
+		return errCallingDevice // a name with an @ would be another tenant's phone
+	}
+	id, v := r.newChannelID(), r.dialVariables()
+	v.Set("origination_uuid", esl.ID(id))
+	for _, name := range []string{requestedTo, "origination_caller_id_number", "origination_caller_id_name"} {
+		v.Set(name, to)
+	}
+	if r.Request.Option == "doNotPrompt" {
+		v.Set("sip_auto_answer", esl.Phrase("true"))
+	}
+	r.Result.Connection = &fsmpb.SwitchConn{Call: id, Device: r.Request.Device}
+	return r.until(func(p *picture) bool {
+		made := p.Channels[id] != nil || p.HasEnded(id)
+		if !made && r.last["Job-UUID"] == id {
+			r.Refuse(errCallingDevice) // it is not registered
+		}
+		return made || r.last["Job-UUID"] == id
+	}, esl.Background(esl.ID(id), "originate %suser/%s@%s %s XML %s", v.Word(), user, esl.Name(r.own.Domain), to, esl.Name(r.own.Context)))
+}
+
+// answer sends a NOTIFY, which not every phone obeys. uuid_answer does nothing to a ringing phone.
+func (r *request) answer() error {
+	var id string
+	if err := r.inPicture(func(p *picture) error {
+		switch at := r.Channels(p.Graph); {
+		case len(at) == 0:
+			return graphlink.ErrNoConnection
+		case !at[0].Phone || !at[0].Dialled || at[0].Phase == callgraph.PhaseUp:
+			return graphlink.ErrWrongState
+		default:
+			id = at[0].ID
+			return nil
+		}
+	}); err != nil {
+		return err
+	}
+	return r.finish(esl.API("uuid_phone_event %s talk", esl.ID(id)))
+}
+
+// clear hangs up a connection or a call. A consulting channel is in two calls, and hanging it up would
+// complete a transfer, so its call is ended at the other side.
+func (r *request) clear() error {
+	var commands []esl.Command
+	r.InTurn(func() {
+		p := r.Picture
+		call := p.Calls[r.First.GetCall()]
+		commands = hangUp(r.Channels(p.Graph), nil)
+		for _, x := range p.Consulters(call) {
+			if r.Request.Service == fsmpb.Service_CLEAR_CALL || x.Device == p.Resolve(r.First.Device) {
+				commands = hangUp(call.Channels, x)
+			}
+		}
+	})
+	if len(commands) == 0 {
+		return graphlink.ErrNoConnection
+	}
+	r.refusal = nil // the channel has ended with another one
+	return r.finish(commands...)
+}
+
+// onConnected finishes with the commands that f makes for the request's connected channel. f runs in turn.
+func (r *request) onConnected(f func(p *picture, c *callgraph.Channel) ([]esl.Command, error)) error {
+	var commands []esl.Command
+	if err := r.inPicture(func(p *picture) error {
+		c, err := r.Connected(p.Graph)
+		if err == nil {
+			commands, err = f(p, c)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return r.finish(commands...)
+}
+
+func (r *request) hold() error {
+	r.refusal = graphlink.ErrWrongState
+	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
+		switch holds := r.Request.Service == fsmpb.Service_HOLD_CALL; {
+		case p.HeldCall(c) != nil:
+			return nil, graphlink.ErrIncompatible
+		case holds:
+			return []esl.Command{esl.API("uuid_hold %s", esl.ID(c.ID))}, nil
+		}
+		return []esl.Command{esl.API("uuid_hold off %s", esl.ID(c.ID))}, nil
+	})
+}
+
+// digits go to the other party directly, so that they cannot start the phone's feature codes.
+func (r *request) digits() error {
+	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
+		digits := esl.Digits(string(r.Secret.Digits))
+		if peer := p.peer(c); peer != nil {
+			return []esl.Command{esl.API("uuid_send_dtmf %s %s", esl.ID(peer.ID), digits)}, nil
+		}
+		return []esl.Command{esl.API("uuid_recv_dtmf %s %s", esl.ID(c.ID), digits)}, nil
+	})
+}
+
+// transferTo returns the command that sends a channel into the tenant's dialplan.
+func (r *request) transferTo(c *callgraph.Channel, to esl.Word) esl.Command {
+	return esl.API("uuid_transfer %s %s XML %s", esl.ID(c.ID), to, esl.Name(r.own.Context))
+}
+
+func (r *request) deflect() error {
+	to, err := r.destination(true)
+	if err != nil {
+		return err
+	}
+	var commands []esl.Command
+	if err := r.inPicture(func(p *picture) error {
+		caller, err := r.Deflected(p.Graph)
+		if err == nil {
+			commands = append(r.setData(caller.Call), r.transferTo(caller, to))
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return r.finish(commands...)
+}
+
+// singleStepTransfer names the peer itself: without a bridge, the option -bleg would transfer the phone.
+func (r *request) singleStepTransfer() error {
+	to, err := r.destination(true)
+	if err != nil {
+		return err
+	}
+	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
+		peer := p.peer(c)
+		if peer == nil || p.HeldCall(c) != nil {
+			return nil, graphlink.ErrWrongState
+		}
+		return append(r.setData(c.Call), esl.API("uuid_setvar %s "+transfersTo+" %s", esl.ID(c.ID), to), r.transferTo(peer, to)), nil
+	})
+}
+
+// setAgentState changes the status of the agent at a device. It applies to all of the agent's queues.
+func (r *request) setAgentState() error {
+	var a agent
+	if err := r.inPicture(func(p *picture) (err error) {
+		a, err = r.findAgent(p)
+		return err
+	}); err != nil {
+		return err
+	}
+	name, option := esl.Name(a.name), r.Request.Option
+	status := func(value esl.Word) esl.Command {
+		return esl.API("callcenter_config agent set status %s '%s'", name, value)
+	}
+	var commands []esl.Command
+	switch {
+	case (option == "loggedOn") != (a.status == loggedOut):
+		return errAgentState
+	case option == "loggedOff":
+		commands = append(commands, status(esl.Phrase(loggedOut)))
+	case option == "notReady":
+		commands = append(commands, status(esl.Phrase(onBreak)))
+	case option == "workingAfterCall":
+		commands = append(commands, esl.API("callcenter_config agent set state %s "+idle, name))
+	case option != "ready" && option != "loggedOn":
+		return errAgentState
+	case a.state == idle:
+		commands = append(commands, esl.API("callcenter_config agent set state %s Waiting", name))
+	}
+	if option != "loggedOff" && option != "notReady" && !strings.HasPrefix(a.status, "Available") { // on demand or not
+		commands = append(commands, status(esl.Phrase("Available")))
+	}
+	r.refusal = errAgentState
+	return r.finish(commands...)
+}
+
+// findAgent returns the agent at the request's device and in its group, one that is logged on first.
+func (r *request) findAgent(p *picture) (agent, error) {
+	q, device := r.Request, p.Resolve(r.Request.Device)
+	agents := p.agentsAt(device)
+	if q.AgentId != "" && p.Resolve(q.AgentId) != device {
+		agents = slices.DeleteFunc(agents, func(a *agent) bool { return a.name != q.AgentId })
+	}
+	if len(agents) == 0 {
+		return agent{}, graphlink.Refused("operation", "invalidAgentIdentifier")
+	}
+	isGroup := func(queue string) bool { return p.Resolve(queue) == p.Resolve(q.Group) }
+	if agents = slices.DeleteFunc(agents, func(a *agent) bool { return q.Group != "" && !slices.ContainsFunc(a.queues, isGroup) }); len(agents) == 0 {
+		return agent{}, graphlink.Refused("operation", "invalidAgentGroup")
+	}
+	return *agents[max(0, slices.IndexFunc(agents, func(a *agent) bool { return a.status != loggedOut }))], nil
+}

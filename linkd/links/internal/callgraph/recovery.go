@@ -1,0 +1,51 @@
+package callgraph
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Some PBXs can bring answered channels back after a crash, under their old IDs. Until then those are
+// dormant: their calls go on, although no list has them.
+
+// AwaitRecovery prepares a restored graph for a PBX that has restarted since. listed is drawn from its
+// new lists. Answered parties stay for wait, unless the state has cleared their call. It does nothing
+// if wait is 0.
+func (g *Graph) AwaitRecovery(listed *Graph, wait time.Duration, known Known) {
+	if wait == 0 {
+		return
+	}
+	g.Now = listed.Now
+	cleared := make(map[*Call]bool)
+	for _, c := range g.Calls {
+		cleared[c] = g.watched(c, "") != "" && c.partIn(known, func(*Channel) []string { return []string{c.Name} }) == nil
+	}
+	for _, c := range g.sortedByAge(slices.Collect(maps.Values(g.Channels))) {
+		c.HoldEvent, c.MoveEvent = 0, 0 // the numbers start again
+		g.wake(c)
+		switch {
+		case listed.Channels[c.ID] != nil:
+		case c.Phase == PhaseUp && c.Talks() && c.Call != nil && !cleared[c.Call]:
+			c.dormant = true
+			g.later(wait, timer{kind: recoveryTimer, subject: c.ID})
+		default:
+			g.Hangup(c, 0)
+		}
+	}
+	g.stale = nil // the PBX may bring back a channel that was cleared here
+	clear(g.over)
+}
+
+// Recover takes the return of a channel after a restart. The PBX has forgotten its hold.
+func (g *Graph) Recover(c *Channel) {
+	if c.dormant {
+		g.wake(c)
+		g.Hold(c, false, "")
+	}
+}
+
+func (g *Graph) wake(c *Channel) {
+	c.dormant = false
+	g.cancel(recoveryTimer, "", c.ID)
+}

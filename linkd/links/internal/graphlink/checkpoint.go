@@ -1,0 +1,220 @@
+package graphlink
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+)
+
+// The PBX's lists hold less than its events did, so the active link keeps a checkpoint of its picture
+// in the replicated state: the graph's notes, and the ID of the last event that they include.
+//
+// A new connection starts from the lists, and keeps them and the events since. As soon as the
+// checkpoint is at one of these events, it takes the checkpoint and replays the rest, and from then on
+// has the same picture as the leader. If it must lead before that, events may be missing between the
+// checkpoint and the lists, and it takes only those calls that the lists confirm.
+
+const (
+	// checkpointDelay is how long changes wait for a fact that can carry them.
+	checkpointDelay = 25 * time.Millisecond
+	// MaxOrigin bounds the events that a connection keeps until it has taken a checkpoint.
+	MaxOrigin = 1 << 14
+)
+
+// checkpoint is a connection's side of it.
+type checkpoint[E, L any] struct {
+	origin  atomic.Pointer[origin[E, L]] // nil: the checkpoint was taken, or too many events came first
+	taken   bool
+	last    *E // the last event that has the same place in every connection's stream
+	writer  callgraph.Writer
+	pending bool // checkpointDelay is running
+
+	revision string // the note of revisionKey that the picture includes
+	revised  bool   // the lists have corrected the active link's picture since its last checkpoint
+}
+
+// origin is all that a connection has received.
+type origin[E, L any] struct {
+	lists    L
+	span     int         // the number of events before the fence of the lists
+	events   []E         // starting with the span of the lists
+	arrived  []time.Time // of each event
+	withheld map[string]bool
+
+	mu    sync.Mutex     // for Overlapped, which reads index out of turn
+	index map[string]int // by event ID
+}
+
+func (c *Conn[E, L, P]) newOrigin(l L, span []E) *origin[E, L] {
+	o := &origin[E, L]{lists: l, span: len(span), index: make(map[string]int), withheld: make(map[string]bool)}
+	for _, m := range span {
+		o.add(m, c.pbx.EventID(m))
+	}
+	return o
+}
+
+func (o *origin[E, L]) add(m E, id string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.index[id] = len(o.events)
+	o.events, o.arrived = append(o.events, m), append(o.arrived, time.Now())
+}
+
+func (o *origin[E, L]) has(event string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	_, ok := o.index[event]
+	return ok
+}
+
+// Follow notes an event that the picture has taken.
+func (c *Conn[E, L, P]) Follow(m E) {
+	if c.pbx.IsShared(m) {
+		c.checkpoint.last = &m
+	}
+	o := c.checkpoint.origin.Load()
+	if o == nil {
+		return
+	}
+	if x := c.graph().Channels[c.pbx.ChannelID(m)]; x != nil && x.Withheld {
+		o.withheld[x.ID] = true
+	}
+	if o.add(m, c.pbx.EventID(m)); len(o.events) > MaxOrigin {
+		c.checkpoint.origin.Store(nil)
+	}
+}
+
+// CatchUp takes the checkpoint if it is at an event of this connection.
+func (c *Conn[E, L, P]) CatchUp() {
+	o := c.checkpoint.origin.Load()
+	if o == nil || !o.has(c.Notebook.Note(callgraph.PositionKey)) {
+		return
+	}
+	if notes := c.Notebook.Notes(); o.has(notes[callgraph.PositionKey]) { // the state may have advanced since
+		c.applyCheckpoint(notes)
+	}
+}
+
+// awaitCheckpoint lets a connection that is about to lead receive the checkpoint's event, if that is
+// still on its way.
+func (c *Conn[E, L, P]) awaitCheckpoint() {
+	c.awaitRevision()
+	needed := false
+	c.InTurn(func() {
+		c.CatchUp()
+		needed = !c.checkpoint.taken && c.checkpoint.origin.Load() != nil && c.Notebook.Note(callgraph.PositionKey) != ""
+	})
+	passed := make(chan struct{})
+	if needed && c.pbx.Fence(func(error) { close(passed) }) == nil {
+		select {
+		case <-passed:
+		case <-c.Done():
+		}
+	}
+}
+
+// TakeCheckpoint completes the picture with the state's notes, once.
+func (c *Conn[E, L, P]) TakeCheckpoint() {
+	if !c.checkpoint.taken && c.Notebook != nil {
+		c.applyCheckpoint(c.Notebook.Notes())
+	}
+	c.checkpoint.origin.Store(nil) // of a revision
+}
+
+func (c *Conn[E, L, P]) applyCheckpoint(notes map[string]string) {
+	o, own := c.checkpoint.origin.Load(), c.Picture
+	c.checkpoint.taken, c.checkpoint.revision = true, notes[callgraph.RevisionKey]
+	defer c.checkpoint.origin.Store(nil) // not before kept has the proof of an overlap
+	if notes[callgraph.PositionKey] == "" {
+		return
+	}
+	known, complete := callgraph.Restore(notes, own.CallGraph().Directory)
+	if !complete {
+		c.log.Warn("replicated call details are incomplete: the affected calls are rebuilt from the PBX's channel list")
+	}
+	known.TakeUnreplicated(own.CallGraph())
+	if o == nil {
+		own.CallGraph().TakeListedCalls(known)
+		return
+	}
+	span := o.span
+	at, exact := o.index[notes[callgraph.PositionKey]]
+	if exact {
+		span = at + 1
+	}
+	p := c.pbx.Draw(o.lists, o.events[:span])
+	g := p.CallGraph()
+	if c.traits.Recovery != nil {
+		known.AwaitRecovery(g, c.traits.Recovery(notes[callgraph.PositionKey]), c.o.State.Parts)
+	}
+	if revised := g.TakeCheckpoint(known, exact && complete); !exact || !complete {
+		c.checkpoint.revised = revised && c.Sink != nil
+	}
+	p.Replace(own)
+	c.use(p)
+	c.kept.restart(exact)
+	for i, m := range o.events[span:] {
+		if x := g.Channels[c.pbx.ChannelID(m)]; x != nil && o.withheld[x.ID] {
+			x.Withheld = true
+		}
+		facts := c.FactsOf(m)
+		driver.Received(o.arrived[span+i], facts...)
+		c.kept.keep(facts, g.Now, c.o.State)
+	}
+	g.TakeUnreplicated(own.CallGraph())
+	g.Silently(func() { p.TakeQueues(own) }) // they may have been listed again since
+}
+
+// commit hands on the facts of an event. The last one carries the checkpoint, so that the state never
+// has one without the other. A fence moves the checkpoint for the connection that has just set it.
+// It is for the active link.
+func (c *Conn[E, L, P]) commit(facts []*fsmpb.Fact, fence bool) {
+	if len(facts) == 0 && !fence {
+		c.checkpointSoon()
+		return
+	}
+	for i, notes := range c.NextCheckpoint(true) {
+		if i > 0 || len(facts) == 0 {
+			facts = append(facts, new(fsmpb.Fact))
+		}
+		facts[len(facts)-1].Notes = notes
+	}
+	c.Forward(facts)
+}
+
+// checkpointSoon writes the picture's changes, unless a fact carries them first.
+func (c *Conn[E, L, P]) checkpointSoon() {
+	if c.checkpoint.pending || c.Sink == nil || !c.graph().HasChanged() || c.Notebook == nil || !c.Notebook.KeepsNotes() {
+		return
+	}
+	c.checkpoint.pending = true
+	c.After(checkpointDelay, func() {
+		c.InTurn(func() {
+			if c.checkpoint.pending = false; c.Sink != nil {
+				for _, notes := range c.NextCheckpoint(false) {
+					c.Tell(&fsmpb.Fact{Notes: notes})
+				}
+			}
+		})
+	})
+}
+
+// NextCheckpoint returns the notes that bring the state up to the picture, divided among facts. If
+// only the position would change, it does so on request.
+func (c *Conn[E, L, P]) NextCheckpoint(move bool) [][]*fsmpb.Note {
+	k := &c.checkpoint
+	if c.Notebook == nil || k.last == nil || !c.Notebook.KeepsNotes() {
+		return nil
+	}
+	position, revised := c.pbx.EventID(*k.last), k.revised && driver.Level(c.o.State) >= fsm.LevelRevisions
+	if revised {
+		k.revised, k.revision = false, position
+	}
+	claim, _ := c.o.State.Led()
+	return k.writer.Next(c.graph(), c.Notebook, claim, position, revised, move)
+}

@@ -1,0 +1,15 @@
+// Package graphlink is the protocol-neutral part of a link to a softswitch that sends the same events of
+// its whole PBX to every connection.
+//
+// A driver supplies a [PBX], which reads lists and sets fences, and a [Picture], which translates events
+// into the operations of package callgraph. A [Conn] does the rest:
+//
+//	look.go        draws the picture from the lists, and compares the two for a resync
+//	standby.go     numbers facts by their event, and keeps them until the Raft log has them
+//	checkpoint.go  replicates the picture, so that a new connection continues from it
+//	revision.go    makes standbys follow a correction by the lists
+//	timers.go      sets a fence when a timer of the picture is due
+//	task.go        runs requests of several steps, in order for each call
+//
+// It never parses a wire protocol, and never repeats a request.
+package graphlink

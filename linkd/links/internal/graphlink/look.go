@@ -1,0 +1,184 @@
+package graphlink
+
+import (
+	"errors"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+)
+
+// maxSpan bounds the events that may come while the lists are read.
+const maxSpan = 1 << 16
+
+var errSpan = errors.New("the event buffer overflowed while the channel and queue lists were read")
+
+// reading is one pass over the PBX's lists. Only one is under way at a time.
+type reading[E any] struct {
+	whole   bool // channels, bridges and devices as well as queues
+	revises bool // it follows a revision, so the checkpoint is taken again
+	span    []E
+	waiting []func(error)
+}
+
+// Look compares the picture with all of the PBX's lists, then calls done.
+func (c *Conn[E, L, P]) Look(done func(error)) {
+	r := c.reading
+	if r == nil || !r.whole {
+		r = c.nextReading()
+		r.whole = true
+	}
+	r.waiting = append(r.waiting, done)
+	c.startReading()
+}
+
+// LookAtMembers compares the queue members with the PBX's list.
+func (c *Conn[E, L, P]) LookAtMembers() {
+	c.listed = time.Now()
+	c.nextReading() // one under way may have read the list before the change
+	c.startReading()
+}
+
+func (c *Conn[E, L, P]) nextReading() *reading[E] {
+	if c.next == nil {
+		c.next = new(reading[E])
+	}
+	return c.next
+}
+
+func (c *Conn[E, L, P]) startReading() {
+	if c.reading != nil || c.next == nil {
+		return
+	}
+	c.reading, c.next = c.next, nil
+	whole := c.reading.whole
+	c.Go(func() { c.pbx.Read(whole, c.looked) })
+}
+
+// looked takes the lists, behind their fence.
+func (c *Conn[E, L, P]) looked(l L, err error) {
+	r := c.reading
+	c.reading = nil
+	if err == nil && len(r.span) > maxSpan {
+		err = errSpan
+	}
+	switch {
+	case err != nil:
+	case r.whole:
+		c.TakeLists(l, r.span, r.revises)
+	default:
+		c.takeQueues(c.pbx.Draw(l, r.span))
+	}
+	for _, done := range r.waiting {
+		done(err)
+	}
+	c.startReading()
+}
+
+// IsDrawn reports whether the picture has been drawn from the lists.
+func (c *Conn[E, L, P]) IsDrawn() bool { return !c.listed.IsZero() }
+
+func (c *Conn[E, L, P]) takeQueues(drawn P) {
+	c.listed, c.facts = time.Now(), nil
+	c.Picture.TakeQueues(drawn)
+	for _, f := range c.facts { // a standby drops them: the resync after a failover covers agents
+		c.Tell(f)
+	}
+}
+
+// TakeLists keeps the picture if all lists confirm it, and otherwise replaces the calls that differ. span
+// has the events from their request to their fence. With revises, a standby takes the checkpoint again.
+func (c *Conn[E, L, P]) TakeLists(l L, span []E, revises bool) {
+	first := !c.IsDrawn()
+	if (first || revises && c.Sink == nil) && c.Notebook != nil {
+		c.checkpoint.origin.Store(c.newOrigin(l, span))
+	}
+	drawn := c.pbx.Draw(l, span)
+	g, own := drawn.CallGraph(), c.graph()
+	if !first {
+		if g.KeepHolds(own); c.traits.RacingLists {
+			var changing []string
+			for _, event := range span {
+				changing = append(changing, c.pbx.ChannelID(event))
+			}
+			g.TakeCallsOf(own, changing)
+		}
+		if own.AgreesWith(g) {
+			c.takeQueues(drawn)
+			return
+		}
+	}
+	for id, x := range g.Channels { // the lists lack a caller that came while they were read
+		x.Withheld = x.Withheld || own.Channels[id] != nil && own.Channels[id].Withheld
+	}
+	if !first {
+		g.TakeConfirmedCalls(own)
+	}
+	c.listed = time.Now()
+	drawn.Replace(c.Picture)
+	c.use(drawn)
+	c.wake()
+	c.checkpointSoon()
+	if !first {
+		c.reportContradiction()
+	}
+}
+
+func (c *Conn[E, L, P]) reportContradiction() {
+	if c.o.Odd != nil {
+		c.o.Odd("lists")
+	}
+	c.log.Warn(c.traits.Contradiction + ": resyncing all devices")
+	if c.Sink != nil {
+		c.checkpoint.revised = true
+		c.commit([]*fsmpb.Fact{driver.LostFact("", c.traits.Contradiction)}, false)
+		c.listFollowedCalls()
+	}
+}
+
+// round is a reading that a resync asked for. A resync asks for its devices one by one, and they
+// share one reading.
+type round struct {
+	at     time.Time
+	served map[string]bool
+}
+
+// roundFor is how long a reading serves the devices of a resync.
+const roundFor = 10 * time.Second
+
+// needsLook reports whether a device's resync must read the lists again.
+func (c *Conn[E, L, P]) needsLook(device string) bool {
+	fresh := time.Since(c.round.at) > roundFor || c.round.served[device]
+	if fresh {
+		c.round = round{at: time.Now(), served: make(map[string]bool)}
+	}
+	c.round.served[device] = true
+	return fresh || c.reading != nil && c.reading.whole || c.next != nil && c.next.whole
+}
+
+// Snapshot implements driver.Conn.
+func (c *Conn[E, L, P]) Snapshot(device string, ask driver.Ask, done func(ok bool)) {
+	c.Ask(driver.Background, func() {
+		c.InTurn(func() {
+			tell := func(err error) {
+				if err == nil {
+					s := c.graph().Snapshot(device)
+					if s.Began = c.Last(); ask.Continuous {
+						c.graph().OmitUnmonitored(s)
+					}
+					c.Tell(driver.SnapshotFact(s))
+					for _, x := range c.graph().WaitingAt(device) {
+						c.Tell(x.RouteRequest())
+					}
+				}
+				c.Answered(driver.Background)
+				done(err == nil)
+			}
+			if ask.Again && c.needsLook(device) {
+				c.Look(tell)
+			} else {
+				tell(nil)
+			}
+		})
+	}, func(error) { done(false) })
+}

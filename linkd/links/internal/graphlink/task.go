@@ -1,0 +1,289 @@
+package graphlink
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/callgraph"
+)
+
+// Tasks are a connection's requests.
+type Tasks struct {
+	line     *driver.Line
+	timeout  time.Duration
+	turns    map[string]chan struct{} // by call: closed when its last script has ended
+	watchers []*watcher
+	started  chan struct{} // closed when the last request has taken its place; only for Serve's goroutine
+}
+
+// Task is a client's request that is being carried out.
+type Task struct {
+	*driver.Order
+	Intent uint64
+	Result *fsmpb.Outcome
+	// Written says that something may have been changed, so that a failure leaves the outcome unknown.
+	Written bool
+
+	of       *Tasks
+	still    func() (*driver.Order, error)
+	done     func(error) // nil: it was called
+	settled  bool
+	deadline time.Time // of its script
+}
+
+// Execute is driver.Conn.Execute. plan runs in turn and in the order of the requests. The function that it
+// returns carries the request out, on a goroutine of its own.
+func (ts *Tasks) Execute(intent uint64, order func() (*driver.Order, error), done func(error), plan func(*Task) func()) {
+	ts.line.Ask(driver.Traffic, func() {
+		earlier, started := ts.started, make(chan struct{})
+		ts.started = started
+		ts.line.Go(func() {
+			if earlier != nil {
+				<-earlier
+			}
+			o, err := order()
+			t := &Task{Order: o, Intent: intent, Result: &fsmpb.Outcome{Result: fsmpb.OutcomeResult_DONE}, of: ts, still: order, done: done}
+			run := func() {}
+			ts.line.InTurn(func() {
+				if err != nil {
+					t.Finish(err)
+				} else {
+					run = plan(t)
+				}
+			})
+			close(started)
+			run()
+		})
+	}, done)
+}
+
+// Finish reports the end of the request once, as driver.Conn.Execute describes. It must be called in turn.
+func (t *Task) Finish(err error) {
+	if done := t.done; done != nil {
+		t.done = nil
+		t.of.line.Answered(driver.Traffic)
+		done(err)
+	}
+}
+
+// Finished reports whether Finish was called. It must be called in turn.
+func (t *Task) Finished() bool { return t.done == nil }
+
+// Settle commits the result. It must be called in turn.
+func (t *Task) Settle() {
+	t.Result.Intent, t.settled = t.Intent, true
+	t.of.line.Tell(driver.OutcomeFact(t.Result))
+	t.Finish(nil)
+}
+
+// Refusal is a negative outcome, in ECMA-269's words.
+type Refusal struct{ Category, Value string }
+
+func (e *Refusal) Error() string { return e.Category + "/" + e.Value }
+
+// Refuse makes an error the result if it is a Refusal, and reports whether it is.
+func (t *Task) Refuse(err error) bool {
+	no, ok := errors.AsType[*Refusal](err)
+	if ok {
+		t.Result = &fsmpb.Outcome{Result: fsmpb.OutcomeResult_REFUSED, Category: no.Category, Value: no.Value}
+	}
+	return ok
+}
+
+// Refused returns a Refusal.
+func Refused(category, value string) error { return &Refusal{category, value} }
+
+// Common refusals.
+var (
+	ErrNoConnection = Refused("operation", "invalidConnectionID")
+	ErrNotSupported = Refused("operation", "serviceNotSupported")
+	ErrDestination  = Refused("operation", "invalidDestination")
+	ErrIncompatible = Refused("operation", "requestIncompatibleWithConnection")
+	ErrWrongState   = Refused("stateIncompatibility", "invalidConnectionState")
+)
+
+// Script takes the request's place behind earlier scripts on a call, which may be empty, and returns the
+// function that runs its steps. They return nil if the request is done, a Refusal, or why the outcome is
+// unknown. It must be called in turn.
+func (t *Task) Script(call string, steps func() error) func() {
+	ts, mine := t.of, make(chan struct{})
+	earlier := ts.turns[call]
+	if call != "" {
+		ts.turns[call] = mine
+	}
+	return func() {
+		t.deadline = time.Now().Add(ts.timeout)
+		if earlier != nil {
+			<-earlier // it ends by its own deadline, or with the connection
+		}
+		err := steps()
+		ts.line.InTurn(func() {
+			t.conclude(err)
+			if close(mine); ts.turns[call] == mine {
+				delete(ts.turns, call)
+			}
+		})
+	}
+}
+
+func (t *Task) conclude(err error) {
+	switch {
+	case t.settled:
+	case err == nil, t.Refuse(err):
+		t.Settle()
+	case t.Written:
+		t.Finish(driver.ErrTimeout)
+	default:
+		t.Finish(err)
+	}
+}
+
+// BeforeWrite must precede each command that changes something. It fails if the request is no longer valid.
+func (t *Task) BeforeWrite() error {
+	_, err := t.still()
+	t.Written = t.Written || err == nil
+	return err
+}
+
+// Receive waits for a result, until the script's deadline or the end of the connection.
+func (t *Task) Receive(result <-chan error) error {
+	limit := time.NewTimer(time.Until(t.deadline))
+	defer limit.Stop()
+	select {
+	case err := <-result:
+		return err
+	case <-limit.C:
+		return driver.ErrTimeout
+	case <-t.of.line.Done():
+		return driver.ErrTimeout
+	}
+}
+
+// watcher is a script that waits for the picture to show a command's effect.
+type watcher struct {
+	shows func() bool
+	seen  chan error
+}
+
+// Await calls write, and waits for an event after which shows reports true. shows runs in turn. Without
+// write, the picture may show it already.
+func (t *Task) Await(write func() error, shows func() bool) error {
+	ts, w := t.of, &watcher{seen: make(chan error, 1), shows: shows}
+	ts.line.InTurn(func() {
+		if write == nil && shows() {
+			w.seen <- nil
+		} else {
+			ts.watchers = append(ts.watchers, w)
+		}
+	})
+	defer ts.line.InTurn(func() { ts.watchers = slices.DeleteFunc(ts.watchers, func(x *watcher) bool { return x == w }) })
+	if write != nil {
+		if err := write(); err != nil {
+			return err
+		}
+	}
+	return t.Receive(w.seen)
+}
+
+// Until is Await for the last command, and settles the request in the place of that event. shows may fill
+// in the result.
+func (t *Task) Until(write func() error, shows func() bool) error {
+	return t.Await(write, func() bool {
+		if !shows() {
+			return false
+		}
+		t.Settle()
+		return true
+	})
+}
+
+// Watch shows the waiting scripts the picture after an event. It must be called in turn.
+func (ts *Tasks) Watch() {
+	ts.watchers = slices.DeleteFunc(ts.watchers, func(w *watcher) bool {
+		if !w.shows() {
+			return false
+		}
+		w.seen <- nil
+		return true
+	})
+}
+
+// Channels returns those that the request is about: a device's in a call, the connected one first, or
+// for ClearCall all parties'.
+func (t *Task) Channels(g *callgraph.Graph) (list []*callgraph.Channel) {
+	if t.First == nil {
+		return nil
+	}
+	device, all := g.Resolve(t.First.Device), t.Request.Service == fsmpb.Service_CLEAR_CALL
+	for _, y := range g.Calls[t.First.Call].Members() {
+		switch {
+		case y.Device == device && y.Talks() && !all:
+			list = slices.Insert(list, 0, y)
+		case !y.IsWire() && (y.Device == device || all), device != "" && (y.Queue == device || y.App == device):
+			list = append(list, y)
+		}
+	}
+	return list
+}
+
+// Connected returns the channel of the request's first connection, which must have been answered.
+func (t *Task) Connected(g *callgraph.Graph) (*callgraph.Channel, error) {
+	switch at := t.Channels(g); {
+	case len(at) == 0:
+		return nil, ErrNoConnection
+	case !at[0].Talks() || at[0].Device != g.Resolve(t.First.Device):
+		return nil, ErrWrongState
+	default:
+		return at[0], nil
+	}
+}
+
+// Consulting returns the channel that talks in the request's active call, and the held call.
+func (t *Task) Consulting(g *callgraph.Graph) (c *callgraph.Channel, held *callgraph.Call, err error) {
+	if c, err = t.Connected(g); err != nil {
+		return nil, nil, err
+	}
+	if held = g.HeldCall(c); held == nil || held.Name != t.Second.GetCall() {
+		return nil, nil, ErrIncompatible
+	}
+	return c, held, nil
+}
+
+// Deflected returns the channel that a DeflectCall sends on: the caller that waits at the device, or rings it.
+func (t *Task) Deflected(g *callgraph.Graph) (by *callgraph.Channel, err error) {
+	at := t.Channels(g)
+	if len(at) == 0 {
+		return nil, ErrNoConnection
+	}
+	switch device := g.Resolve(t.First.Device); {
+	case at[0].Queue == device || at[0].App == device:
+		by = at[0]
+	case at[0].Talks():
+	case at[0].Source() != nil:
+		by = at[0].Source()
+	default:
+		by = at[0].Call.Caller()
+	}
+	if by == nil {
+		return nil, ErrWrongState
+	}
+	return by, nil
+}
+
+// Joined reports whether one of two calls is gone, and names the other in the result.
+func (t *Task) Joined(g *callgraph.Graph, one, other *callgraph.Call) bool {
+	if g.Calls[one.Name] == one && g.Calls[other.Name] == other {
+		return false
+	}
+	if g.Calls[one.Name] != one {
+		one = other
+	}
+	t.Result.Connection = &fsmpb.SwitchConn{Call: one.Name, Device: t.First.Device}
+	if t.Request.Service == fsmpb.Service_TRANSFER_CALL && len(one.Parts) > 0 {
+		t.Result.Connection.Device = one.Parts[len(one.Parts)-1].Device
+	}
+	return true
+}
