@@ -47,10 +47,14 @@ func Of[T any](options []*fsmpb.Option) T {
 // first such option.
 func Read(options []*fsmpb.Option, into ...any) error {
 	var bad error
+	var structs [][]Field
+	for _, v := range into {
+		structs = append(structs, Fields(reflect.ValueOf(v).Elem()))
+	}
 	for _, o := range options {
 		known := false
-		for _, v := range into {
-			ok, err := read(o, reflect.ValueOf(v).Elem())
+		for _, fields := range structs {
+			ok, err := read(o, fields)
 			known, bad = known || ok, cmp.Or(bad, err)
 		}
 		if !known {
@@ -61,8 +65,8 @@ func Read(options []*fsmpb.Option, into ...any) error {
 }
 
 // read gives an option to the setting that it is for, if the struct has it.
-func read(o *fsmpb.Option, v reflect.Value) (known bool, err error) {
-	for _, f := range Fields(v) {
+func read(o *fsmpb.Option, fields []Field) (known bool, err error) {
+	for _, f := range fields {
 		switch {
 		case f.Block && f.Value.Kind() == reflect.Pointer:
 			block := f.Value
@@ -70,7 +74,7 @@ func read(o *fsmpb.Option, v reflect.Value) (known bool, err error) {
 				block = reflect.New(f.Value.Type().Elem())
 				SetDefaults(block.Elem())
 			}
-			if known, err = read(o, block.Elem()); known {
+			if known, err = read(o, Fields(block.Elem())); known {
 				f.Value.Set(block)
 				return known, err
 			}
