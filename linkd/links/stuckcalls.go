@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdline/holdline/fsm"
@@ -50,19 +51,18 @@ func (s *stuckCalls) step(ctx context.Context, v *fsm.State) {
 	logTime := max(v.TimeMS(), a.m.o.Clock.Boottime().Milliseconds()+a.offset)
 	asked := 0
 	still := make(map[quietParty]time.Time)
-	for c := range v.Calls() {
-		if c.Switch != a.sw {
-			continue
+	for d := range v.Devices(a.sw) { // they list the calls of this switch alone
+		if d.VerifiedEpoch != a.epoch {
+			continue // nobody watches it, or it is being asked about
 		}
-		for _, x := range c.Connections {
+		for _, id := range d.Calls {
+			c, _ := v.Call(id)
+			i := slices.IndexFunc(c.GetConnections(), func(x *fsm.Connection) bool { return x.Device == d.Id })
+			if i < 0 {
+				continue
+			}
+			x := c.Connections[i]
 			quiet := time.Duration(logTime-max(c.ChangedMs, x.SinceMs)) * time.Millisecond
-			if quiet.Milliseconds() < fsm.LeastStuckAfter(v, x.State) {
-				continue // saves most lookups
-			}
-			d, ok := v.Device(a.sw, x.Device)
-			if !ok || d.VerifiedEpoch != a.epoch {
-				continue // nobody watches it, or it is being asked about
-			}
 			limit := time.Duration(fsm.StuckAfter(v, d, x.State)) * time.Millisecond
 			if limit == 0 || quiet < limit {
 				continue
