@@ -381,6 +381,7 @@ func (d *Daemon) newChecks() *diagnose.Checks {
 		Monitors: &d.monitors, Names: &d.names, Alarms: d.alarms, Webhooks: d.webhooks, Served: served{d}.View,
 		Links:     func() []links.LinkInfo { return d.plane.Load().links.Status() },
 		Listeners: func() []*clients.Listener { return d.plane.Load().ports() },
+		Overload:  func() clients.Overload { return d.plane.Load().pressure.Overload() },
 		Waiting: func() []string {
 			d.mu.Lock()
 			defer d.mu.Unlock()

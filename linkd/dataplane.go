@@ -22,6 +22,7 @@ type dataPlane struct {
 	group    *group.Group
 	failover *failover.Recorder
 	links    *links.Manager
+	pressure *clients.Pressure
 	metrics  *scopedRegistry
 
 	mu        sync.Mutex
@@ -30,6 +31,8 @@ type dataPlane struct {
 
 func (d *Daemon) newDataPlane(g *group.Group, trace *failover.Recorder) *dataPlane {
 	s := &dataPlane{group: g, failover: trace, metrics: &scopedRegistry{Registerer: d.registry}}
+	s.pressure = clients.NewPressure(g.Lag, g.Role().LeaderKnown)
+	s.pressure.ApplyLag = g.Replica().ApplyLag
 	s.links = links.New(d.linkOptions(s))
 	return s
 }
@@ -62,11 +65,13 @@ func (d *Daemon) serveClients(ctx context.Context, s *dataPlane, p *ports, runni
 	logger, g := d.log.Named("clients"), s.group
 	progress := clients.NewProgress(g.Log(), logger)
 	running.Go(func() { progress.Run(ctx) })
-	pressure := clients.NewPressure(g.Lag, g.Role().LeaderKnown)
-	running.Go(func() { pressure.Run(ctx) })
+	running.Go(func() { s.pressure.Run(ctx) })
+	if err := s.metrics.Register(s.pressure); err != nil {
+		failed("metrics", err)
+	}
 	deps := clients.Deps{
 		Node: d.c.Node.ID, Site: d.c.Node.Site, Edge: d.c.IsEdge(), Boot: d.node.Port().BootID(), Log: g.Log(), Replica: g.Replica(), Role: g.Role(), Nodes: d.node, Excluded: d.node.Excluded, Crossings: &d.crossings, Known: d.c.Clients,
-		Progress: progress, Pressure: pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Logger: logger,
+		Progress: progress, Pressure: s.pressure, Gaps: new(clients.Gaps), Backlog: clients.NewBacklog(), Turns: clients.NewTurns(), Failover: s.failover, Notices: crowd.NewNotices(4096), Metrics: s.metrics, Forgets: protocols.All.Forgets, Vault: d.vault, Trace: d.trace, Logger: logger,
 	}
 	events := new(cstaserver.Events)
 	speak := make([]func() (*clients.Listener, error), 0, len(p.clients))

@@ -219,6 +219,7 @@ func (c *Conn) loop() error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	defer c.unpark()
+	defer c.Session.demand(0, 0)
 	for {
 		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
 		seen := c.l.termsOf(c.View())
@@ -306,8 +307,11 @@ func (c *Conn) Task(limit time.Duration, f func(ctx context.Context) func()) {
 // lasting is a Task that is seen through though the connection ends meanwhile: then undo gives
 // back what it got.
 func (c *Conn) lasting(f func(ctx context.Context) (done, undo func())) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), openLimit)
-	stays := context.AfterFunc(c.ctx, func() { time.AfterFunc(settleLimit, cancel) })
+	ctx, cancel := c.l.d.Pressure.withTimeout(context.WithoutCancel(c.ctx), openLimit)
+	stays := context.AfterFunc(c.ctx, func() {
+		settling, _ := c.l.d.Pressure.withTimeout(ctx, settleLimit) // ends with ctx at the latest
+		context.AfterFunc(settling, cancel)
+	})
 	c.l.tasks.Go(func() {
 		defer cancel()
 		defer stays()

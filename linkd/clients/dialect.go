@@ -55,4 +55,7 @@ type Command struct {
 	Ask    *fsmpb.ClientCommand // its body: the session knows the rest
 	secret []byte               // travels beside the log
 	Mute   bool                 // the log gives no answer
+	size   int                  // roughly its memory while it is queued, in bytes
 }
+
+func (m Command) startsMonitor() bool { return m.Ask.GetStartMonitor() != nil }

@@ -172,8 +172,9 @@ type vital struct {
 // time is over are gone. It returns early, so that the next proposal probes it, for a holder that
 // attached meanwhile: once per attachment, which it notes in probed, because this node's state may lag.
 func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed map[uint64]bool) error {
-	soon, limit := time.After(endedLimit), time.After(answerLimit)
-	look := time.After(0)
+	limit, cancel := l.d.Pressure.withTimeout(context.WithoutCancel(ctx), answerLimit)
+	defer cancel()
+	soon, look := time.After(endedLimit), time.After(0)
 	for {
 		changed, v := l.d.Replica.Changed(), l.d.Replica.View()
 		held := fsm.Holders(v, open)
@@ -201,7 +202,7 @@ func (l *Listener) await(ctx context.Context, open *fsmpb.OpenSession, probed ma
 				look = time.After(excludedEvery)
 				continue
 			}
-		case <-limit:
+		case <-limit.Done():
 			timedOut = true
 		case <-ctx.Done():
 			return context.Cause(ctx)

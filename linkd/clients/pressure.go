@@ -6,11 +6,16 @@ import (
 	"time"
 )
 
-// Pressure is how far the log is behind what is given to it on this node. Under
-// pressure clients are told of an overload and refused what can wait: first reads,
-// then new sessions, then requests to the switch. What a switch says and deadlines
-// are never refused; a link is read no further at its limit.
+// Pressure measures a node's lag: how long its commands wait for their commit, or committed entries for
+// its Apply. A lagging node reports an overload to its clients, and rejects first reads, then new
+// sessions, then requests to the switch. MonitorStarts wait for admission instead. Events and deadlines
+// are never rejected; a link is read no further at its limit.
 type Pressure struct {
+	// ApplyLag is how late this node applies entries. Set it before Run; it may be nil.
+	ApplyLag func() time.Duration
+
+	admission admission
+
 	oldest func() time.Duration
 	known  func() bool
 
@@ -19,6 +24,8 @@ type Pressure struct {
 	level   Level
 	calm    time.Time // since when little waits; zero: it does
 	changed chan struct{}
+
+	overload Overload
 }
 
 // Level is what clients are told.
@@ -37,8 +44,7 @@ const (
 	reachedAfter     = time.Second // and reads are refused
 	noSessionsAfter  = 2 * time.Second
 	noRequestsAfter  = 4 * time.Second
-	relievedBelow    = 100 * time.Millisecond
-	relievedFor      = time.Second
+	relievedFor      = time.Second // below imminentAfter
 	pressureMeasured = 50 * time.Millisecond
 )
 
@@ -62,37 +68,46 @@ func (p *Pressure) Run(ctx context.Context) {
 		case led.IsZero():
 			led = now
 		}
-		waited := time.Duration(0)
+		var commit, apply time.Duration
 		if !led.IsZero() {
-			waited = min(p.oldest(), now.Sub(led))
+			commit = min(p.oldest(), now.Sub(led))
 		}
-		p.note(waited, now)
+		if p.ApplyLag != nil {
+			apply = p.ApplyLag()
+		}
+		p.note(commit, apply, now)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
+			p.note(0, 0, now) // a shutdown must not wait for the last lag
 			return
 		}
 	}
 }
 
-func (p *Pressure) note(waited time.Duration, now time.Time) {
+func (p *Pressure) note(commit, apply time.Duration, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	waited := max(commit, apply)
 	p.waited = waited
 	level := p.level
 	switch {
 	case waited >= reachedAfter:
 		level = OverloadReached
+		p.overload = Overload{Cause: SlowCommit, Lag: max(p.overload.Lag, waited)}
+		if apply >= commit/2 { // the leader's commands also wait for its Apply
+			p.overload.Cause = SlowApply
+		}
 	case waited >= imminentAfter:
 		level = max(level, OverloadImminent)
 	}
 	switch {
-	case waited >= relievedBelow:
+	case waited >= imminentAfter:
 		p.calm = time.Time{}
 	case p.calm.IsZero():
 		p.calm = now
 	case now.Sub(p.calm) >= relievedFor:
-		level = NoOverload
+		level, p.overload = NoOverload, Overload{}
 	}
 	if level != p.level {
 		p.level = level
@@ -127,7 +142,11 @@ const (
 
 // Refuses tells whether it is time to refuse a kind of work.
 func (p *Pressure) Refuses(w Work) bool {
+	return p.lag() >= [...]time.Duration{Reading: reachedAfter, Attaching: noSessionsAfter, Asking: noRequestsAfter}[w]
+}
+
+func (p *Pressure) lag() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.waited >= [...]time.Duration{Reading: reachedAfter, Attaching: noSessionsAfter, Asking: noRequestsAfter}[w]
+	return p.waited
 }

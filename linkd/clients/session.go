@@ -34,6 +34,11 @@ const unread = 1 << 20
 // streamLimit is how many commands of a connection may wait to be applied.
 const streamLimit = 1024
 
+// A connection is read until its queued commands take maxQueued bytes, counting commandBytes for each
+// beside its encoding. That holds some 7,000 MonitorStarts, so that a keepalive or the close behind
+// them is seen while they wait for admission.
+const maxQueued, commandBytes = 4 << 20, 512
+
 // Session is the connection's part in a session of the state. The session
 // itself outlives the connection.
 type Session struct {
@@ -63,7 +68,10 @@ type Session struct {
 	owes       bool   // another client of this name waits for a sign of this one's life
 	behind     bool   // much waited for the client then: it is one if it reads on
 
-	queue       []Command          // wait for the session, or for room in the stream
+	queue       []Command // wait for the session, or for room in the stream
+	queueBytes  int
+	starting    []uint64 // ordinals of the MonitorStarts that this node has not applied
+	applicant   applicant
 	pending     map[uint64]Request // sent, by ordinal
 	requests    int                // of these, that ask something of the switch
 	queries     int                // snapshots and the like that wait for the switch
@@ -107,7 +115,7 @@ func (s *Session) Monitors() []*Monitor { return s.monitors.sorted() }
 
 // busy tells whether no further message of the client is to be taken now: a short one may have a
 // long answer, so who doesn't read isn't read either.
-func (s *Session) busy() bool { return len(s.queue) >= streamLimit || s.c.out.pending() >= unread }
+func (s *Session) busy() bool { return s.queueBytes >= maxQueued || s.c.out.pending() >= unread }
 
 // queued tells whether commands wait for room in the stream.
 func (s *Session) queued() bool { return len(s.queue) > 0 && s.state == attached }
@@ -151,12 +159,10 @@ func (s *Session) Admit(r Right, reads bool) error {
 	switch {
 	case reads:
 		work = Reading
-	case s.ID == 0:
-		work = Attaching
-	case r == MayMonitor:
-		// A client whose MonitorStart fails begins again with all its monitors, which adds to the
-		// load. It is slowed down instead: see busy.
+	case r == MayMonitor: // see admission
 		return nil
+	case s.ID == 0 && s.state == unattached:
+		work = Attaching
 	}
 	if s.c.l.d.Pressure.Refuses(work) {
 		s.c.Count.shed.Inc()
@@ -209,18 +215,19 @@ func (s *Session) submit(m Command) {
 	if m.Ask != nil {
 		m.Ask.Invoke, m.Ask.AskedMs = m.Invoke, s.c.l.d.Replica.NowMS()
 	}
-	s.queue = append(s.queue, m)
+	m.size = commandBytes + m.Ask.SizeVT() + len(m.secret)
+	s.queue, s.queueBytes = append(s.queue, m), s.queueBytes+m.size
 	s.drainQueue()
 }
 
-// drainQueue sends what the stream has room for.
+// drainQueue sends what the stream has room for, and is admitted.
 func (s *Session) drainQueue() {
-	for s.queued() && s.stream.Last()-s.stream.Applied() < streamLimit {
+	for s.admitsNext() && s.stream.Last()-s.stream.Applied() < streamLimit {
 		m := s.queue[0]
 		if m.Ask == nil && !s.met {
 			return
 		}
-		s.queue = s.queue[1:]
+		s.queue, s.queueBytes = s.queue[1:], s.queueBytes-m.size
 		if m.Ask == nil {
 			s.c.dialect.Answer(m.Request, new(fsmpb.Reply))
 			s.c.startReplay(s.c.View(), nil, s.toldBefore, s.c.at)
@@ -241,6 +248,8 @@ func (s *Session) drainQueue() {
 			}
 			s.settled(m.Request)
 			s.c.dialect.Refuse(m.Request, errNoRoom)
+		} else if m.startsMonitor() {
+			s.starting = append(s.starting, m.Ask.Ordinal)
 		}
 	}
 	if len(s.queue) == 0 {
@@ -381,7 +390,7 @@ func (s *Session) notAttached(err error) {
 		s.settled(m.Request)
 		s.refuse(m.Request, err)
 	}
-	s.queue = nil
+	s.queue, s.queueBytes = nil, 0
 	if s.Resume != 0 {
 		s.c.End(fmt.Errorf("%w: %w", ErrSessionEnd, err))
 	}

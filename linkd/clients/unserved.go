@@ -34,6 +34,8 @@ func (s *Session) monitoring(m *Command) {
 }
 
 // Shed notes that Admit rejected a MonitorStart for a device.
+//
+// Deprecated: Admit rejects no MonitorStart for overload.
 func (s *Session) Shed(device string, why error) {
 	if errors.Is(why, errBusy) {
 		s.refused(Request{device: device}, &fsmpb.Reply{Value: errBusy.Value})

@@ -69,6 +69,8 @@ type Options struct {
 	// Follows tells whether this node hears a leader: only then it can say what the driven
 	// link doesn't bring.
 	Follows func() bool
+	// Busy reports whether events or returning clients are waiting on this node. May be nil.
+	Busy func() bool
 	// TokenFile gives the path of this node's Bearer token for a switch, or an empty string. May be nil.
 	TokenFile func(sw string) string
 	// Password is that of a switch's user, where its protocol has one. It is never in the
@@ -131,6 +133,8 @@ type Manager struct {
 	draining atomic.Int32           // connections that are read on after leadership was lost
 	current  atomic.Bool            // the state is of now, not an old one that is being brought up to date
 	shared   sync.Map               // driver.Link.Shared
+
+	busyReport atomic.Pointer[time.Time] // when a member last reported Busy; may be nil
 
 	// A link's lock comes before this one.
 	mu      sync.Mutex

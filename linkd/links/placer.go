@@ -202,6 +202,7 @@ func (p *placer) ask(ctx context.Context, r route, from *source, s placement.Sur
 	}
 	began := time.Now()
 	report, err := p.m.survey(ctx, cmp.Or(r.through, r.to), s)
+	p.m.noteLoad(report)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if from.busy, from.silent = false, err != nil; err == nil {

@@ -190,7 +190,7 @@ func (s *factSink) open(epoch uint64, before *fsm.State, c standbyproof.Claim, f
 
 // send numbers a fact and puts it on its way.
 func (s *factSink) send(f *fsmpb.Fact) {
-	if driver.Date(f, s.m.o.SteadyMS); f.ReceivedMs == 0 { // a dated fact saves the view, which waits for Apply
+	if driver.Date(f, s.m.o.SteadyMS); f.ReceivedMs == 0 {
 		fsm.OmitUnsupported(f, s.m.o.Replica.View().Level())
 	}
 	err := s.stream.Send(s.ctx, func(ordinal uint64) *fsmpb.Command {

@@ -18,6 +18,7 @@ type snapshots struct {
 	limit    *rate.Limiter
 	underWay int
 	began    time.Time // when they could first be asked for
+	yieldEnd time.Time // under overload, the earliest time for the next one that nothing awaits
 }
 
 func newSnapshots(a *activeLink) snapshots {
@@ -34,7 +35,8 @@ func (s *snapshots) limiter() *rate.Limiter {
 
 // step takes snapshots of the devices that wait for one: those of clients'
 // requests first, then those with live calls, at the permitted rate. What a client's
-// MonitorStart waits for is asked as fast as the client asks.
+// MonitorStart waits for is asked as fast as the client asks. Under overload, those that
+// nothing awaits come last and at a fraction of the rate.
 func (s *snapshots) step(v *fsm.State) {
 	a := s.a
 	if a.m.o.SkipResync || !a.fenced || s.waitForMonitors(v) {
@@ -43,8 +45,12 @@ func (s *snapshots) step(v *fsm.State) {
 	if sw, _ := v.Switch(a.sw); a.knows(v, 0) && sw.GetReady() == a.readiness.ready { // the backlog and the status go first
 		s.waiting.fill(v, v.Unverified(a.sw), func(d *fsm.Device) bool { return s.mayTake(v, d) })
 	}
-	first := s.ofRequests(v)
-	for s.underWay < max(1, a.settings.MaxOutstanding/2) {
+	first, most := s.ofRequests(v), max(1, a.settings.MaxOutstanding/2)
+	yields := len(s.waiting.devices) > 0 && a.readiness.ready && a.m.overloaded()
+	if yields {
+		first.devices = append(first.devices, s.ofMonitors(v, most-s.underWay)...)
+	}
+	for s.underWay < most {
 		list := &first
 		if len(list.devices) == 0 {
 			list = &s.waiting
@@ -58,17 +64,31 @@ func (s *snapshots) step(v *fsm.State) {
 			list.next()
 			continue
 		}
-		if now := time.Now(); !fsm.Awaited(v, d) {
-			slot := s.limiter().ReserveN(now, 1)
-			if d := slot.DelayFrom(now); d > 0 {
-				slot.CancelAt(now)
-				a.wakeAt(now.Add(d))
-				return
-			}
+		if !fsm.Awaited(v, d) && !s.reserve(yields && list == &s.waiting) {
+			return
 		}
 		list.next()
 		s.take(v, d)
 	}
+}
+
+// reserve reports whether the rate permits a snapshot now. If not, step runs again when it does.
+func (s *snapshots) reserve(yields bool) bool {
+	now, limit := time.Now(), s.limiter()
+	if yields {
+		if now.Before(s.yieldEnd) {
+			s.a.wakeAt(s.yieldEnd)
+			return false
+		}
+		s.yieldEnd = now.Add(overloadedShare * time.Second / time.Duration(limit.Limit()))
+	}
+	slot := limit.ReserveN(now, 1)
+	wait := slot.DelayFrom(now)
+	if wait > 0 {
+		slot.CancelAt(now)
+		s.a.wakeAt(now.Add(wait))
+	}
+	return wait == 0
 }
 
 // mayTake reports whether a device's last snapshot has been applied.
@@ -93,6 +113,19 @@ func (s *snapshots) ofRequests(v *fsm.State) (w worklist) {
 		}
 	}
 	return w
+}
+
+// ofMonitors lists up to n devices whose snapshots MonitorStarts await.
+func (s *snapshots) ofMonitors(v *fsm.State, n int) (ids []string) {
+	for d := range fsm.AwaitedDevices(v, s.a.sw) {
+		if len(ids) >= n {
+			break
+		}
+		if s.mayTake(v, d) {
+			ids = append(ids, d.Id)
+		}
+	}
+	return ids
 }
 
 func (s *snapshots) take(v *fsm.State, d *fsm.Device) {

@@ -66,7 +66,7 @@ func (m *Manager) surveyed(s placement.Survey) placement.Report {
 
 // paths reports the best of this node's working links to each switch.
 func (m *Manager) paths(needed []string) placement.Report {
-	r := placement.Report{}
+	r, busy := placement.Report{}, m.busy()
 	for _, l := range m.all() {
 		sw := l.config.Load().Switch
 		p, ok := l.path(slices.Contains(needed, sw))
@@ -87,6 +87,7 @@ func (m *Manager) paths(needed []string) placement.Report {
 				p.RTT = o.RTT
 			}
 		}
+		p.Busy = busy
 		r[sw] = p
 	}
 	return r

@@ -62,6 +62,7 @@ const (
 	AliasMissing
 	PublicNumbersMissing
 	ModuleMissing
+	Overloaded
 )
 
 // kinds have a name for programs, and the nearest probable cause of ITU-T X.733, spelled as
@@ -115,6 +116,7 @@ var kinds = [...]struct{ name, cause string }{
 	PublicNumbersMissing: {driver.PublicNumbersMissing, "configurationOrCustomizationError"},
 	ModuleMissing:        {driver.ModuleMissing, "configurationOrCustomizationError"},
 	AssumptionBroken:     {"assumption_broken", "timingProblem"},
+	Overloaded:           {"overloaded", "congestion"},
 	SettingsDiffer:       {"settings_differ", "configurationOrCustomizationError"},
 }
 

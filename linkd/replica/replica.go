@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 	"github.com/holdline/holdline/fsm"
@@ -27,8 +28,14 @@ type Replica struct {
 	clock   Clock
 	fatal   func(error) // this node can't go on
 	spoil   bool
+	delay   atomic.Pointer[func(*fsmpb.Entry)]
 	late    lateness
 	wall    wallClock
+
+	// view is published after each entry. Readers that took it from the machine would wait for Apply, and
+	// Apply for them.
+	view       atomic.Pointer[fsm.State]
+	saturation saturation
 
 	mu            sync.Mutex
 	failed        error // why nothing more is applied
@@ -42,7 +49,9 @@ type Replica struct {
 // New makes an empty replica. fatal is called, once, when an entry shows that
 // this node can't follow: it needs a newer build.
 func New(clock Clock, fatal func(error)) *Replica {
-	return &Replica{machine: fsm.New(), clock: clock, fatal: fatal, changed: make(chan struct{}), watchers: make(map[*func(*fsmpb.Fact)]bool)}
+	r := &Replica{machine: fsm.New(), clock: clock, fatal: fatal, changed: make(chan struct{}), watchers: make(map[*func(*fsmpb.Fact)]bool)}
+	r.view.Store(r.machine.View())
+	return r
 }
 
 var (
@@ -51,7 +60,7 @@ var (
 )
 
 // View is an immutable picture of the state.
-func (r *Replica) View() *fsm.State { return r.machine.View() }
+func (r *Replica) View() *fsm.State { return r.view.Load() }
 
 // NowMS is the log time of this moment.
 func (r *Replica) NowMS() int64 { return r.clock.NowMS() }
@@ -108,6 +117,8 @@ func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0
 // answer to each entry is []fsm.Result or an error. After an error nothing more
 // is applied.
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
+	r.saturation.begin()
+	defer r.saturation.end()
 	answers := make([]any, len(logs))
 	applied := false
 	for i, l := range logs {
@@ -135,6 +146,9 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 			if r.spoil {
 				e.TimeMs++
 			}
+			if delay := r.delay.Load(); delay != nil {
+				(*delay)(e)
+			}
 			results, err = r.machine.ApplyEntry(l.Index, l.Term, e)
 		}
 		if err != nil {
@@ -145,6 +159,7 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 		if applied = true; answers[i] == nil {
 			answers[i] = results
 		}
+		r.view.Store(r.machine.View())
 		r.tellWatchers(e, results)
 		r.keepHash(l.Index)
 	}
@@ -154,6 +169,9 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 	r.Wake()
 	return answers
 }
+
+// DelayApply injects a fault: wait is called before each entry is applied.
+func (r *Replica) DelayApply(wait func(*fsmpb.Entry)) { r.delay.Store(&wait) }
 
 // fail stops this copy where the log stopped to make sense: what follows would
 // be applied to another state than the other nodes'.
@@ -230,6 +248,7 @@ func (r *Replica) Restore(rc io.ReadCloser) error {
 	if err := r.machine.Restore(rc); err != nil {
 		return fmt.Errorf("restore the state from a Raft snapshot: %w", err)
 	}
+	r.view.Store(r.machine.View())
 	r.observeTime()
 	r.mu.Lock()
 	for fn := range r.watchers {

@@ -131,7 +131,6 @@ func TestPressure(t *testing.T) {
 		const (
 			busy     = "<CSTAErrorCode><systemResourceAvailibility>resourceBusy</systemResourceAvailibility></CSTAErrorCode>"
 			snapshot = "<SnapshotDevice><snapshotObject>1000</snapshotObject></SnapshotDevice>"
-			monitor  = "<MonitorStart><monitorObject><deviceObject>1000</deviceObject></monitorObject></MonitorStart>"
 			hold     = "<HoldCall><callToBeHeld><callID>1</callID><deviceID>1000</deviceID></callToBeHeld></HoldCall>"
 		)
 		waits := func(d time.Duration) {
@@ -151,12 +150,12 @@ func TestPressure(t *testing.T) {
 			t.Error("a request was refused before its turn")
 		}
 		waits(2500 * time.Millisecond)
-		late.send("0001", monitor)
+		late.send("0001", hold)
 		late.expect("0001 " + busy)
 		waits(5 * time.Second)
 		c.send("0004", hold)
 		c.expect("0004 " + busy)
-		c.monitor("0006", "1000") // an attached client's monitors wait instead
+		c.monitor("0006", "1000") // monitors wait instead
 		if s := n.counted("shed_total", ""); s != 3 {
 			t.Errorf("%d counted", s)
 		}

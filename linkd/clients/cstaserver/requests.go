@@ -75,9 +75,6 @@ func (c *conn) handle(in inbound) *csta.ErrorCode {
 		return refuse(csta.ErrorOperation, csta.OpServiceNotSupported)
 	}
 	if err := c.Session.Admit(c.rightFor(m), reads(m)); err != nil {
-		if start, ok := m.(*csta.MonitorStart); ok {
-			c.Session.Shed(cstamap.Number(start.MonitorObject.DeviceObject), err)
-		}
 		return errorCode(err)
 	}
 	switch m := m.(type) {

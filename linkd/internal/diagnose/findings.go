@@ -16,7 +16,7 @@ import (
 	"github.com/holdline/holdline/transport/api/apipb"
 )
 
-// Checks examines one running node. All exported fields but File and AppShares must be set.
+// Checks examines one running node. All exported fields but File, AppShares and Overload must be set.
 type Checks struct {
 	Config   *config.Config // as the node was started
 	File     File
@@ -33,13 +33,14 @@ type Checks struct {
 	Served    func() *fsm.State // the cluster's state, or the island's
 	Links     func() []links.LinkInfo
 	Listeners func() []*clients.Listener
+	Overload  func() clients.Overload
 
 	compared comparison
 }
 
 // Findings runs every check.
 func (d *Checks) Findings() (out []*apipb.Finding) {
-	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskSpace, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
+	for _, source := range []func() []*apipb.Finding{d.membership, d.stateFindings, d.overloadFindings, d.listenerFindings, d.refusals, d.monitorFindings, d.appFindings, d.clocks, d.diskSpace, d.certificates, d.secretFile, d.dnsFindings, d.ignoredSettings, d.unsentAlarms} {
 		out = append(out, source()...)
 	}
 	return out

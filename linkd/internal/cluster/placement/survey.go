@@ -70,6 +70,8 @@ type Path struct {
 	// Overlapped says that the connection keeps its events and has overlapped the active link, as a
 	// claim without a gap requires.
 	Overlapped bool `json:",omitempty"`
+	// Busy says that events or returning clients are waiting on the member.
+	Busy bool `json:",omitempty"`
 	// RTT is the shortest recent round trip; 0: not measured.
 	RTT time.Duration `json:",omitempty"`
 }

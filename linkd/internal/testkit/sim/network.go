@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -28,7 +29,7 @@ const (
 type route struct{ from, to string }
 
 // network behaves as TCP does: data is delayed, and held while its route is cut, but never
-// lost or reordered within a connection. Send buffers are unbounded.
+// lost or reordered within a connection. Send buffers are unbounded unless sendBuffer is set.
 type network struct {
 	mu      sync.Mutex
 	ports   map[string]*port
@@ -37,6 +38,8 @@ type network struct {
 	perByte map[route]time.Duration // on each connection
 	conns   map[*conn]bool          // open ends
 	counter int
+
+	sendBuffer int // bytes; see awaitRoom
 }
 
 func newNetwork() *network {
@@ -256,6 +259,8 @@ type conn struct {
 	broken   error
 	wake     chan struct{}
 	timer    *time.Timer // of the one reader
+
+	writeDeadline time.Time
 }
 
 func (c *conn) inbound() route { return route{c.far.owner.ip, c.owner.ip} }
@@ -279,6 +284,9 @@ func (c *conn) send(data []byte) {
 func (c *conn) Write(b []byte) (int, error) {
 	c.owner.mu.Lock()
 	defer c.owner.mu.Unlock()
+	if err := c.awaitRoom(); err != nil {
+		return 0, err
+	}
 	if c.broken != nil {
 		return 0, &net.OpError{Op: "write", Net: "tcp", Err: c.broken}
 	}
@@ -371,10 +379,11 @@ func (c *conn) close() {
 	}
 }
 
-func (c *conn) LocalAddr() net.Addr              { return c.at }
-func (c *conn) RemoteAddr() net.Addr             { return c.far.at }
-func (c *conn) SetDeadline(t time.Time) error    { return c.SetReadDeadline(t) }
-func (c *conn) SetWriteDeadline(time.Time) error { return nil }
+func (c *conn) LocalAddr() net.Addr  { return c.at }
+func (c *conn) RemoteAddr() net.Addr { return c.far.at }
+func (c *conn) SetDeadline(t time.Time) error {
+	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
+}
 
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.owner.mu.Lock()

@@ -1,0 +1,30 @@
+package links
+
+import (
+	"time"
+
+	"github.com/holdline/holdline/linkd/internal/cluster/placement"
+)
+
+// overloadedShare divides resync_rate while any node is overloaded. The resync never stops, so it ends
+// even if the overload does not.
+const overloadedShare = 10
+
+func (m *Manager) busy() bool { return m.o.Busy != nil && m.o.Busy() }
+
+// noteLoad takes a member's report to the leader.
+func (m *Manager) noteLoad(r placement.Report) {
+	for _, p := range r {
+		if p.Busy {
+			m.busyReport.Store(new(time.Now()))
+			return
+		}
+	}
+}
+
+// overloaded reports whether events or returning clients wait on this node or, by the last surveys, on
+// another. Every node applies the facts of a resync.
+func (m *Manager) overloaded() bool {
+	reported := m.busyReport.Load()
+	return reported != nil && time.Since(*reported) < surveyLimit || m.busy()
+}

@@ -1,0 +1,47 @@
+package links
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
+)
+
+func TestResyncYieldsToABusyNode(t *testing.T) {
+	for _, node := range []string{"a", "b"} { // the leader, and a follower
+		synctest.Test(t, func(t *testing.T) {
+			r := stillRig(t, nil, "a", "b", "c")
+			defer r.close()
+			r.configure("resync_rate", "10")
+			var busy atomic.Bool
+			r.leadWithSurveys(func(n *rigNode, o *Options) {
+				if n.id == node {
+					o.Busy = busy.Load
+				}
+			})
+			busy.Store(true)
+			time.Sleep(2 * surveyEvery)
+			r.apply(&fsmpb.Command{Kind: &fsmpb.Command_RequestResync{RequestResync: &fsmpb.RequestResync{Switch: "sw", By: "op"}}})
+			all := r.state().Census("sw").Monitored
+			time.Sleep(4500 * time.Millisecond)
+			if done := all - r.state().UnverifiedCount(); done != 5 {
+				t.Errorf("%s is busy: %d of %d devices resynced, want one each second", node, done, all)
+			}
+
+			var last *fsm.Device
+			for last = range r.state().Unverified("sw") {
+			}
+			r.client(&fsmpb.ClientCommand{Body: &fsmpb.ClientCommand_StartMonitor{StartMonitor: &fsmpb.StartMonitor{Device: last.Id, Filter: 1}}})
+			r.await(100*time.Millisecond, "the snapshot that a MonitorStart awaits", func(v *fsm.State) bool {
+				d, _ := v.Device("sw", last.Id)
+				return d.VerifiedEpoch == r.epoch()
+			})
+
+			busy.Store(false)
+			r.await(5*time.Second, "the rest at the full rate", ready)
+		})
+	}
+}
