@@ -4,14 +4,18 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/holdline/holdline/transport/ami"
 	"github.com/holdline/holdline/transport/ami/inventory"
+	esl "github.com/holdline/holdline/transport/esl/inventory"
 	"github.com/holdline/holdline/transport/textfile"
 	"github.com/holdline/holdline/transport/tlsfiles"
 )
@@ -19,31 +23,45 @@ import (
 func dnDiscoverCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "discover",
-		Usage:     "export the phones and queues of an Asterisk server as CSV",
+		Usage:     "export the phones and queues of an Asterisk or a FreeSWITCH as CSV",
 		ArgsUsage: "[FILE]",
-		Description: "Logs in to the Manager Interface itself, and needs no cluster. A numeric extension with a hint is a station,\n" +
+		Description: "Logs in to the PBX itself, and needs no cluster. On Asterisk, a numeric extension with a hint is a station,\n" +
 			"and its endpoints are aliases. An endpoint with a numeric name is a station too. A queue is an ACD device.\n" +
 			"If tenants have the same extensions, select one tenant's contexts with --context.\n" +
+			"On FreeSWITCH, a numeric user is a station if the directory lists it, it is registered, or it is an agent's\n" +
+			"contact. FusionPBX's directory may list none, so its unregistered phones are missing.\n" +
 			"Review the file, because a trunk may have a numeric name, and then run linkctl dn import.\n\n" +
-			examples("linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv"),
+			examples("linkctl dn discover --switch pbx --ami 10.0.0.5:5038 --user holdline --password-file asterisk.password dns.csv",
+				"linkctl dn discover --switch pbx --esl 10.0.0.5:8021 --domain acme.example --password-file freeswitch.password dns.csv"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "switch", Usage: "name of the switch, for the first column"},
 			&cli.StringFlag{Name: "ami", Usage: "`ADDRESS` of the Manager Interface"},
 			&cli.StringFlag{Name: "user", Usage: "AMI user, as named in manager.conf"},
-			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret"},
+			&cli.StringFlag{Name: "password-file", Usage: "`FILE` with the user's secret, or the event socket's password"},
 			&cli.StringSliceFlag{Name: "context", Usage: "only the tenant whose hints are in these dialplan `CONTEXTS`, separated by commas"},
 			&cli.BoolFlag{DisableDefaultText: true, Name: "ami-tls", Usage: "connect with TLS"},
 			&cli.StringFlag{Name: "ami-ca-file", Usage: "`FILE` with the CA certificates for --ami-tls, instead of the system's"},
+			&cli.StringFlag{Name: "esl", Usage: "`ADDRESS` of FreeSWITCH's event socket, instead of --ami"},
+			&cli.StringFlag{Name: "domain", Usage: "SIP `DOMAIN` of the FreeSWITCH tenant, if there are several"},
+			&cli.BoolFlag{DisableDefaultText: true, Name: "esl-tls", Usage: "connect with TLS, to a proxy"},
+			&cli.StringFlag{Name: "esl-ca-file", Usage: "`FILE` with the CA certificates for --esl-tls, instead of the system's"},
 		},
 		Action: do(dnDiscover),
 	}
 }
 
 func dnDiscover(ctx context.Context, c *cmd) error {
-	for _, flag := range []string{"switch", "ami", "user", "password-file"} {
+	discover, needed, foreign := c.asteriskDevices, []string{"switch", "ami", "user", "password-file"}, []string{"domain", "esl-tls", "esl-ca-file"}
+	if c.String("esl") != "" {
+		discover, needed, foreign = c.freeswitchDevices, []string{"switch", "esl", "password-file"}, []string{"ami", "user", "ami-tls", "ami-ca-file"}
+	}
+	for _, flag := range needed {
 		if c.String(flag) == "" {
-			return usagef("dn discover needs --%s", flag)
+			return usagef("dn discover needs --%s", strings.Replace(flag, "ami", "ami or --esl", 1))
 		}
+	}
+	if i := slices.IndexFunc(foreign, c.IsSet); i >= 0 {
+		return usagef("--%s does not apply with --%s", foreign[i], needed[1])
 	}
 	file := c.Args().First()
 	if (file == "" || file == "-") && c.out.json {
@@ -51,14 +69,15 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, holder(c.Context, "timeout").Duration("timeout"))
 	defer cancel()
-	rows, err := c.asteriskLists(ctx)
+	password, err := textfile.ReadPassword(c.String("password-file"))
 	if err != nil {
-		return fmt.Errorf("list the phones and queues of Asterisk at %s: %w", c.String("ami"), err)
+		return err
 	}
-	if rows, err = rows.OfTenant(c.StringSlice("context")); err != nil {
-		return usagef("%v", err)
+	devices, err := discover(ctx, password)
+	if err != nil {
+		return err
 	}
-	table := deviceTable(c.String("switch"), rows.Devices())
+	table := deviceTable(c.String("switch"), devices)
 	write := func(w io.Writer) error { return csv.NewWriter(w).WriteAll(table) }
 	if file == "" || file == "-" {
 		return write(c.std.Out)
@@ -72,26 +91,54 @@ func dnDiscover(ctx context.Context, c *cmd) error {
 	})
 }
 
-// asteriskLists connects to the Asterisk that the flags name, and reads its lists.
-func (c *cmd) asteriskLists(ctx context.Context) (rows inventory.Lists, err error) {
-	o := ami.Options{User: c.String("user")}
-	if o.Secret, err = textfile.ReadPassword(c.String("password-file")); err != nil {
-		return nil, err
+// dialPBX connects to the address of the flag ami or esl, with TLS if that flag's companions ask for it.
+func (c *cmd) dialPBX(ctx context.Context, flag string) (_ net.Conn, err error) {
+	if !c.Bool(flag + "-tls") {
+		return new(net.Dialer).DialContext(ctx, "tcp", c.String(flag))
 	}
-	if c.Bool("ami-tls") {
-		host, _, _ := net.SplitHostPort(c.String("ami")) // a wrong address fails below
-		o.TLS = &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
-		if file := c.String("ami-ca-file"); file != "" {
-			if o.TLS.RootCAs, err = tlsfiles.Authorities(file); err != nil {
-				return nil, err
-			}
+	secure := &tls.Config{MinVersion: tls.VersionTLS12}
+	if file := c.String(flag + "-ca-file"); file != "" {
+		if secure.RootCAs, err = tlsfiles.Authorities(file); err != nil {
+			return nil, err
 		}
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.String("ami"))
-	if err != nil {
-		return nil, err
+	return (&tls.Dialer{Config: secure}).DialContext(ctx, "tcp", c.String(flag))
+}
+
+func (c *cmd) asteriskDevices(ctx context.Context, password string) ([]inventory.Device, error) {
+	var rows inventory.Lists
+	conn, err := c.dialPBX(ctx, "ami")
+	if err == nil {
+		rows, err = inventory.Read(ctx, conn, ami.Options{User: c.String("user"), Secret: password})
 	}
-	return inventory.Read(ctx, conn, o)
+	if err != nil {
+		return nil, fmt.Errorf("list the phones and queues of Asterisk at %s: %w", c.String("ami"), err)
+	}
+	if rows, err = rows.OfTenant(c.StringSlice("context")); err != nil {
+		return nil, usagef("%v", err)
+	}
+	return rows.Devices(), nil
+}
+
+func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices []inventory.Device, err error) {
+	var t *esl.Tenant
+	conn, err := c.dialPBX(ctx, "esl")
+	if err == nil {
+		t, err = esl.Read(ctx, conn, esl.Options{Password: password, Domain: c.String("domain"), Context: strings.Join(c.StringSlice("context"), ",")})
+	}
+	switch {
+	case errors.Is(err, esl.ErrDomain):
+		return nil, usagef("%v", err)
+	case err != nil:
+		return nil, fmt.Errorf("list the phones and queues of FreeSWITCH at %s: %w", c.String("esl"), err)
+	}
+	for _, number := range t.Stations {
+		devices = append(devices, inventory.Device{Number: number, Kind: "station"})
+	}
+	for _, name := range t.Queues {
+		devices = append(devices, inventory.Device{Number: name, Kind: "acd"})
+	}
+	return devices, t.Empty()
 }
 
 // deviceTable makes the CSV table of a switch's devices.

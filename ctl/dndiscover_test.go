@@ -31,12 +31,19 @@ func TestDiscoverListsPhonesAndQueues(t *testing.T) {
 
 // simulatedAsterisk starts one, writes its secret to asterisk.password, and returns its address.
 func simulatedAsterisk(t *testing.T) string {
+	return simulatedPBX(t, func(o *switchsim.Options, port net.Listener) {
+		o.AMI.Ports, o.AMI.User = []net.Listener{port}, "holdline"
+	})
+}
+
+func simulatedPBX(t *testing.T, listen func(*switchsim.Options, net.Listener)) string {
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var o switchsim.Options
-	o.AMI.Ports, o.AMI.User, o.Agents, o.Manual, o.Queues = []net.Listener{port}, "holdline", 2, 1, 1
+	o.Agents, o.Manual, o.Queues = 2, 1, 1
+	listen(&o, port)
 	sim, err := switchsim.New(o)
 	if err != nil {
 		t.Fatal(err)
@@ -48,4 +55,18 @@ func simulatedAsterisk(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return port.Addr().String()
+}
+
+func TestDiscoverListsAFreeSWITCHTenant(t *testing.T) {
+	t.Chdir(t.TempDir())
+	address := simulatedPBX(t, func(o *switchsim.Options, port net.Listener) {
+		o.ESL.Ports, o.ESL.TwoTenants = []net.Listener{port}, true
+	})
+	discover := []string{"dn", "discover", "--switch", "pbx1", "--esl", address, "--password-file", "asterisk.password"}
+	run(t, []string{serve(t, newFake())}, discover...).want(t, exitUsage, "specify --domain")
+	r := run(t, []string{serve(t, newFake())}, append(discover, "--domain", "pbx.example")...)
+	r.want(t, exitOK, "")
+	if want := "switch,id,kind,aliases\npbx1,1000,station,\npbx1,1001,station,\npbx1,1900,station,\npbx1,7000,acd,\n"; r.out != want {
+		t.Errorf("got:\n%swant:\n%s", r.out, want)
+	}
 }

@@ -14,26 +14,21 @@ import (
 
 // ProbeOptions say what Probe does.
 type ProbeOptions struct {
-	Switch string        // empty: every CSTA switch of the file
+	Switch string        // empty: every CSTA switch and FreeSWITCH of the file
 	Listen time.Duration // how long events are collected
 	DNs    int           // monitors per association at most; 0: every configured DN
 }
 
-// Probe connects to a file's CSTA switches without a cluster, and writes a report on each.
+// Probe connects to a file's CSTA switches and FreeSWITCH tenants without a cluster, and writes a report on each.
 func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer) error {
 	var failed []error
 	found := false
 	for i := range c.Switches {
 		sw := &c.Switches[i]
-		if sw.CSTA() == nil || o.Switch != "" && sw.Name != o.Switch {
+		if sw.CSTA() == nil && sw.FreeSWITCH() == nil || o.Switch != "" && sw.Name != o.Switch {
 			continue
 		}
-		report := probe.Run(ctx, probe.Options{
-			Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs,
-			Dial: func(ctx context.Context, address string) (net.Conn, error) {
-				return new(net.Dialer).DialContext(ctx, "tcp", address)
-			},
-		})
+		report, usable := probeSwitch(ctx, c, sw, o)
 		if ctx.Err() != nil {
 			return errors.New("the probe was interrupted")
 		}
@@ -41,15 +36,33 @@ func Probe(ctx context.Context, c *config.Config, o ProbeOptions, out io.Writer)
 			fmt.Fprintln(out)
 		}
 		found = true
-		if fmt.Fprint(out, report); !report.Usable() {
+		if fmt.Fprint(out, report); !usable {
 			failed = append(failed, fmt.Errorf("switch %q cannot be used", sw.Name))
 		}
 	}
 	switch {
 	case !found && o.Switch != "":
-		return fmt.Errorf("the file has no CSTA switch %q", o.Switch)
+		return fmt.Errorf("the file has no CSTA switch or FreeSWITCH %q", o.Switch)
 	case !found:
-		return errors.New("the file has no CSTA switch")
+		return errors.New("the file has no CSTA switch or FreeSWITCH")
 	}
 	return errors.Join(failed...)
+}
+
+func probeSwitch(ctx context.Context, c *config.Config, sw *config.Switch, o ProbeOptions) (report string, usable bool) {
+	options := probe.Options{
+		Switch: sw, Nodes: max(len(c.Cluster.Peers), 1), Listen: o.Listen, DNs: o.DNs,
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		},
+	}
+	if sw.FreeSWITCH() == nil {
+		r := probe.Run(ctx, options)
+		return r.String(), r.Usable()
+	}
+	password, err := c.Password(sw.Name)
+	if err != nil {
+		return fmt.Sprintf("switch %q\n  %v\n", sw.Name, err), false
+	}
+	return probe.FreeSWITCH(ctx, options, password)
 }

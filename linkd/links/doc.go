@@ -17,7 +17,7 @@
 // compares the state with the switch, stuckcalls.go finds calls whose end was lost. What
 // the switch says leaves through a factSink (sink.go).
 //
-// How a protocol maps to facts and requests is in the drivers, cstalink, xsilink and amilink; what
+// How a protocol maps to facts and requests is in the drivers, cstalink, xsilink, amilink and esllink; what
 // a driver is to this package, in package driver. DESIGN.md has the reasons.
 //
 // It never tells a client anything, changes the state but through the log, sends

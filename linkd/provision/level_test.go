@@ -17,3 +17,12 @@ func TestDelegateIsNotAppliedBelowItsLevel(t *testing.T) {
 		t.Errorf("got %v, want the level that it needs", err)
 	}
 }
+
+func TestFreeSWITCHIsNotAppliedBelowItsLevel(t *testing.T) {
+	m := fsm.New()
+	store(t, m, &fsmpb.Command{Kind: &fsmpb.Command_Bootstrap{Bootstrap: &fsmpb.Bootstrap{ClusterId: "c", Settings: fsm.DefaultSettings(), Level: fsm.LevelFreeSWITCH - 1}}})
+	plan := []step{{{Kind: &fsmpb.Command_PutSwitch{PutSwitch: &fsmpb.PutSwitch{Switch: &fsm.Switch{Name: "pbx", Protocol: "freeswitch"}}}}}}
+	if err := new(Setup).carry(t.Context(), m.View(), plan); err == nil || !strings.Contains(err.Error(), "pbx needs feature level 13 for its protocol freeswitch") {
+		t.Errorf("got %v, want the level that it needs", err)
+	}
+}

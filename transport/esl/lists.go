@@ -151,14 +151,9 @@ func (c *Client) CallCenter(ctx context.Context) (CallCenter, error) {
 	return CallCenter{Missing: r[0].Err != nil, Queues: table(r[0].Text), Agents: table(r[1].Text), Tiers: table(r[2].Text)}, nil
 }
 
-// Users returns the users of a domain, or of all if it is empty. A directory that a script serves, as on
-// FusionPBX, may list none.
-func (c *Client) Users(ctx context.Context, domain string) ([]Row, error) {
-	command := API("list_users")
-	if domain != "" {
-		command = API("list_users domain %s", Name(domain))
-	}
-	r, err := c.Do(ctx, command)
+// Users returns the users of all domains. A directory that a script serves, as on FusionPBX, may list none.
+func (c *Client) Users(ctx context.Context) ([]Row, error) {
+	r, err := c.Do(ctx, API("list_users"))
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ maintainer: The Holdline Authors
 license: Apache-2.0
 description: |
   High availability for CTI links
-  A Raft cluster between a telephony switch (CSTA, Asterisk or BroadWorks) and
+  A Raft cluster between a telephony switch (CSTA, Asterisk, FreeSWITCH or BroadWorks) and
   its CTI clients. It replicates calls, agents and monitors, so that clients keep
   their call IDs when a node or link fails. Events can still be duplicated or
   lost: see /usr/share/doc/holdline/docs/reference/guarantees.md.

@@ -26,6 +26,7 @@ func Endpoint(encoding string, framing cstaber.Framing, deviceIDs string) *cstab
 
 // otherProtocols are the first bytes of peers that do not speak plain CSTA, and their remedies.
 var otherProtocols = []struct{ start, problem string }{
+	{"Content-", `the peer is FreeSWITCH's event socket, not CSTA: set protocol = "freeswitch"`},
 	{"Asterisk", `the peer is Asterisk's Manager Interface, not CSTA: set protocol = "asterisk"`},
 	{"HTTP/", "the peer is an HTTP server, not CSTA: check the port and protocol"},
 	{"SSH-", "the peer speaks SSH, not CSTA: check the port"},

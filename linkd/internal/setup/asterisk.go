@@ -106,7 +106,7 @@ func (d *draft) adopt(devices []inventory.Device) {
 			d.Context = name
 		}
 	}
-	d.printf("Asterisk lists %s and %s.\n", plural(counts["station"], "phone"), plural(counts["acd"], "queue"))
+	d.printf("%s lists %s and %s.\n", products[d.protocol].name, plural(counts["station"], "phone"), plural(counts["acd"], "queue"))
 }
 
 func plural(n int, noun string) string {
@@ -132,7 +132,7 @@ deny = ::/0
 write = call,agent,originate,reporting
 ; Omit the next line before Asterisk 18.26, 20.11, 21.6 and 22.1.
 eventfilter(action(exclude),name(Newexten)) =
-`, d.User, secretLine, d.permits(ctx, d.layout, d.links))
+`, d.User, secretLine, d.admitted(ctx, d.layout, d.links, permitLines))
 }
 
 // printManagerSection shows the secret only if the user does not know it yet.
@@ -150,8 +150,13 @@ func (d *draft) printManagerSection(ctx context.Context) {
 	d.sectionShown = true
 }
 
-// permits are manager.conf's lines for the voters, and for this host, from which linkd init logs in.
-func (r *run) permits(ctx context.Context, l *layout, links []string) (lines string) {
+// accessLines are the formats of a switch's access list, for a prefix and for a host whose address is unknown.
+type accessLines struct{ allow, missing string }
+
+var permitLines = accessLines{allow: "permit = %s\n", missing: "; add a permit line with %s\n"}
+
+// admitted returns the lines for the voters, and for this host, from which linkd init logs in.
+func (r *run) admitted(ctx context.Context, l *layout, links []string, format accessLines) (lines string) {
 	var ips []netip.Addr
 	for _, link := range links {
 		host, _ := splitAddress(link)
@@ -160,11 +165,11 @@ func (r *run) permits(ctx context.Context, l *layout, links []string) (lines str
 		}
 	}
 	if l.inPlace && !slices.ContainsFunc(ips, netip.Addr.IsValid) {
-		return "; add a permit line with this host's address\n"
+		return fmt.Sprintf(format.missing, "this host's address")
 	}
 	for _, n := range l.voters() {
 		if found := r.sys.addresses(ctx, n.host); len(found) == 0 {
-			lines += "; add a permit line with the address of " + n.host + "\n"
+			lines += fmt.Sprintf(format.missing, "the address of "+n.host)
 		} else if !l.inPlace {
 			ips = append(ips, found...)
 		}
@@ -172,7 +177,7 @@ func (r *run) permits(ctx context.Context, l *layout, links []string) (lines str
 	slices.SortFunc(ips, netip.Addr.Compare)
 	for _, ip := range slices.Compact(ips) {
 		if ip.IsValid() {
-			lines += fmt.Sprintf("permit = %s/%d\n", ip, ip.BitLen())
+			lines += fmt.Sprintf(format.allow, netip.PrefixFrom(ip, ip.BitLen()))
 		}
 	}
 	return lines

@@ -31,9 +31,12 @@ func (r *run) sudo(needsRoot bool) string {
 
 // printNext prints the remaining steps for a new cluster.
 func (d *draft) printNext(ctx context.Context) {
-	if d.protocol == asterisk && !(d.generated && d.loggedIn) {
+	switch {
+	case d.protocol == asterisk && !(d.generated && d.loggedIn):
 		d.printManagerSection(ctx)
-	} else {
+	case d.protocol == freeswitch:
+		d.printSocketSettings(ctx)
+	default:
 		d.printf("\n")
 	}
 	if d.protocol == csta && d.settings == nil {
@@ -45,7 +48,7 @@ func (d *draft) printNext(ctx context.Context) {
 	linkctl := d.linkctl(first.socket())
 	if len(d.dns)+len(d.ranges) == 0 {
 		d.printf("\nThere are no DNs yet, so no calls are reported. Add them%s:\n", l.where())
-		if d.protocol == asterisk {
+		if d.listsDNs() {
 			d.printf("  %s%s\n", d.sudo(!l.inPlace), shell(d.discoverCommand(first)...))
 		}
 		d.printf("  %s dn import dns.csv\n", linkctl)
@@ -67,12 +70,16 @@ func (d *draft) printNext(ctx context.Context) {
 }
 
 func (d *draft) discoverCommand(n *node) []string {
-	words := []string{"linkctl", "dn", "discover", "--switch", switchName, "--ami", d.links[0], "--user", d.User, "--password-file", path.Join(n.runDir, switchName+".password")}
+	prefix, login := "--ami", []string{"--user", d.User}
+	if d.protocol == freeswitch {
+		prefix, login = "--esl", []string{"--domain", d.Domain}
+	}
+	words := []string{"linkctl", "dn", "discover", "--switch", switchName, prefix, d.links[0], login[0], login[1], "--password-file", path.Join(n.runDir, switchName+".password")}
 	if d.TLS {
-		words = append(words, "--ami-tls")
+		words = append(words, prefix+"-tls")
 	}
 	if d.CAFile != "" {
-		words = append(words, "--ami-ca-file", path.Join(n.runDir, switchName+".tls_ca"))
+		words = append(words, prefix+"-ca-file", path.Join(n.runDir, switchName+".tls_ca"))
 	}
 	return append(words, "dns.csv")
 }

@@ -18,11 +18,27 @@ import (
 
 const (
 	asterisk   = "asterisk"
+	freeswitch = "freeswitch"
 	csta       = "csta"
 	broadworks = "broadworks"
 
 	switchName = "pbx"
 )
+
+// products describe the switches of each protocol.
+var products = map[string]struct {
+	name  string
+	port  int    // the usual one; 0: there is none
+	lists string // the interface that lists its phones and queues; empty: it has none
+}{
+	asterisk:   {"Asterisk", 5038, "Manager Interface (AMI)"},
+	freeswitch: {"FreeSWITCH", 8021, "event socket"},
+	csta:       {name: "CSTA"},
+	broadworks: {name: "BroadWorks", port: 443},
+}
+
+// listsDNs reports whether the DNs can be discovered.
+func (d *draft) listsDNs() bool { return products[d.protocol].lists != "" }
 
 // draft collects the switch and the clients of a new cluster.
 type draft struct {
@@ -36,7 +52,7 @@ type draft struct {
 	password  string
 	generated bool // password
 	loggedIn  bool
-	// sectionShown: the text for manager.conf has been printed.
+	// sectionShown: the text for the switch's configuration has been printed.
 	sectionShown bool
 
 	ranges    []config.Range
@@ -47,16 +63,16 @@ type draft struct {
 
 func (d *draft) askSwitch(ctx context.Context) error {
 	var given string
-	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, csta: d.CSTA, broadworks: d.BroadWorks} {
+	for protocol, addresses := range map[string]string{asterisk: d.Asterisk, freeswitch: d.FreeSWITCH, csta: d.CSTA, broadworks: d.BroadWorks} {
 		if addresses != "" && given != "" {
-			return invalid("specify only one of --asterisk, --csta and --broadworks; add more switches later with linkctl apply")
+			return invalid("specify only one of --asterisk, --freeswitch, --csta and --broadworks; add more switches later with linkctl apply")
 		} else if addresses != "" {
 			d.protocol, given = protocol, addresses
 		}
 	}
-	if err := d.ask(ctx, question{given: d.protocol, prompt: "Switch: asterisk, csta or broadworks", fallback: asterisk, accept: func(answer string) error {
-		if d.protocol = strings.ToLower(answer); !slices.Contains([]string{asterisk, csta, broadworks}, d.protocol) {
-			return invalid("answer asterisk, csta or broadworks")
+	if err := d.ask(ctx, question{given: d.protocol, prompt: "Switch: asterisk, freeswitch, csta or broadworks", fallback: asterisk, accept: func(answer string) error {
+		if d.protocol = strings.ToLower(answer); products[d.protocol].name == "" {
+			return invalid("answer asterisk, freeswitch, csta or broadworks")
 		}
 		return nil
 	}}); err != nil {
@@ -66,9 +82,9 @@ func (d *draft) askSwitch(ctx context.Context) error {
 		return err
 	}
 	q := question{flag: d.protocol, given: given, prompt: "Switch address, or several in order of priority", accept: d.setLinks}
-	if d.protocol == asterisk {
-		if q.prompt = "Address of Asterisk's Manager Interface (AMI)"; d.layout.inPlace {
-			q.fallback = "127.0.0.1:5038"
+	if p := products[d.protocol]; d.listsDNs() {
+		if q.prompt = "Address of " + p.name + "'s " + p.lists; d.layout.inPlace {
+			q.fallback = joinAddress("127.0.0.1", p.port)
 		}
 	}
 	if err := d.ask(ctx, q); err != nil {
@@ -79,15 +95,19 @@ func (d *draft) askSwitch(ctx context.Context) error {
 
 // checkFlagsApply rejects flags that the protocol would ignore, and values that it does not know.
 func (d *draft) checkFlagsApply() error {
-	for _, f := range []struct{ name, value, protocol string }{
-		{"profile", d.Profile, csta}, {"login-file", d.LoginFile, csta}, {"context", d.Context, asterisk}, {"domain", d.Domain, broadworks},
+	for _, f := range []struct {
+		name, value string
+		protocols   []string
+	}{
+		{"profile", d.Profile, []string{csta}}, {"login-file", d.LoginFile, []string{csta}}, {"user", d.User, []string{asterisk, csta, broadworks}},
+		{"context", d.Context, []string{asterisk, freeswitch}}, {"domain", d.Domain, []string{broadworks, freeswitch}},
 	} {
-		if f.value != "" && f.protocol != d.protocol {
-			return invalid("--%s applies only with --%s", f.name, f.protocol)
+		if f.value != "" && !slices.Contains(f.protocols, d.protocol) {
+			return invalid("--%s applies only with --%s", f.name, strings.Join(f.protocols, " or --"))
 		}
 	}
 	if d.protocol == broadworks && d.Probe != nil && *d.Probe {
-		return invalid("--probe applies only with --asterisk or --csta")
+		return invalid("--probe applies only with --asterisk, --freeswitch or --csta")
 	}
 	if d.Standby != "" && !slices.Contains([]string{"hot", "warm", "cold"}, d.Standby) {
 		return invalid("--standby is %q: use hot, warm or cold", d.Standby)
@@ -114,7 +134,7 @@ func (d *draft) setLinks(text string) error {
 			return err
 		}
 		if port == 0 {
-			port = map[string]int{asterisk: 5038, broadworks: 443}[d.protocol]
+			port = products[d.protocol].port
 		}
 		if port == 0 {
 			return invalid("%s has no port: write it as in %s", item, joinAddress(host, 1040))
@@ -134,7 +154,7 @@ func (d *draft) setLinks(text string) error {
 func (d *draft) askTLS(ctx context.Context) (err error) {
 	_, port := splitAddress(d.links[0])
 	d.TLS = d.TLS || d.CAFile != "" || d.protocol == broadworks && port == 443
-	if usual := d.protocol == asterisk && port == 5038; d.interview && !d.TLS && !usual {
+	if usual := d.listsDNs() && port == products[d.protocol].port; d.interview && !d.TLS && !usual {
 		if d.TLS, err = d.confirm(ctx, "Does that port use TLS?", "n"); err != nil {
 			return err
 		}
@@ -240,7 +260,7 @@ func (d *draft) hasAppClient() bool {
 
 // examine obtains the DNs and the switch's settings, from the switch if the user permits it.
 func (d *draft) examine(ctx context.Context) error {
-	if d.protocol == asterisk && d.DNs == "" {
+	if d.listsDNs() && d.DNs == "" {
 		if err := d.connect(ctx); err != nil {
 			return err
 		}
@@ -272,8 +292,9 @@ func (d *draft) connect(ctx context.Context) error {
 	examine := d.probeCSTA
 	prompt := "The probe logs in and monitors the DNs to choose the profile and standby mode. It controls no calls,\n" +
 		"but uses as many licences as the cluster will. Probe " + d.links[0] + " now?"
-	if d.protocol == asterisk {
-		examine, prompt = d.discover, "Log in to Asterisk at "+d.links[0]+" now, and list its phones and queues?"
+	if d.listsDNs() {
+		examine = map[string]func(context.Context) error{asterisk: d.discover, freeswitch: d.discoverTenant}[d.protocol]
+		prompt = "Log in to " + products[d.protocol].name + " at " + d.links[0] + " now, and list its phones and queues?"
 	}
 	switch {
 	case d.Probe != nil && !*d.Probe, d.Probe == nil && d.sys.Terminal == nil:

@@ -118,8 +118,12 @@ func (e *extension) printNext(ctx context.Context) {
 		e.printf("Switch the old host of %s off, and do not start its node again.\n\n", n.id)
 	}
 	for _, sw := range e.from.Switches {
-		if sw.Protocol == asterisk && !l.inPlace && (l.existing != nil || l.replaced != nil) {
-			e.printf("Permit the nodes in the manager.conf of switch %s, and run asterisk -rx 'manager reload':\n\n%s\n", sw.Name, e.permits(ctx, l, nil))
+		switch {
+		case l.inPlace || l.existing == nil && l.replaced == nil:
+		case sw.Protocol == freeswitch:
+			e.printf("Add the nodes to the event socket's ACL of switch %s, and run fs_cli -x reloadacl:\n\n%s\n", sw.Name, e.admitted(ctx, l, nil, aclLines))
+		case sw.Protocol == asterisk:
+			e.printf("Permit the nodes in the manager.conf of switch %s, and run asterisk -rx 'manager reload':\n\n%s\n", sw.Name, e.admitted(ctx, l, nil, permitLines))
 		}
 	}
 	if n := l.existing; n != nil {

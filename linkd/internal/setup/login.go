@@ -42,6 +42,9 @@ func (d *draft) askLogin(ctx context.Context) error {
 		}
 		return checkReadable(d.LoginFile)
 	}
+	if d.protocol == freeswitch { // it has no users
+		return d.obtainPassword(ctx)
+	}
 	q := question{flag: "user", given: d.User, prompt: "User, such as cti@pbx.example", essential: true, accept: d.setUser}
 	switch d.protocol {
 	case asterisk:
@@ -127,6 +130,8 @@ func (d *draft) obtainPassword(ctx context.Context) (err error) {
 		for err == nil && d.password == "" {
 			err = d.askPassword(ctx, "Password")
 		}
+	case d.protocol == freeswitch:
+		return invalid("the event socket needs its password: %s", passwordSources)
 	case d.protocol != asterisk:
 		return invalid("user %s needs a password: %s", d.User, passwordSources)
 	}

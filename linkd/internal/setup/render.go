@@ -41,9 +41,12 @@ func (d *draft) render() ([]byte, error) {
 	for i, address := range d.links {
 		links = append(links, config.Link{Name: fmt.Sprint(switchName, "-", i+1), Address: address, Priority: len(d.links) - i})
 	}
-	context := ""
-	if d.protocol == asterisk {
+	context, domain := d.Context, d.Domain
+	switch d.protocol {
+	case asterisk:
 		context = cmp.Or(append(list(d.Context), "from-internal")...)
+	case freeswitch:
+		domain = cmp.Or(domain, undecidedDomain)
 	}
 	t, err := template.New(fileName).Option("missingkey=error").Funcs(template.FuncMap{
 		"quote": config.Quote, "quoteAll": quoteAll, "comment": func(name string) string { return settingComments[name] },
@@ -56,7 +59,7 @@ func (d *draft) render() ([]byte, error) {
 		"DataDir": serviceData, "SecretFile": secretFile, "Listeners": d.listeners, "Clients": d.clients,
 		"AppClient": appClient, "HasAppClient": d.hasAppClient(),
 		"Protocol": d.protocol, "Settings": d.switchSettings(), "TLS": d.TLS, "CAFile": d.CAFile,
-		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": d.Domain,
+		"User": d.User, "CredentialFile": credentialFile, "Context": context, "Domain": domain,
 		"Links": links, "Ranges": d.ranges, "DNs": d.dns,
 	})
 	return text.Bytes(), err

@@ -27,7 +27,7 @@ type Options struct {
 
 // Seed are the options for a new cluster's switch and clients.
 type Seed struct {
-	Asterisk, CSTA, BroadWorks string // the switch's addresses; at most one is set
+	Asterisk, FreeSWITCH, CSTA, BroadWorks string // the switch's addresses; at most one is set
 
 	User, PasswordFile, LoginFile string
 	TLS                           bool
@@ -69,8 +69,8 @@ func Run(ctx context.Context, o Options, sys *System) (err error) {
 	if r.Replace+r.Site+r.Switch != "" {
 		return invalid("--replace, --site and --switch apply only with --from")
 	}
-	if r.interview = r.Asterisk+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
-		return invalid("no switch is specified, and there is no terminal to prompt at: use --asterisk, --csta or --broadworks, as in\n" +
+	if r.interview = r.Asterisk+r.FreeSWITCH+r.CSTA+r.BroadWorks == ""; r.interview && sys.Terminal == nil {
+		return invalid("no switch is specified, and there is no terminal to prompt at: use --asterisk, --freeswitch, --csta or --broadworks, as in\n" +
 			"  linkd init --asterisk 127.0.0.1 --user USER --password-file FILE --probe")
 	}
 	if r.scratch, err = os.MkdirTemp("", "linkd-init"); err != nil {
@@ -90,7 +90,7 @@ func (r *run) create(ctx context.Context) error {
 		return err
 	}
 	d := &draft{run: r, layout: l}
-	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine} {
+	for _, step := range []func(context.Context) error{d.askSwitch, d.askLogin, d.askClients, d.examine, d.askDomain} {
 		if err := step(ctx); err != nil {
 			return err
 		}

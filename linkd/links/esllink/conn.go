@@ -200,11 +200,19 @@ func (c socket) Draw(l lists, span []esl.Event) *picture {
 }
 
 func (c socket) Fence(passed func(error)) error {
-	done := c.inPlace(passed)
-	if err := c.server.client.Fence(esl.Name(c.own.Domain), done); err != nil {
+	c.fence(true, passed)
+	return nil
+}
+
+// fence is Fence. With moves, the tenant's active link moves its checkpoint there, which is a Raft entry.
+func (c socket) fence(moves bool, passed func(error)) {
+	tag, done := esl.Phrase("-"), c.inPlace(passed)
+	if moves {
+		tag = esl.Name(c.own.Domain)
+	}
+	if err := c.server.client.Fence(tag, done); err != nil {
 		done(err)
 	}
-	return nil
 }
 
 func (c socket) Read(whole bool, done func(lists, error)) {
@@ -231,5 +239,5 @@ func (c socket) Read(whole bool, done func(lists, error)) {
 	if l.calls = calls; !whole {
 		l.dumps = nil
 	}
-	_ = c.Fence(func(err error) { done(l, err) }) // it never fails
+	c.fence(whole, func(err error) { done(l, err) })
 }

@@ -234,6 +234,8 @@ func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
 	p.transferOnHangup(c, e)
 	cause, up := causes[e["Hangup-Cause"]], c.Phase == callgraph.PhaseUp
 	switch {
+	case c.Dialled && !c.Talks() && cause == 0 && (e["Hangup-Cause"] == "NORMAL_CLEARING" || !c.Dialler.InCall()):
+		p.RequestHangup(c, 0, false) // a command has ended it, or its caller has gone: the call is not diverted
 	case c.Dialled && !c.Talks():
 		pickedUp := e["Hangup-Cause"] == "PICKED_OFF"
 		p.EndDial(c.Dialler, c, callgraph.DialResult{PickedUp: pickedUp, TimedOut: cause == 18 || cause == 19, Failure: callgraph.Failure(cause)})

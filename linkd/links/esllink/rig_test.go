@@ -207,6 +207,8 @@ func (p *pbx) sent() (commands []string) {
 	return commands
 }
 
+const requestTimeout = 3 * time.Second
+
 var dns = []string{"101", "102", "103", "104", "105", "600", "601", "602"}
 
 // cluster is the replicated state of one switch: the facts, each once, and their notes.
@@ -328,7 +330,7 @@ func (k *cluster) events() string {
 func (p *pbx) link(k *cluster, domain string) *driver.Link {
 	return &driver.Link{
 		Name: "esl", Switch: "pbx", Address: "pbx:8021", Logger: hclog.NewNullLogger(), State: k, Dial: p.dial, Password: func() (string, error) { return "secret", nil },
-		Limits:  driver.Limits{MaxOutstanding: 8, RequestTimeout: time.Second},
+		Limits:  driver.Limits{MaxOutstanding: 8, RequestTimeout: requestTimeout},
 		Options: []*fsmpb.Option{{Name: "esl_domain", Value: domain}, {Name: "esl_variables", Value: "ticket"}},
 	}
 }

@@ -5,7 +5,7 @@
 //
 //	anchors     CSTA        Events have no IDs. Probes find an event at which the connection and
 //	                        the Raft log agree, and the later ones are paired by count.
-//	eventIDs    Asterisk    Every connection receives every event, with the same ID. One event that
+//	eventIDs    softswitch  Every connection receives every event, with the same ID. One event that
 //	                        was received here and committed by the active link proves an overlap.
 //	redelivery  BroadWorks  The switch resends an event until it is acknowledged, which follows its
 //	                        commit. Any connection continues any other.

@@ -1,0 +1,99 @@
+package probe
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/holdline/holdline/linkd/config"
+	"github.com/holdline/holdline/transport/esl/inventory"
+)
+
+// listTimeout bounds the login and the lists of one link.
+const listTimeout = 20 * time.Second
+
+// FreeSWITCH logs in on each link of a FreeSWITCH, and compares its lists with the configuration. It
+// returns the report, and whether any link works. Of o it uses Switch and Dial.
+func FreeSWITCH(ctx context.Context, o Options, password string) (report string, usable bool) {
+	var out strings.Builder
+	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	row := func(name, format string, args ...any) {
+		fmt.Fprintf(table, "  %s\t%s\n", name, strings.Map(printable, fmt.Sprintf(format, args...)))
+	}
+	fmt.Fprintf(&out, "switch %q\n", o.Switch.Name)
+	var first *inventory.Tenant
+	for _, l := range o.Switch.Links {
+		if l.Disabled {
+			continue
+		}
+		switch t, err := readTenant(ctx, o, l, password); {
+		case err != nil:
+			row("link "+l.Name, "%s: %v", l.Address, err)
+		case first != nil && t.Core != first.Core:
+			row("link "+l.Name, "%s: another FreeSWITCH: configure each server as its own switch", l.Address)
+		default:
+			row("link "+l.Name, "%s: FreeSWITCH %s, events arrive", l.Address, t.Version)
+			first = t
+		}
+	}
+	if first != nil {
+		describeTenant(row, first, o.Switch)
+	}
+	_ = table.Flush() // a strings.Builder does not fail
+	if first == nil {
+		out.WriteString("\nNo link can be used. Check the address, listen-ip, apply-inbound-acl and the password (docs/guides/freeswitch.md).\n")
+	}
+	return out.String(), first != nil
+}
+
+func readTenant(ctx context.Context, o Options, l config.Link, password string) (*inventory.Tenant, error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	secure, err := o.Switch.SharedTLS(l)
+	if err != nil {
+		return nil, err
+	}
+	var conn net.Conn
+	if conn, err = o.Dial(ctx, l.Address); err != nil {
+		return nil, err
+	}
+	if secure != nil {
+		conn = tls.Client(conn, secure)
+	}
+	own := o.Switch.FreeSWITCH()
+	return inventory.Read(ctx, conn, inventory.Options{Password: password, Domain: own.Domain, Context: own.Context})
+}
+
+func describeTenant(row func(name, format string, args ...any), t *inventory.Tenant, sw *config.Switch) {
+	if err := t.Empty(); err != nil {
+		row("domain", "%v", err)
+	} else {
+		row("domain", "%s: %d phones, %d registered, %d queues", t.Domain, len(t.Stations), len(t.Registered), len(t.Queues))
+	}
+	var unknown []string
+	for _, dn := range sw.InOrder() {
+		isListed := func(name string) bool { return slices.Contains(t.Stations, name) || slices.Contains(t.Queues, name) }
+		if (dn.Kind == "station" || dn.Kind == "acd") && !isListed(dn.Number) && !slices.ContainsFunc(dn.Aliases, isListed) {
+			unknown = append(unknown, dn.Number)
+		}
+	}
+	if len(unknown) > 0 {
+		row("DNs", "%d are neither listed nor registered, such as %s", len(unknown), unknown[0])
+	}
+	if t.NoCallCenter {
+		row("queues", `mod_callcenter is not loaded: add it to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`)
+	}
+	switch {
+	case sw.FreeSWITCH().Context == "" && t.Context != t.Domain:
+		row("dialplan", "the phones use another context than the domain's: set context = %q", t.Context)
+	case t.ChecksNumbers:
+		row("dialplan", "context %s: transfers to unknown numbers are refused", t.Context)
+	default:
+		row("dialplan", "context %s cannot be read or matches any number: a transfer to an unknown one loses the call, so limit the clients' destinations", t.Context)
+	}
+}

@@ -1,0 +1,277 @@
+package esllink
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/internal/graphlink"
+	"github.com/holdline/holdline/linkd/secret"
+)
+
+// desk is an active link at a mark of a recording.
+type desk struct {
+	*pbx
+	k    *cluster
+	c    *Conn
+	rest recording
+}
+
+func atMark(t *testing.T, name, mark string, test func(d *desk)) {
+	r := load(t, name)
+	synctest.Test(t, func(t *testing.T) {
+		d := &desk{pbx: newPBX(t, r), k: newCluster()}
+		d.c = d.connect(d.k)
+		d.k.lead(d.c)
+		d.rest = d.playUntil(r, mark)
+		test(d)
+	})
+}
+
+// order makes a request about a device's connections: the held one is second.
+func (d *desk) order(device string, q *fsmpb.Request) *driver.Order {
+	o := &driver.Order{Request: q}
+	d.c.InTurn(func() {
+		for _, call := range d.c.Picture.Snapshot(device).Calls {
+			if x := (&fsmpb.SwitchConn{Call: call.Call, Device: device}); call.State == fsmpb.ConnectionState_HOLD {
+				o.Second = x
+			} else {
+				o.First = x
+			}
+		}
+	})
+	if o.First == nil {
+		o.First = o.Second
+	}
+	return o
+}
+
+var uuids = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// start starts a request, and returns its commands with devices in place of the IDs of channels.
+func (d *desk) start(o *driver.Order) string {
+	locked(d.k, func() bool { d.k.facts = nil; return true })
+	d.c.Execute(7, func() (*driver.Order, error) { return o, nil }, func(error) {})
+	return uuids.ReplaceAllStringFunc(strings.Join(d.sent(), "; "), func(id string) (name string) {
+		d.c.InTurn(func() {
+			if name = "NEW"; d.c.Picture.Channels[id] != nil {
+				name = "<" + d.c.Picture.Channels[id].Device + ">"
+			}
+		})
+		return name
+	})
+}
+
+// outcome returns that of the last request, which must have one at most; nil if it has none yet.
+func (d *desk) outcome() (o *fsmpb.Outcome) {
+	synctest.Wait()
+	for _, f := range locked(d.k, func() []*fsmpb.Fact { return d.k.facts }) {
+		if f.GetOutcome() != nil && o != nil {
+			d.t.Error("a request has two outcomes")
+		} else if f.GetOutcome() != nil {
+			o = f.GetOutcome()
+		}
+	}
+	return o
+}
+
+func ticket(name, value string) *fsmpb.CallData {
+	return &fsmpb.CallData{Named: &fsmpb.VariableSet{Variables: []*fsmpb.Variable{{Name: name, Value: []byte(value)}}}}
+}
+
+func TestRequestsBecomeCommands(t *testing.T) {
+	const agent = "callcenter_config agent set status <agent> "
+	type q = fsmpb.Request
+	state := func(option, group string) *q {
+		return &q{Service: fsmpb.Service_SET_AGENT_STATE, Device: "101", Option: option, Group: group}
+	}
+	for _, x := range []struct {
+		recording, mark, device string
+		q                       *q
+		want                    string // the commands, or the refusal
+	}{
+		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101", Destination: "tel:+1-555", Option: "doNotPrompt", Data: ticket("ticket", "a,b")},
+			"bgapi originate {domain_name=acme.test,ticket=a%2Cb,origination_uuid=NEW,holdline_to=+1555,origination_caller_id_number=+1555," +
+				"origination_caller_id_name=+1555,sip_auto_answer=true}user/101@acme.test +1555 XML acme.test\nJob-UUID: NEW"},
+		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101@beta.test", Destination: "102"}, "invalidCallingDeviceID"},
+		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "uuid_phone_event <101> talk"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "invalidConnectionState"},
+		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "uuid_transfer <5559001> 102 XML acme.test"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "invalidConnectionState"},
+		{"queue-answer", "waiting", "600", &q{Service: fsmpb.Service_DEFLECT_CALL, Destination: "102"}, "uuid_transfer <5559001> 102 XML acme.test"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_HOLD_CALL}, "uuid_hold <101>"},
+		{"inbound-hold", "held", "101", &q{Service: fsmpb.Service_RETRIEVE_CALL}, "uuid_hold off <101>"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_kill <101>"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CLEAR_CALL}, "uuid_kill <5559001>; uuid_kill <101>"},
+		{"inbound-hold", "talking", "102", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "invalidConnectionID"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}, "uuid_setvar <101> holdline_transfer 102; uuid_transfer <5559001> 102 XML acme.test"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_GENERATE_DIGITS}, "uuid_send_dtmf <5559001> 1w#"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ASSOCIATE_DATA, Data: ticket("ticket", "${x}")}, "uuid_setvar <5559001> ticket %24%7Bx%7D; uuid_setvar <101> ticket %24%7Bx%7D"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CONSULTATION_CALL, Destination: "102"},
+			"sendmsg <101>\ncall-command: execute\nhold-bleg: true\nexecute-app-name: att_xfer\nexecute-app-arg: " +
+				"{domain_name=acme.test,loopback_bowout=false,origination_caller_id_name=101,origination_caller_id_number=101}loopback/102/acme.test"},
+		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "uuid_kill <101>"},
+		{"consultation-by-program", "ringing", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "invalidConnectionState"},
+		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_CONFERENCE_CALL}, "uuid_recv_dtmf <101> 0"},
+		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_RECONNECT_CALL}, "uuid_kill <102>"},
+		{"consultation-by-program", "consulting", "101", &q{Service: fsmpb.Service_CLEAR_CONNECTION}, "uuid_kill <102>"},
+		{"transfer-attended", "consulting", "101", &q{Service: fsmpb.Service_TRANSFER_CALL}, "requestIncompatibleWithConnection"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_RECORD_MESSAGE}, "serviceNotSupported"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_CONFERENCE, Destination: "102"}, "serviceNotSupported"},
+		{"agent-states", "start", "", state("loggedOn", "600"), agent + "'Available'"},
+		{"agent-states", "start", "", state("loggedOn", "601"), "invalidAgentGroup"},
+		{"agent-states", "start", "", state("ready", ""), "invalidAgentState"},
+		{"agent-states", "LoggedOn", "", state("notReady", ""), agent + "'On Break'"},
+		{"agent-states", "LoggedOn", "", state("loggedOff", ""), agent + "'Logged Out'"},
+		{"agent-states", "LoggedOn", "", state("workingAfterCall", ""), "callcenter_config agent set state <agent> Idle"},
+		{"agent-states", "NotReady", "", state("ready", ""), agent + "'Available'"},
+	} {
+		atMark(t, x.recording, x.mark, func(d *desk) {
+			o := d.order(x.device, x.q)
+			o.Secret = secret.Secret{Digits: []byte("1,#")}
+			got := d.start(o) + d.outcome().GetValue()
+			if want := strings.ReplaceAll(x.want, "<agent>", "NEW"); got != want {
+				t.Errorf("%s at %s of %s:\ngot  %q\nwant %q", x.q.Service, x.mark, x.recording, got, want)
+			}
+		})
+	}
+}
+
+func TestTransferToAnUnknownNumberIsRefused(t *testing.T) {
+	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		d.answers["xml_locate dialplan context name acme.test"] =
+			`<context><extension><condition field="destination_number" expression="^555"><action application="bridge"/></condition></extension></context>`
+		for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_DEFLECT_CALL, fsmpb.Service_CONSULTATION_CALL} {
+			if sent := d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "444"})); sent != "" || d.outcome().GetValue() != "invalidDestination" {
+				t.Errorf("%s: sent %q, outcome %v", service, sent, d.outcome())
+			}
+		}
+		if d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "5559002"})); d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
+			t.Errorf("to a known number: %v", d.outcome())
+		}
+	})
+}
+
+func TestConsultationIsSettledByItsEvents(t *testing.T) {
+	atMark(t, "consult-transfer", "talking", func(d *desk) {
+		first := d.order("101", &fsmpb.Request{Service: fsmpb.Service_CONSULTATION_CALL, Destination: "102"})
+		if d.start(first); d.outcome() != nil {
+			t.Errorf("before the call exists: %v", d.outcome())
+		}
+		rest := d.playUntil(d.rest, "consulting")
+		transfer := d.order("101", &fsmpb.Request{Service: fsmpb.Service_TRANSFER_CALL})
+		if got := d.outcome().GetConnection().GetCall(); got != transfer.First.Call || got == first.First.Call {
+			t.Errorf("the consultation: %v", d.outcome())
+		}
+		d.start(transfer)
+		if d.playUntil(rest, "done"); d.outcome().GetConnection().GetCall() != first.First.Call {
+			t.Errorf("the transfer: %v", d.outcome())
+		}
+	})
+}
+
+func TestMakeCallFromAnUnregisteredPhoneIsRefused(t *testing.T) {
+	atMark(t, "inbound-hold", "start", func(d *desk) {
+		d.start(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "105", Destination: "102"}})
+		for _, job := range []string{"another", (&request{Conn: d.c, Task: &graphlink.Task{Intent: 7}}).newChannelID()} {
+			d.send("Event-Name: BACKGROUND_JOB\nJob-Command: originate\nJob-UUID: " + job)
+			if refused := d.outcome().GetValue() == "invalidCallingDeviceID"; refused == (job == "another") {
+				t.Errorf("after job %s: %v", job, d.outcome())
+			}
+		}
+	})
+}
+
+// The outcome of a written command is unknown without a response, so that no leader sends it again.
+func TestRequestWithoutAResponseCountsAsWritten(t *testing.T) {
+	atMark(t, "consultation-by-program", "consulting", func(d *desk) {
+		var ends []error
+		for _, superseded := range []error{driver.ErrNotNow, nil} {
+			o := d.order("101", &fsmpb.Request{Service: fsmpb.Service_TRANSFER_CALL})
+			checks := []error{nil, superseded} // when it is started, and before it is written
+			d.c.Execute(7, func() (_ *driver.Order, err error) {
+				err, checks = checks[0], checks[1:]
+				return o, err
+			}, func(err error) { ends = append(ends, err) })
+			synctest.Wait()
+		}
+		d.c.Close()
+		if sent := d.sent(); len(sent) != 1 || len(ends) != 2 || driver.Written(ends[0]) || ends[1] != driver.ErrTimeout {
+			t.Errorf("sent %q, and ended with %v", sent, ends)
+		}
+	})
+}
+
+// No field of any request may put the server's syntax into a command, whatever the state of its call.
+func TestNoFieldReachesACommandUnchecked(t *testing.T) {
+	const mark = "evil"
+	var hostile []string
+	for _, syntax := range []string{"\n", "\n\napi ", "\r", "\x00", "${", ",", "}", "]", " ", "\t", "&", "|", "/", ":_:", "'", `"`, `\`, ";", "@"} {
+		hostile = append(hostile, "102"+syntax+mark, syntax+mark)
+	}
+	hostile = append(hostile, "-"+mark, "reload mod_event_socket "+mark, "mod_event_socket.reload."+mark)
+	fields := map[string]func(*driver.Order, string){
+		"device":        func(o *driver.Order, s string) { o.Request.Device = s },
+		"destination":   func(o *driver.Order, s string) { o.Request.Destination = s },
+		"option":        func(o *driver.Order, s string) { o.Request.Option = s },
+		"agent":         func(o *driver.Order, s string) { o.Request.AgentId = s },
+		"group":         func(o *driver.Order, s string) { o.Request.Group = s },
+		"reason":        func(o *driver.Order, s string) { o.Request.Reason = s },
+		"route":         func(o *driver.Order, s string) { o.Request.SwitchRoute = s },
+		"private data":  func(o *driver.Order, s string) { o.Request.Private = []byte(s) },
+		"variable name": func(o *driver.Order, s string) { o.Request.Data = ticket(s, "1") },
+		"value":         func(o *driver.Order, s string) { o.Request.Data = ticket("ticket", s) },
+		"digits":        func(o *driver.Order, s string) { o.Secret.Digits = []byte(s) },
+		"client":        func(o *driver.Order, s string) { o.Client = s },
+		"first call":    func(o *driver.Order, s string) { o.First = &fsmpb.SwitchConn{Call: s, Device: "101"} },
+		"first device":  func(o *driver.Order, s string) { o.First = &fsmpb.SwitchConn{Call: o.First.Call, Device: s} },
+		"second call":   func(o *driver.Order, s string) { o.Second = &fsmpb.SwitchConn{Call: s, Device: s} },
+	}
+	encoded := regexp.MustCompile(`ticket[= ][A-Za-z0-9.+%-]*`)
+	var obeyed []fsmpb.Service
+	for _, at := range [][2]string{{"queue-answer", "ringing"}, {"queue-answer", "talking"}, {"consultation-by-program", "consulting"}} {
+		atMark(t, at[0], at[1], func(d *desk) {
+			for service := range scripts {
+				for field, set := range fields {
+					for _, text := range hostile {
+						o := d.order("101", &fsmpb.Request{Service: service, Device: "101", Destination: "102", Option: "notReady", Data: ticket("ticket", "1")})
+						o.Secret.Digits = []byte("1")
+						set(o, text)
+						sent := d.start(o)
+						if rest := encoded.ReplaceAllString(sent, ""); strings.Contains(rest, mark) || strings.Contains(sent, "mod_event_socket") {
+							t.Fatalf("%s with %q as %s sends %q", service, text, field, sent)
+						}
+						if sent != "" && !slices.Contains(obeyed, service) {
+							obeyed = append(obeyed, service)
+						}
+						if d.outcome() == nil {
+							time.Sleep(requestTimeout)
+						}
+					}
+				}
+			}
+		})
+	}
+	if len(obeyed) != len(scripts) {
+		t.Errorf("only %v have sent any command", obeyed)
+	}
+}
+
+// With inbound-use-callid-as-uuid, a caller chooses its channel's ID.
+func TestCallersChannelIDIsChecked(t *testing.T) {
+	atMark(t, "inbound-hold", "start", func(d *desk) {
+		id := header(d.rest.Stream[0], "Unique-ID")
+		for i, item := range d.rest.Stream {
+			d.rest.Stream[i] = strings.ReplaceAll(item, id, "x%20-both%0A%0Aapi%20status")
+		}
+		d.playUntil(d.rest, "talking")
+		if sent := d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"})); sent != "" || d.outcome().GetValue() == "" {
+			t.Errorf("sent %q, outcome %v", sent, d.outcome())
+		}
+	})
+}

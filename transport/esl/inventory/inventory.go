@@ -1,0 +1,127 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/holdline/holdline/transport/esl"
+)
+
+// ErrDomain reports that the lists show no tenant, or several.
+var ErrDomain = errors.New("no SIP domain is selected")
+
+// Options select a tenant.
+type Options struct {
+	Password string
+	Domain   string // empty: the only one
+	Context  string // empty: that of the domain's users, or else the domain
+}
+
+// Tenant is what the lists show of a SIP domain.
+type Tenant struct {
+	Domain, Context string
+	// Stations are the users with numeric names that the directory lists, that are registered, or that are
+	// an agent's contact. All lists are sorted.
+	Stations, Registered, Queues []string
+	Domains                      []string // all that have a station
+
+	Version, Core string // of the server
+	NoCallCenter  bool   // mod_callcenter is not loaded
+	// ChecksNumbers means that the context can be read, and has no route for an arbitrary number.
+	ChecksNumbers bool
+}
+
+// Read logs in on conn, waits for a fence, reads the lists and closes conn.
+func Read(ctx context.Context, conn net.Conn, o Options) (*Tenant, error) {
+	headers := esl.NewHeaders()
+	client, err := esl.Open(ctx, conn, esl.Options{
+		Password: o.Password, Interests: []esl.Interest{{Name: "SHUTDOWN"}}, Headers: func() esl.Headers { return headers }, Event: func(esl.Event) {},
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	var l lists
+	if l.users, err = client.Users(ctx); err != nil {
+		return nil, err
+	}
+	if l.registrations, err = client.Registrations(ctx); err != nil {
+		return nil, err
+	}
+	if l.CallCenter, err = client.CallCenter(ctx); err != nil {
+		return nil, err
+	}
+	t, err := l.tenant(o)
+	if err != nil {
+		return nil, err
+	}
+	dialplan, err := client.Do(ctx, esl.LocateContext(t.Context))
+	if err != nil {
+		return nil, err
+	}
+	t.Version, t.Core, t.ChecksNumbers = client.Version, client.Core, esl.Unroutable(dialplan[0].Text, "#0#0#")
+	return t, nil
+}
+
+type lists struct {
+	users         []esl.Row
+	registrations []esl.Registration
+	esl.CallCenter
+}
+
+// byDomain collects names for each domain.
+type byDomain map[string][]string
+
+func (b byDomain) addExtension(domain, user string) {
+	if domain != "" && user != "" && strings.Trim(user, "0123456789") == "" {
+		b[domain] = append(b[domain], user)
+	}
+}
+
+func sorted(names ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(names...))))
+}
+
+func (l lists) tenant(o Options) (*Tenant, error) {
+	users, registered, agents, contexts := make(byDomain), make(byDomain), make(byDomain), make(map[string]string)
+	for _, row := range l.users {
+		users.addExtension(row["domain"], row["userid"])
+		contexts[row["domain"]] = cmp.Or(contexts[row["domain"]], row["context"])
+	}
+	for _, r := range l.registrations {
+		registered.addExtension(r.Domain, r.User)
+	}
+	for _, row := range l.Agents {
+		user, domain := esl.Contact(row["contact"])
+		agents.addExtension(domain, user)
+	}
+	t := &Tenant{Domain: o.Domain, NoCallCenter: l.Missing, Domains: sorted(slices.Collect(maps.Keys(users)), slices.Collect(maps.Keys(registered)))}
+	if t.Domain == "" && len(t.Domains) != 1 {
+		return nil, fmt.Errorf("%w: specify --domain; domains with phones: %s", ErrDomain, cmp.Or(strings.Join(t.Domains, ", "), "none"))
+	} else if t.Domain == "" {
+		t.Domain = t.Domains[0]
+	}
+	t.Context = cmp.Or(o.Context, contexts[t.Domain], t.Domain)
+	t.Registered, t.Stations = sorted(registered[t.Domain]), sorted(users[t.Domain], registered[t.Domain], agents[t.Domain], agents[t.Context])
+	for _, row := range l.Queues {
+		if name, of, _ := strings.Cut(row["name"], "@"); (of == t.Domain || of == t.Context) && !slices.Contains(t.Stations, name) {
+			t.Queues = append(t.Queues, name)
+		}
+	}
+	t.Queues = sorted(t.Queues)
+	return t, nil
+}
+
+// Empty returns an error if the lists have nothing of the tenant, as when its domain is misspelt.
+func (t *Tenant) Empty() error {
+	if len(t.Stations)+len(t.Queues) > 0 {
+		return nil
+	}
+	return fmt.Errorf("domain %s has no listed or registered phone and no queue; domains with phones: %s", t.Domain, cmp.Or(strings.Join(t.Domains, ", "), "none"))
+}
