@@ -34,6 +34,9 @@ type Options struct {
 	Password string
 	// WriteTimeout bounds the writing of a command; 0: nothing does.
 	WriteTimeout time.Duration
+	// Setup replaces Open's context once the password is accepted; nil: it does not. A busy server reads
+	// commands slowly, one byte per time slice.
+	Setup context.Context
 	// Interests are the events to receive. Without any, the client sets no fences.
 	Interests []Interest
 	// Headers returns those to keep of the next event.
@@ -104,6 +107,9 @@ func (c *Client) login(ctx context.Context) error {
 		return fmt.Errorf("log in to FreeSWITCH: %w", err)
 	case r[0].Err != nil:
 		return ErrPassword
+	}
+	if c.o.Setup != nil {
+		ctx = c.o.Setup
 	}
 	r, err := c.Do(ctx, API("status"), API("global_getvar core_uuid"))
 	if err != nil {
@@ -210,7 +216,9 @@ func (c *Client) respond(text string) error {
 		return fmt.Errorf("%w: a response to no command", errMalformed)
 	}
 	done := c.pending[0]
-	c.pending = c.pending[1:]
+	if c.pending = c.pending[1:]; !c.fences.accepted {
+		c.fences.beats = 0 // the server is working through the commands before the fence
+	}
 	c.mu.Unlock()
 	if strings.HasPrefix(text, "-ERR") || strings.HasPrefix(text, "-USAGE") {
 		done("", fmt.Errorf("%w: %.200s", ErrRefused, strings.TrimSpace(text)))

@@ -33,7 +33,8 @@ type fences struct {
 	count       int
 	id          string // of the outstanding one; empty: there is none
 	sent        time.Time
-	beats       int // since it was sent
+	accepted    bool // the server has responded to it
+	beats       int  // since then, or else since the last response
 	outstanding []func(error)
 	next        []func(error) // wait for the fence after it
 	tags        []Word        // of that one
@@ -71,7 +72,7 @@ func (c *Client) Fence(tag Word, passed func(error)) error {
 func (c *Client) sendFence() {
 	f := &c.fences
 	f.count++
-	f.id, f.sent, f.beats = f.prefix+strconv.Itoa(f.count), time.Now(), 0
+	f.id, f.sent, f.accepted, f.beats = f.prefix+strconv.Itoa(f.count), time.Now(), false, 0
 	lines := Phrase("sendevent CUSTOM\nEvent-Subclass: "+fenceClass+"\n"+fenceHeader+": %s", Name(f.id))
 	for i, tag := range f.tags {
 		if i == 0 {
@@ -80,12 +81,17 @@ func (c *Client) sendFence() {
 		lines = Phrase("%s %s", lines, tag)
 	}
 	f.outstanding, f.next, f.tags = f.next, nil, nil
-	fail := func(_ string, err error) {
+	id := f.id
+	if err := c.send(Command{lines}, func(_ string, err error) {
 		if err != nil {
 			c.end(err)
 		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		f.accepted = f.id == id
+	}); err != nil {
+		c.end(err)
 	}
-	fail("", c.send(Command{lines}, fail))
 }
 
 // startFences waits for the first fence, and starts the heartbeat.

@@ -206,7 +206,7 @@ func (p *picture) waitingFor(c *callgraph.Channel) *callgraph.Channel {
 	return nil
 }
 
-// endConsultation takes the end of att_xfer. If the consulted party has not answered, no BRIDGE follows.
+// endConsultation takes the end of an att_xfer that has reached no party.
 func (p *picture) endConsultation(c *callgraph.Channel) {
 	if waiting := p.waitingFor(c); waiting != nil {
 		if p.HeldCall(c) == nil {

@@ -1,6 +1,7 @@
 package esllink
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -55,6 +56,7 @@ func TestTenantsShareOneConnectionAndNoCall(t *testing.T) {
 
 func TestHeartbeatsWriteNothingToTheRaftLog(t *testing.T) {
 	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		time.Sleep(2 * listLag)
 		before := len(d.k.facts)
 		if time.Sleep(2 * membersEvery); len(d.k.facts) != before {
 			t.Errorf("committed %v", d.k.facts[before:])
@@ -211,4 +213,24 @@ func TestVariablesThatControlTheServerAreRejected(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+func TestListsMayTakeLongerThanTheConnectTimeout(t *testing.T) {
+	r := load(t, "inbound-hold")
+	synctest.Test(t, func(t *testing.T) {
+		p := newPBX(t, r)
+		p.playUntil(r, "talking")
+		p.delay = 400 * time.Millisecond
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		c, err := open(ctx, p.link(newCluster(), "acme.test"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := calls(c.(*Conn)); got != "101=connected" || ctx.Err() == nil {
+			t.Errorf("the calls are %q", got)
+		}
+		c.Close()
+		time.Sleep(time.Minute) // the server works through its commands
+	})
 }

@@ -1,6 +1,9 @@
 package esllink
 
 import (
+	"cmp"
+	"time"
+
 	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/links/internal/graphlink"
@@ -13,10 +16,45 @@ import (
 // rights are the variables of a phone by which dialplans restrict and bill its calls.
 var rights = []string{"toll_allow", "accountcode", "outbound_caller_id_number", "domain_uuid"}
 
+var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid")...)
+
+// The wait for a bridge that follows an answer.
+const (
+	bridgeTries = 20
+	bridgePause = 25 * time.Millisecond
+)
+
+// awaitBridge returns the dump of the request's connected channel once FreeSWITCH has bridged it, or has
+// had the time to. Established is reported at the answer, a moment before that.
+func (r *request) awaitBridge() (dump esl.Event, err error) {
+	for range bridgeTries {
+		var id, peer string
+		if err := r.inPicture(func(p *picture) error {
+			c, err := r.Connected(p.Graph)
+			if err == nil {
+				id, peer = c.ID, cmp.Or(p.peer(c), c).ID
+			}
+			return err
+		}); err != nil {
+			return nil, err
+		}
+		text, err := r.query(esl.API("uuid_dump %s", esl.ID(id)))
+		if dump = dumpHeaders.Parse([]byte(text)); err != nil || text == "" || dump[variable+"bridge_uuid"] == peer {
+			return dump, err
+		}
+		r.Pause(bridgePause)
+	}
+	return dump, nil
+}
+
 // consult calls through a loopback into the tenant's dialplan, because att_xfer takes a dial string. The
 // loopback must stay: if it left, FreeSWITCH would end the consultation.
 func (r *request) consult() error {
 	to, err := r.destination(true)
+	if err != nil {
+		return err
+	}
+	phone, err := r.awaitBridge()
 	if err != nil {
 		return err
 	}
@@ -33,11 +71,7 @@ func (r *request) consult() error {
 	}); err != nil {
 		return err
 	}
-	dump, err := r.query(esl.API("uuid_dump %s", esl.ID(id)))
-	if err != nil {
-		return err
-	}
-	v, phone := r.dialVariables(), esl.NewHeaders(variables(rights...)...).Parse([]byte(dump))
+	v := r.dialVariables()
 	for _, name := range rights {
 		v.Copy(name, phone[variable+name])
 	}

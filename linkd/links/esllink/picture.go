@@ -82,7 +82,8 @@ func (p *picture) change(c *callgraph.Channel, e esl.Event) {
 	case "CHANNEL_EXECUTE":
 		p.execute(c, e)
 	case "CHANNEL_EXECUTE_COMPLETE":
-		if advance(&c.MoveEvent, e) {
+		// If the consultation was connected, a BRIDGE follows, and a command before it would lose the caller.
+		if e[variable+"originate_disposition"] != "SUCCESS" && advance(&c.MoveEvent, e) {
 			p.endConsultation(c)
 		}
 	case "conference::maintenance":
@@ -158,7 +159,10 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 		if e[variable+"cc_member_session_uuid"] != from.ID && !hasEnded(e) && advance(&from.MoveEvent, e) {
 			p.beforeDial(from, c)
 		}
-		p.BeginDial(from, c, "")
+		if c.IsWire() { // any other channel's device is its number
+			to = e[destination]
+		}
+		p.BeginDial(from, c, to)
 	case diallerOf(e) != "":
 		c.Dialled = true // for a caller that has gone, or that a bridge will show
 	case to != "":

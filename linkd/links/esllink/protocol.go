@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/linkd/links/driver"
@@ -45,6 +46,9 @@ func (s *Settings) Check() (field any, err error) {
 	return nil, nil
 }
 
+// maxSetup replaces connect_timeout after the login, because each channel of the server takes a command.
+const maxSetup = 30 * time.Second
+
 func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	password, err := l.Password()
 	if err != nil {
@@ -53,8 +57,15 @@ func open(ctx context.Context, l *driver.Link) (driver.Conn, error) {
 	own := setting.Of[Settings](l.Options)
 	own.Context = cmp.Or(own.Context, own.Domain)
 	c := newConn(l, &own)
-	if err = c.join(ctx, password); err == nil {
-		err = c.start(ctx)
+	setup, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxSetup)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		if ctx.Err() == context.Canceled {
+			cancel()
+		}
+	})()
+	if err = c.join(ctx, setup, password); err == nil {
+		err = c.start(setup)
 	}
 	if err == nil {
 		return c, nil

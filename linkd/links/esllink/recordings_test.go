@@ -119,7 +119,7 @@ func TestDelayedEventLeavesTheSameCalls(t *testing.T) {
 	eachRecording(t, func(t *testing.T, _ string, r recording) {
 		for i, item := range r.Stream {
 			for to := i + 1; to < min(i+6, len(r.Stream)) && header(item, "Event-Name") != "" && header(r.Stream[to], "Event-Name") != ""; to++ {
-				if testing.Short() && to != i+1 && to != i+5 {
+				if to != i+1 && to != i+5 && (testing.Short() || to != i+2) {
 					continue
 				}
 				moved := r

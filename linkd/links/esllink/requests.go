@@ -332,6 +332,9 @@ func (r *request) singleStepTransfer() error {
 	if err != nil {
 		return err
 	}
+	if _, err := r.awaitBridge(); err != nil {
+		return err
+	}
 	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
 		peer := p.peer(c)
 		if peer == nil || p.HeldCall(c) != nil {

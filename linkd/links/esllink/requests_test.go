@@ -275,3 +275,22 @@ func TestCallersChannelIDIsChecked(t *testing.T) {
 		}
 	})
 }
+
+// FreeSWITCH loses the caller if it receives att_xfer between the end of the last one and its BRIDGE.
+func TestAnsweredConsultationIsRetrievedAtItsBridge(t *testing.T) {
+	atMark(t, "consult-reconnect", "consulting", func(d *desk) {
+		for _, item := range d.rest.Stream {
+			if header(item, "Event-Name") == "CHANNEL_BRIDGE" {
+				break
+			}
+			if d.play(d.rest, item); strings.Contains(d.k.events(), "retrieved") {
+				t.Fatalf("retrieved at %s", header(item, "Event-Name"))
+			}
+		}
+		for _, f := range d.k.facts {
+			if e := f.GetCall(); e.GetType() == fsmpb.EventType_ORIGINATED && e.Via == "101" && e.Called.Id != "102" {
+				t.Errorf("the consultation begins with %v", e)
+			}
+		}
+	})
+}

@@ -53,6 +53,7 @@ func load(t *testing.T, name string) (r recording) {
 type pbx struct {
 	t        *testing.T
 	greeting string
+	delay    time.Duration // of each command
 
 	mu       sync.Mutex
 	core     int
@@ -87,6 +88,7 @@ func (p *pbx) dial(context.Context, string) (net.Conn, error) {
 	go func() {
 		for in, command := bufio.NewScanner(there), ""; in.Scan(); {
 			if command += in.Text() + "\n"; in.Text() == "" {
+				time.Sleep(p.delay)
 				p.obey(there, out, strings.TrimSpace(command))
 				command = ""
 			}

@@ -40,8 +40,8 @@ type server struct {
 	next    *reading
 }
 
-// join gives a link the open connection to its server, or opens one.
-func (c *Conn) join(ctx context.Context, password string) error {
+// join gives a link the open connection to its server, or opens one. ctx bounds the dial and the login.
+func (c *Conn) join(ctx, setup context.Context, password string) error {
 	secure, err := c.o.TLS(false, "") // for a proxy in front of the server
 	if err != nil {
 		return err
@@ -60,8 +60,8 @@ func (c *Conn) join(ctx context.Context, password string) error {
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	case <-setup.Done():
+		return context.Cause(setup)
 	}
 	if s.server != nil && s.server.add(c) {
 		return nil
@@ -75,7 +75,7 @@ func (c *Conn) join(ctx context.Context, password string) error {
 	}
 	opened := &server{reading: make(chan struct{}, 1), names: slices.Clip(headers), headers: esl.NewHeaders(headers...)}
 	opened.client, err = esl.Open(ctx, nc, esl.Options{
-		Password: password, WriteTimeout: c.o.WriteTimeout, Interests: interests, Headers: opened.wanted, Event: opened.deliver,
+		Password: password, WriteTimeout: c.o.WriteTimeout, Setup: setup, Interests: interests, Headers: opened.wanted, Event: opened.deliver,
 	})
 	if err != nil {
 		return err
