@@ -1,6 +1,7 @@
 package esl
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -146,8 +147,13 @@ func (c *Client) subscribe(ctx context.Context) error {
 		}
 	}
 	results, err := c.Do(ctx, append(commands, Command{Phrase("%s %s", names, subclasses)})...)
-	for _, r := range results {
-		err = errors.Join(err, r.Err)
+	for i, r := range results {
+		// Without any filter, the client only receives more than it needs.
+		if i == len(commands) {
+			err = cmp.Or(err, r.Err)
+		} else if (r.Err == nil) != (results[0].Err == nil) {
+			err = cmp.Or(r.Err, results[0].Err)
+		}
 	}
 	if err == nil {
 		err = c.startFences(ctx)

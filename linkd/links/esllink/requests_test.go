@@ -270,7 +270,9 @@ func TestCallersChannelIDIsChecked(t *testing.T) {
 			d.rest.Stream[i] = strings.ReplaceAll(item, id, "x%20-both%0A%0Aapi%20status")
 		}
 		d.playUntil(d.rest, "talking")
-		if sent := d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"})); sent != "" || d.outcome().GetValue() == "" {
+		sent := d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}))
+		time.Sleep(requestTimeout)
+		if sent += strings.Join(d.sent(), ""); sent != "" || d.outcome().GetValue() == "" {
 			t.Errorf("sent %q, outcome %v", sent, d.outcome())
 		}
 	})
