@@ -40,7 +40,7 @@ func TestFreeSWITCHIsDiscoveredAndProbed(t *testing.T) {
 		contains(t, c.String(), `dn "1000"`, `dn "7000" { kind = "acd" }`, `"pbx.example"`, "192.0.2.50:8021")
 		contains(t, h.out.String(), "FreeSWITCH lists 3 phones and 1 queue.", `cidr="192.0.2.100/32"`, "apply-inbound-acl")
 		o := probe.Options{Switch: &c.Switches[0], Dial: h.dial}
-		if report, usable := probe.FreeSWITCH(ctx, o, "secret"); !usable || !strings.Contains(report, "pbx.example: 3 phones") || strings.Contains(report, "neither") {
+		if report, usable := probe.FreeSWITCH(ctx, o, "secret"); !usable || !strings.Contains(report, "pbx.example; phones: 3") || strings.Contains(report, "neither") {
 			t.Error(report)
 		}
 		if report, usable := probe.FreeSWITCH(ctx, o, "wrong"); usable || !strings.Contains(report, "rejected the password") {

@@ -108,9 +108,13 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 		t.Domain = t.Domains[0]
 	}
 	t.Context = cmp.Or(o.Context, contexts[t.Domain], t.Domain)
-	t.Registered, t.Stations = sorted(registered[t.Domain]), sorted(users[t.Domain], registered[t.Domain], agents[t.Domain], agents[t.Context])
+	names := []string{t.Domain}
+	if t.Stations = sorted(users[t.Domain], registered[t.Domain], agents[t.Domain]); len(t.Stations) > 0 { // else the context would hide a misspelt domain
+		names, t.Stations = append(names, t.Context), sorted(t.Stations, agents[t.Context])
+	}
+	t.Registered = sorted(registered[t.Domain])
 	for _, row := range l.Queues {
-		if name, of, _ := strings.Cut(row["name"], "@"); (of == t.Domain || of == t.Context) && !slices.Contains(t.Stations, name) {
+		if name, of, _ := strings.Cut(row["name"], "@"); slices.Contains(names, of) && !slices.Contains(t.Stations, name) {
 			t.Queues = append(t.Queues, name)
 		}
 	}

@@ -73,7 +73,7 @@ func describeTenant(row func(name, format string, args ...any), t *inventory.Ten
 	if err := t.Empty(); err != nil {
 		row("domain", "%v", err)
 	} else {
-		row("domain", "%s: %d phones, %d registered, %d queues", t.Domain, len(t.Stations), len(t.Registered), len(t.Queues))
+		row("domain", "%s; phones: %d, registered: %d, queues: %d", t.Domain, len(t.Stations), len(t.Registered), len(t.Queues))
 	}
 	var unknown []string
 	for _, dn := range sw.InOrder() {
