@@ -204,7 +204,7 @@ func gather[S interface {
 		s.answered()
 	}
 	start := func() {
-		limit = s.After(s.o.RequestTimeout, func() {
+		limit = s.AwaitResponse(s.o.RequestTimeout, func() {
 			s.InTurn(func() {
 				if s.segments[ref] != nil {
 					end(driver.ErrTimeout)

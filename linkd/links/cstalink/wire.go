@@ -172,7 +172,7 @@ func (w *wire) expect(r *request) (id uint16) {
 	if r.limit > 0 {
 		limit = min(limit, r.limit)
 	}
-	r.timer = w.After(limit, func() { w.expire(id, r) })
+	r.timer = w.AwaitResponse(limit, func() { w.expire(id, r) })
 	return id
 }
 

@@ -18,6 +18,7 @@ type Facts struct {
 	told  atomic.Uint64
 	began time.Time
 	since atomic.Int64 // something is being dealt with since then, after began; 0: nothing is
+	spent atomic.Int64 // the time that earlier messages took
 }
 
 // Lead implements Conn.
@@ -35,7 +36,12 @@ func (f *Facts) InTurn(do func()) {
 func (f *Facts) Hear(do func()) {
 	f.since.Store(max(int64(time.Since(f.began)), 1))
 	f.InTurn(do)
-	f.since.Store(0)
+	f.spent.Add(int64(time.Since(f.began)) - f.since.Swap(0))
+}
+
+// listened is the time that the connection has not spent in Hear.
+func (f *Facts) listened() time.Duration {
+	return time.Since(f.began) - time.Duration(f.spent.Load()) - f.Busy()
 }
 
 // Busy is for how long something that the switch said is being dealt with; 0: nothing is.

@@ -39,6 +39,26 @@ func (l *Line) awaitStall(limit time.Duration) {
 	}
 }
 
+// awaitStep is the least time between two checks of an AwaitResponse.
+const awaitStep = 10 * time.Millisecond
+
+// AwaitResponse is After for the time limit of a response. It does not count the time in which the
+// connection is not read, because the response may be waiting behind events that the Raft log has not taken.
+func (l *Line) AwaitResponse(limit time.Duration, expired func()) Timer {
+	ctx, stop := context.WithCancel(l.ctx)
+	end := l.listened() + limit
+	l.Go(func() {
+		defer stop()
+		for left := limit; pause(ctx, left) && ctx.Err() == nil; left = max(left, awaitStep) {
+			if left = end - l.listened(); left <= 0 {
+				expired()
+				return
+			}
+		}
+	})
+	return Timer(stop)
+}
+
 // Serve runs requests one after the other when it is their turn, until the connection is
 // over. Then it drops those that were never run.
 func (l *Line) Serve() {
