@@ -32,7 +32,7 @@ type dataPlane struct {
 func (d *Daemon) newDataPlane(g *group.Group, trace *failover.Recorder) *dataPlane {
 	s := &dataPlane{group: g, failover: trace, metrics: &scopedRegistry{Registerer: d.registry}}
 	s.pressure = clients.NewPressure(g.Lag, g.Role().LeaderKnown)
-	s.pressure.ApplyLag = g.Replica().ApplyLag
+	s.pressure.ApplyLoad = g.Replica().ApplyLoad
 	s.links = links.New(d.linkOptions(s))
 	return s
 }

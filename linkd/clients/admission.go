@@ -3,6 +3,7 @@ package clients
 import (
 	"slices"
 	"sync"
+	"time"
 )
 
 // After a failover, returning clients restart tens of thousands of monitors, and every event that is
@@ -11,43 +12,43 @@ import (
 // of them that it has not yet applied itself. Connections get that window in the order of their arrival,
 // so that one client finishes instead of all being late.
 
-// Numbers of MonitorStarts that are admitted and not yet applied on this node.
 const (
+	// admittedWork is how long the MonitorStarts of the shared window may take to apply, and so delay events.
+	admittedWork = 125 * time.Millisecond
 	// ownWindow is for each connection, whatever the others do. It serves a desktop at once, and keeps
 	// a waiting client's unclaimed monitors from expiring.
 	ownWindow = 4
-	// The shared window doubles with each round trip while the node keeps up, and halves while it lags.
-	leastWindow, firstWindow, mostWindow = 16, 128, streamLimit
 )
 
 // admission shares a node's window among the connections that need more than their own.
 type admission struct {
-	mu     sync.Mutex
-	line   []*applicant // oldest first
-	window int
+	mu   sync.Mutex
+	line []*applicant  // oldest first
+	cost time.Duration // of applying one command; 0: unknown
 }
+
+func (a *admission) setCost(cost time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.cost = cost
+}
+
+// window is the number of MonitorStarts that connections share. The caller holds mu.
+func (a *admission) window() int { return int(min(admittedWork/max(a.cost, 1), streamLimit)) }
 
 // applicant is a connection's place in the line.
 type applicant struct{ demand int }
 
 // admit returns a connection's window. demand is the number of its MonitorStarts that wait or are not yet
-// applied, and applied the number that have been applied since its last call.
-func (a *admission) admit(p *applicant, demand, applied int, lagging bool) int {
+// applied.
+func (a *admission) admit(p *applicant, demand int) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch {
-	case len(a.line) == 0:
-		a.window = firstWindow
-	case lagging:
-		a.window = max(a.window-(applied+1)/2, leastWindow)
-	default:
-		a.window = min(a.window+applied, mostWindow)
-	}
 	if p.demand = demand; demand <= ownWindow {
 		a.line = slices.DeleteFunc(a.line, func(o *applicant) bool { return o == p })
 		return ownWindow
 	}
-	left := a.window
+	left := a.window()
 	for _, o := range a.line {
 		if o == p {
 			return max(left, ownWindow)
@@ -62,7 +63,7 @@ func (a *admission) admit(p *applicant, demand, applied int, lagging bool) int {
 func (a *admission) waiting() (n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	left := a.window
+	left := a.window()
 	for _, p := range a.line {
 		if left -= p.demand; left < 0 {
 			n++
@@ -73,25 +74,24 @@ func (a *admission) waiting() (n int) {
 
 // admitsNext updates the session's demand, and reports whether it has a command that may be sent now.
 func (s *Session) admitsNext() bool {
-	applied, waiting := 0, 0
+	waiting := 0
 	if len(s.starting) > 0 {
 		if own, _ := s.c.View().Session(s.ID); own.GetAttachment() == s.attachment {
-			applied, _ = slices.BinarySearch(s.starting, own.LastOrdinal+1)
+			applied, _ := slices.BinarySearch(s.starting, own.LastOrdinal+1)
 			s.starting = s.starting[applied:]
 		}
 	}
 	if s.queued() && s.queue[0].startsMonitor() {
 		waiting = len(s.queue)
 	}
-	window := s.demand(len(s.starting)+waiting, applied)
+	window := s.demand(len(s.starting) + waiting)
 	return s.queued() && (waiting == 0 || len(s.starting) < window)
 }
 
 // demand states how many MonitorStarts the session has, and returns its window. With 0 it leaves the line.
-func (s *Session) demand(n, applied int) int {
+func (s *Session) demand(n int) int {
 	if n <= ownWindow && s.applicant.demand <= ownWindow { // the usual case needs no lock
 		return ownWindow
 	}
-	p := s.c.l.d.Pressure
-	return p.admission.admit(&s.applicant, n, applied, p.lag() >= imminentAfter)
+	return s.c.l.d.Pressure.admission.admit(&s.applicant, n)
 }

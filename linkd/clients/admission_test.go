@@ -13,24 +13,23 @@ func TestAdmissionServesClientsInOrder(t *testing.T) {
 	var first, second, desk applicant
 	for _, step := range []struct {
 		what            string
+		cost            time.Duration
 		who             *applicant
-		demand, applied int
-		lagging         bool
+		demand          int
 		window, waiting int
 	}{
-		{"the first client has the window", &first, 4000, 0, false, firstWindow, 1},
-		{"the second has its own", &second, 4000, 0, false, ownWindow, 2},
-		{"a desktop does not queue", &desk, 1, 0, false, ownWindow, 2},
-		{"a round trip doubles the window", &first, 3872, firstWindow, false, 2 * firstWindow, 2},
-		{"up to a limit", &first, 1000, 2872, false, mostWindow, 1},
-		{"a lag halves it", &first, 900, mostWindow, true, mostWindow / 2, 2},
-		{"down to a limit", &first, 10, 4000, true, leastWindow, 1},
-		{"the second client gets the rest", &second, 4000, 0, true, leastWindow - 10, 1},
-		{"the first leaves", &first, 0, 0, true, ownWindow, 1},
-		{"the second follows", &second, 4000, 0, true, leastWindow, 1},
-		{"and the first returns behind it", &first, 4000, 0, true, ownWindow, 2},
+		{"the first client has the window", 0, &first, 4000, streamLimit, 1},
+		{"the second has its own", 0, &second, 4000, ownWindow, 2},
+		{"a desktop does not queue", 0, &desk, 1, ownWindow, 2},
+		{"a slow node admits less", time.Millisecond, &first, 100, 125, 1},
+		{"the second client gets the rest", time.Millisecond, &second, 4000, 25, 1},
+		{"the first leaves", time.Millisecond, &first, 0, ownWindow, 1},
+		{"the second follows", time.Millisecond, &second, 4000, 125, 1},
+		{"and the first returns behind it", time.Millisecond, &first, 4000, ownWindow, 2},
+		{"no node is too slow for any", time.Second, &second, 4000, ownWindow, 2},
 	} {
-		if got := a.admit(step.who, step.demand, step.applied, step.lagging); got != step.window || a.waiting() != step.waiting {
+		a.setCost(step.cost)
+		if got := a.admit(step.who, step.demand); got != step.window || a.waiting() != step.waiting {
 			t.Fatalf("%s: window %d with %d waiting, want %d with %d", step.what, got, a.waiting(), step.window, step.waiting)
 		}
 	}

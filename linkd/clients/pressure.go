@@ -11,8 +11,9 @@ import (
 // sessions, then requests to the switch. MonitorStarts wait for admission instead. Events and deadlines
 // are never rejected; a link is read no further at its limit.
 type Pressure struct {
-	// ApplyLag is how late this node applies entries. Set it before Run; it may be nil.
-	ApplyLag func() time.Duration
+	// ApplyLoad returns how late this node applies entries, and how long one command takes it. Set it
+	// before Run; it may be nil.
+	ApplyLoad func() (lag, cost time.Duration)
 
 	admission admission
 
@@ -68,13 +69,14 @@ func (p *Pressure) Run(ctx context.Context) {
 		case led.IsZero():
 			led = now
 		}
-		var commit, apply time.Duration
+		var commit, apply, cost time.Duration
 		if !led.IsZero() {
 			commit = min(p.oldest(), now.Sub(led))
 		}
-		if p.ApplyLag != nil {
-			apply = p.ApplyLag()
+		if p.ApplyLoad != nil {
+			apply, cost = p.ApplyLoad()
 		}
+		p.admission.setCost(cost)
 		p.note(commit, apply, now)
 		select {
 		case <-tick.C:

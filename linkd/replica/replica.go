@@ -117,8 +117,9 @@ func (r *Replica) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0
 // answer to each entry is []fsm.Result or an error. After an error nothing more
 // is applied.
 func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
+	commands := 0
 	r.saturation.begin()
-	defer r.saturation.end()
+	defer func() { r.saturation.end(commands) }()
 	answers := make([]any, len(logs))
 	applied := false
 	for i, l := range logs {
@@ -159,6 +160,7 @@ func (r *Replica) ApplyBatch(logs []*raft.Log) []any {
 		if applied = true; answers[i] == nil {
 			answers[i] = results
 		}
+		commands += len(results)
 		r.view.Store(r.machine.View())
 		r.tellWatchers(e, results)
 		r.keepHash(l.Index)

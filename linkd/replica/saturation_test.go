@@ -14,7 +14,7 @@ func TestSaturationNeedsMostOfTheTime(t *testing.T) {
 				time.Sleep(idle)
 				s.begin()
 				time.Sleep(apply)
-				s.end()
+				s.end(4)
 			}
 			return s.lasted()
 		}
@@ -23,6 +23,9 @@ func TestSaturationNeedsMostOfTheTime(t *testing.T) {
 		}
 		if got := run(9*time.Millisecond, time.Millisecond); got < time.Second {
 			t.Errorf("applying for 90 %% of a second: saturated for %v", got)
+		}
+		if got := s.cost(); got < 2*time.Millisecond || got > 2250*time.Microsecond {
+			t.Errorf("a command costs %v, want nearly a quarter of the latest batches' 9 ms", got)
 		}
 		if time.Sleep(maxIdle); s.lasted() != 0 {
 			t.Errorf("idle: saturated for %v", s.lasted())

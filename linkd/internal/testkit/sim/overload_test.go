@@ -79,6 +79,10 @@ func startCrowd(ctx context.Context, t *testing.T, running *sync.WaitGroup) *cro
 		running.Go(func() { s.Run(ctx) })
 		c.await("a T-Server has its snapshots", func() bool { return s.WaitSynced(ended()) == nil })
 	}
+	c.cost.Store(int64(usualCost))
+	for _, m := range c.machines {
+		m.running().Replica().DelayApply(func(e *fsmpb.Entry) { time.Sleep(time.Duration(len(e.Commands)) * time.Duration(c.cost.Load())) })
+	}
 	c.pbx.Locked(c.pbx.Model.Resume)
 	time.Sleep(2 * restTime)
 	return c
@@ -105,21 +109,19 @@ func (c *crowd) history() (text string) {
 	return text
 }
 
-func (c *crowd) slow(m *machine) {
-	m.running().Replica().DelayApply(func(e *fsmpb.Entry) { time.Sleep(time.Duration(len(e.Commands)) * time.Duration(c.cost.Load())) })
-}
-
-// failOver kills the leader, and sends its clients to the surviving follower, which it returns.
+// failOver starts the peak by killing the leader, and sends its clients to the surviving follower, which
+// it returns.
 func (c *crowd) failOver(slowLeader bool) (follower *machine) {
 	old := c.leader()
 	c.count(func(r *Result) { r.LastEpisode = len(r.History) })
 	c.target.Store(nil)
+	c.cost.Store(int64(peakCost))
 	old.crash(old.process)
 	c.await("another node leads", func() bool { return c.leader() != nil })
-	follower = c.machines[slices.IndexFunc(c.machines, func(m *machine) bool { return m != old && m != c.leader() })]
-	if c.slow(follower); slowLeader {
-		c.slow(c.leader())
+	if !slowLeader {
+		c.leader().running().Replica().DelayApply(func(*fsmpb.Entry) {})
 	}
+	follower = c.machines[slices.IndexFunc(c.machines, func(m *machine) bool { return m != old && m != c.leader() })]
 	c.target.Store(follower)
 	return follower
 }
@@ -162,7 +164,6 @@ func TestOverloadEndsByItself(t *testing.T) {
 					time.Sleep(time.Minute) // for goroutines that libraries leave to time out
 				}()
 				c := startCrowd(ctx, t, &running)
-				c.cost.Store(int64(peakCost))
 				follower := c.failOver(slowLeader)
 				replica := follower.running().Replica()
 				late := func() time.Duration {
