@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/linkd/setting"
 	"github.com/holdline/holdline/transport/csta"
 )
@@ -23,8 +24,8 @@ func (c Client) MayJoin(v *fsm.State, sw string, r *fsmpb.Request) *fsm.Refusal 
 	refuse := func(format string, args ...any) *fsm.Refusal {
 		return &fsm.Refusal{Category: "operation", Value: "privilegeViolationSpecifiedDevice", Text: fmt.Sprintf(format, args...)}
 	}
-	if d, _ := v.Device(sw, queue); d.GetKind() != fsmpb.DeviceKind_ACD && sharesAsterisk(v, sw) {
-		return refuse("queue %.70q is not a queue of switch %s, which shares its Asterisk with another switch: provision it with kind = \"acd\" if it is", r.Group, sw)
+	if d, _ := v.Device(sw, queue); d.GetKind() != fsmpb.DeviceKind_ACD && sharesQueues(v, sw) {
+		return refuse("queue %.70q is not a queue of switch %s, which shares its server with another switch: provision it with kind = \"acd\" if it is", r.Group, sw)
 	}
 	if allowed := c.groups(v); len(allowed) > 0 && !Covers(v, sw, allowed, queue) {
 		return refuse("%s may not join queue %.70q: add it to the groups of its client block", c.Name, r.Group)
@@ -58,10 +59,11 @@ func logsOff(r *fsmpb.Request) bool {
 	return r.Service == fsmpb.Service_SET_AGENT_STATE && r.Option == string(csta.RequestLoggedOff)
 }
 
-// sharesAsterisk reports whether a switch is one of several tenants that are configured for one Asterisk.
+// sharesQueues reports whether a switch is one of several tenants that are configured for one server with global
+// queue names.
 // The driver recognises tenants that are not configured.
-func sharesAsterisk(v *fsm.State, sw string) bool {
-	if s, _ := v.Switch(sw); s.GetProtocol() != "asterisk" {
+func sharesQueues(v *fsm.State, sw string) bool {
+	if s, _ := v.Switch(sw); !protocols.All.Named(s.GetProtocol()).GlobalQueues {
 		return false
 	}
 	for own := range v.Links() {
