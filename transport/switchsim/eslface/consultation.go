@@ -62,7 +62,7 @@ func (t *tenant) hearConsultation(c *call, ev *model.Event) bool {
 	case model.EvHeld, model.EvRetrieved, model.EvServiceInitiated:
 	case model.EvOriginated:
 		t.execute(x, "att_xfer", k.data)
-		x.set("variable_soft_holding_uuid", x.headers["Other-Leg-Unique-ID"])
+		x.set("variable_soft_holding_uuid", x.headers["Other-Leg-Unique-ID"], "variable_originate_disposition", "failure")
 		k.second, k.wire = c, t.loopback(x, ev.Called)
 		c.channels = []*channel{k.wire, x}
 	case model.EvConnectionCleared:
@@ -142,6 +142,7 @@ func (t *tenant) endConsultation(x, a, b *channel) {
 func (t *tenant) answerWire(a *channel) {
 	x := a.dialler
 	t.pickUp(a)
+	x.set("variable_originate_disposition", "SUCCESS")
 	peer, bridgeA := x.peer, x.bridgeA
 	t.bridge(x, a)
 	x.peer, x.bridgeA = peer, bridgeA

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ type session struct {
 	pending  chan struct{} // there are events
 	loggedIn bool
 	kinds    map[string]bool // subscribed
+	filters  []string        // header lines, of which an event needs one
 	events   []string
 }
 
@@ -89,6 +91,7 @@ func (s *session) queue(events []event) {
 	for _, ev := range events {
 		switch {
 		case !s.kinds[ev.kind] && !s.kinds["ALL"]:
+		case len(s.filters) > 0 && !slices.ContainsFunc(s.filters, func(line string) bool { return strings.Contains(ev.text, line) }):
 		case len(s.events) >= s.f.s.QueueFrames:
 			s.f.s.Model.Counts.Lost++
 		default:
@@ -174,6 +177,10 @@ func (s *session) execute(c command) (response string, last bool) {
 			s.kinds[name] = true
 		}
 		return reply("+OK event listener enabled plain"), false
+	case "filter":
+		name, value, _ := strings.Cut(c.arguments, " ")
+		s.filters = append(s.filters, plain(name, value))
+		return reply("+OK filter added. [" + name + "]=[" + value + "]"), false
 	case "sendevent":
 		id, kind := s.f.uuid(), c.arguments
 		if subclass := c.header("Event-Subclass"); subclass != "" {

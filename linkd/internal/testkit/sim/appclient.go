@@ -63,7 +63,7 @@ func newAppClient(w *world) attachment {
 		endedHere: map[string]bool{}, hookedEnds: map[string]string{},
 	}
 	a.observed.name, a.observed.IDsPerLink = "the event stream", w.o.has(LinkIDs)
-	a.observed.FollowsCalls = w.o.Protocol == Asterisk
+	a.observed.FollowsCalls = w.protocol.channels
 	a.observed.connection = func() (string, int) {
 		a.mu.Lock()
 		defer a.mu.Unlock()

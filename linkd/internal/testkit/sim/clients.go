@@ -134,7 +134,7 @@ func (w *world) startClients(ctx context.Context, running *sync.WaitGroup) {
 		}
 		c.TServer = tserver.New(tserver.Options{ // Gaps: clientLeg checks the events
 			Name: fmt.Sprint("extra", i+1), Links: links, Devices: w.devices, Gaps: true, Tap: c.observed.tap(c.record), TapLost: func(int) { c.observed.NoteGap() },
-			PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk,
+			PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.protocol.channels,
 			Dial:     func(ctx context.Context, to string) (net.Conn, error) { return confirming(dial(ctx, to)) },
 			Patience: patience * time.Duration(1+2*c.rnd.IntN(2)),
 		})

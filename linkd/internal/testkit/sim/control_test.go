@@ -55,9 +55,13 @@ func TestFailoverChangesNothing(t *testing.T) {
 	if p := os.Getenv("SIM_PROTOCOL"); p != "" {
 		all = []Protocol{Protocol(p)}
 	}
-	wanted, first := setting(t, "SIM_FAULTS", 10), uint64(setting(t, "SIM_SEED", 1))
-	perSeed := min(wanted, setting(t, "SIM_EPISODES", 25))
+	first := uint64(setting(t, "SIM_SEED", 1))
 	for _, p := range all {
+		wanted := setting(t, "SIM_FAULTS", 10)
+		if p == FreeSWITCH { // see directedProtocols
+			wanted = setting(t, "SIM_FAULTS", 4)
+		}
+		perSeed := min(wanted, setting(t, "SIM_EPISODES", 25))
 		t.Run(string(p), func(t *testing.T) {
 			var total Result
 			faults := 0
@@ -82,7 +86,7 @@ func TestFailoverChangesNothing(t *testing.T) {
 
 // A difference without a fault is an error of the comparison, or an accident in the product.
 func TestControlNodeAgreesWithoutFaults(t *testing.T) {
-	for _, p := range Protocols() {
+	for _, p := range directedProtocols() {
 		t.Run(string(p), func(t *testing.T) {
 			o := drawSingleFaults(t, uint64(setting(t, "SIM_SEED", 1)), p, 0)
 			o.Episodes = slices.Repeat([]Episode{{{Nothing, 0, 0, 10000, 0}}}, setting(t, "SIM_FAULTS", 2))

@@ -14,6 +14,7 @@ var layouts = map[string]Options{
 	"island":         {Island: true, With: []ClientKind{AppClient}},
 	"witness+island": {Witness: true, Island: true},
 	"asterisk":       {Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}},
+	"freeswitch":     {Protocol: FreeSWITCH, Island: true, With: []ClientKind{AppClient}},
 }
 
 // cutEpisodes puts each variant into an episode of its own. Transfers in between vary the leader.
@@ -71,6 +72,7 @@ func TestLeadershipPlacement(t *testing.T) {
 		"to the switch's site":                    {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Transfer, 1, 0, 100, 0}, {Latency, 2, 100, 45000, 0}}}}, "closer to the switches"},
 		"an island forms and heals":               {Options{Island: true, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"an island serves Asterisk":               {Options{Protocol: Asterisk, Island: true, With: []ClientKind{AppClient, Router}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
+		"an island serves FreeSWITCH":             {Options{Protocol: FreeSWITCH, Island: true, With: []ClientKind{AppClient}, Episodes: []Episode{{{Partition, 0, 0, 15000, 0}}}}, "an island formed or healed"},
 		"a firewall forgets its connections":      {Options{Delay: 15 * time.Millisecond, Episodes: []Episode{{{Firewall, 0, 0, 15000, 0}}}}, "replacing silent connections"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -100,6 +100,7 @@ func (d *domain) makeSwitch() (err error) {
 	if d.protocol = protocols[cmp.Or(d.o.Protocol, XML)]; d.protocol == nil {
 		return fmt.Errorf("%q is not one of the protocols %v", d.o.Protocol, Protocols())
 	}
+	d.o.With = slices.DeleteFunc(slices.Clone(d.o.With), func(k ClientKind) bool { return k == Router && d.protocol.noRoutes })
 	for i := range agents {
 		d.devices = append(d.devices, fmt.Sprint(1000+i))
 	}
@@ -188,7 +189,7 @@ func (d *domain) start(ctx context.Context, running *sync.WaitGroup) {
 	d.client = tserver.New(tserver.Options{
 		Name: "client of " + d.name, Links: links, Devices: d.monitored, Tap: d.observed.tap(d.judge.Received), TapLost: d.messagesLost,
 		Gaps:      d.protocol.csta, // the judge checks the order of events, more strictly
-		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.o.Protocol == Asterisk,
+		PerDevice: d.o.Protocol == BroadWorks, Rejoins: d.protocol.channels,
 		NoSnapshots: d.o.Island, Patience: patience, Dial: d.dial,
 	})
 	if d.observed.name, d.observed.connection = d.client.Name(), d.client.Link; d.o.hasControl() {

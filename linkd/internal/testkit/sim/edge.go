@@ -57,7 +57,7 @@ func newEdgeClient(w *world) attachment {
 	e := &edgeClient{w: w, rnd: rand.New(rand.NewPCG(w.o.Seed, 200)), received: map[string][]string{}}
 	e.TServer = tserver.New(tserver.Options{
 		Name: "the edge's client", Links: []string{w.listenerAddress(w.edge)}, Devices: w.devices, Stays: true, Gaps: true, Tap: e.observed.tap(e.record), TapLost: func(int) { e.observed.NoteGap() }, Patience: patience,
-		PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.o.Protocol == Asterisk, Dial: (&stack{network: w.net, ip: edgeIP}).dial,
+		PerDevice: w.o.Protocol == BroadWorks, Rejoins: w.protocol.channels, Dial: (&stack{network: w.net, ip: edgeIP}).dial,
 	})
 	e.observed.name, e.observed.stall = e.Name(), longestEdgeFault
 	w.control.observeTServer(&e.observed, w.devices, false)

@@ -7,7 +7,7 @@ import (
 
 // Other runs monitor the queue only if their seed draws that trait.
 func TestFailoverChangesNoQueueFigure(t *testing.T) {
-	for _, p := range Protocols() {
+	for _, p := range directedProtocols() {
 		if p == BER { // its journal is XML's
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/transport/switchsim/xmltree"
 )
 
-// moveJudge is the judge for Asterisk and BroadWorks, whose events do not map one to one to CSTA's.
+// moveJudge is the judge for switches without CSTA, whose events do not map one to one to CSTA's.
 // The client must receive the moves that every protocol reports: a station rings, answers, holds
 // and retrieves. The T-Server checks the order of all events, and the control node their content.
 // It is also a face of the switch.

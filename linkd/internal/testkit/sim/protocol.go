@@ -24,11 +24,19 @@ const (
 	BER        Protocol = "ber"
 	Asterisk   Protocol = "asterisk"
 	BroadWorks Protocol = "broadworks"
+	FreeSWITCH Protocol = "freeswitch"
 )
 
 // protocol has all that differs between the kinds of switch.
 type protocol struct {
 	csta bool
+	// channels says that the driver follows a graph of channels: it sees each call to its end, and a
+	// device can join a call without ringing.
+	channels bool
+	// noRoutes says that the driver has no route points.
+	noRoutes bool
+	// consultations are the desk's; nil: all of them.
+	consultations [][]deskStep
 	// traits are those that a switch without CSTA can have.
 	traits []Trait
 	// setUp makes a domain's switch and judge, and adds to its settings.
@@ -47,12 +55,16 @@ var protocols = map[Protocol]*protocol{
 	XML: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
 	BER: {csta: true, setUp: setUpCSTA, truth: modelTruth, standbys: associations, request: forwardTo, restart: restartCSTA},
 	Asterisk: {
-		traits: []Trait{Cold, TwoLinks, Restarts},
-		setUp:  setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, restart: restartAsterisk,
+		channels: true, traits: []Trait{Cold, TwoLinks, Restarts},
+		setUp: setUpAsterisk, truth: asteriskTruth, standbys: sessions, request: callTo, restart: restartAsterisk,
 	},
 	BroadWorks: {
 		traits: []Trait{Cold, TwoLinks, Restarts, SlowHeartbeat},
 		setUp:  setUpBroadWorks, truth: broadWorksTruth, standbys: channels, request: forwardTo, restart: failApplicationServer,
+	},
+	FreeSWITCH: {
+		channels: true, noRoutes: true, consultations: attXferConsultations, traits: []Trait{Cold, TwoLinks, Restarts},
+		setUp: setUpFreeSWITCH, truth: freeSWITCHTruth, standbys: sessions, request: callTo, restart: restartFreeSWITCH,
 	},
 }
 
@@ -205,7 +217,7 @@ func associations(d *domain) (all []standby) {
 	return all
 }
 
-// sessions lists the AMI connections. Each receives all events.
+// sessions lists the AMI or event socket connections. Each receives all events.
 func sessions(d *domain) (all []standby) {
 	for _, m := range d.w.machines {
 		d.w.net.each([]route{{switchIP, m.ip}}, func(c *conn) {

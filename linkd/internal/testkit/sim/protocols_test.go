@@ -2,11 +2,18 @@ package sim
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 )
+
+// directedProtocols are those of the directed tests. FreeSWITCH shares most of its driver with Asterisk,
+// so it is among them only if SIM_PROTOCOL names it.
+func directedProtocols() []Protocol {
+	return slices.DeleteFunc(Protocols(), func(p Protocol) bool { return p == FreeSWITCH && os.Getenv("SIM_PROTOCOL") != string(p) })
+}
 
 // Each kind of switch meets single failures of the leader and an outage, with every kind of client.
 // The partition lasts until the old leader has tried to open another BroadWorks channel.
@@ -14,9 +21,12 @@ func TestEveryProtocolAndClient(t *testing.T) {
 	episodes := []Episode{
 		{{Crash, 0, 700, 500, 0}}, {{Partition, 0, 700, 6000, 0}}, {{SwitchCut, 0, 700, 3000, 0}}, {{Bandwidth, 0, 0, 2000, 2}}, {{Outage, 0, 700, 2000, 0}},
 	}
-	for _, p := range Protocols() {
+	for _, p := range directedProtocols() {
 		t.Run(string(p), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: ClientKinds(), Control: true, Hurried: true, Episodes: episodes})
+			if protocols[p].noRoutes {
+				r.Routed = -1
+			}
 			if counts := []int{r.Events, r.ClientEvents, r.CiscoEvents, r.AppEvents, r.Responses, r.Steps, r.Routed, r.Votes, r.Controlled}; slices.Contains(counts, 0) {
 				t.Errorf("a check compared nothing: events of four clients, responses, steps, callers, votes and the control node's messages are %v", counts)
 			}
@@ -32,10 +42,10 @@ func TestComebackAtEachStepOfADialogue(t *testing.T) {
 	for i := range steps + 2 {
 		episodes = append(episodes, Episode{{Comeback, 0, 0, 100, i}})
 	}
-	for _, p := range []Protocol{Asterisk, BroadWorks} {
+	for _, p := range slices.DeleteFunc(directedProtocols(), func(p Protocol) bool { return protocols[p].csta }) {
 		t.Run(string(p), func(t *testing.T) {
 			r := mustHold(t, Options{Seed: 4 * uint64(setting(t, "SIM_SEED", 1)), Protocol: p, With: []ClientKind{Desk, Router}, Stepwise: true, Episodes: episodes})
-			if r.Steps < steps || r.Routed == 0 {
+			if r.Steps < steps || r.Routed == 0 && !protocols[p].noRoutes {
 				t.Errorf("%d steps had their effect, want %d; %d callers were routed", r.Steps, steps, r.Routed)
 			}
 		})
