@@ -63,7 +63,7 @@ ORDERS ?= .
 BIN   ?= bin
 ARCHS ?= amd64 arm64
 
-.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-asterisk soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
+.PHONY: help docs docs-examples build cross dist test-packages test test-quick test-repeat test-programs test-page race lint fmt generate fuzz check-identity simulate simulate-failovers simulate-cuts simulate-race release-linkd release-check record-release record-scenarios api-check test-asterisk test-freeswitch soak bench bench-failover bench-scale test-sites bench-profile pgo test-bench lint-bench
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -191,6 +191,15 @@ ASTERISK ?= $(shell PATH=$$PATH:/usr/sbin command -v asterisk)
 test-asterisk: ## a cluster, a real Asterisk (ASTERISK=path) and SIP phones; KILLS (20) leaders die
 	@test -n "$(ASTERISK)" || { echo "there is no asterisk here: say where with ASTERISK=path"; exit 1; }
 	ASTERISK=$(ASTERISK) go test ./linkd/drill -run TestRealAsterisk -count 1 -timeout 60m -v
+
+FREESWITCH ?= $(shell command -v freeswitch)
+
+# FreeSWITCH connects a socket to a public address at its start, so it gets a network with only loopback.
+test-freeswitch: test-programs ## a cluster, a real FreeSWITCH (FREESWITCH=path) and SIP phones; KILLS (20) leaders die
+	@test -n "$(FREESWITCH)" || { echo "freeswitch was not found: name it with FREESWITCH=path"; exit 1; }
+	go test -vet=off -c -o bin/test/drill ./linkd/drill
+	$(PROGRAMS) FREESWITCH=$(FREESWITCH) unshare --net --map-root-user sh -c \
+	  'ip link set lo up && bin/test/drill -test.run TestRealFreeSWITCH -test.timeout 60m -test.v'
 
 soak: ## ROUNDS (1) times every way of breaking a real cluster, at full length
 	HOLDLINE_SOAK=1 go test ./linkd/node ./linkd/links -count $(ROUNDS) -timeout 0

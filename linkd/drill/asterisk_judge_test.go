@@ -12,7 +12,7 @@ import (
 	"github.com/holdline/holdline/linkd/internal/apps/appevent"
 )
 
-// logJudge compares a node's records and figures with Asterisk's logs.
+// logJudge compares a node's records and figures with the PBX's logs.
 type logJudge struct {
 	t        *testing.T
 	flowOf   map[string]string
@@ -64,7 +64,7 @@ func (j *logJudge) link(records []*appevent.Call) (calls []*call, of map[string]
 	of = make(map[string]*call)
 	for _, r := range records {
 		if r.State != "ended" {
-			j.differs(&call{records: []*appevent.Call{r}}, "stuck", "Asterisk has no calls left")
+			j.differs(&call{records: []*appevent.Call{r}}, "stuck", "the PBX has no calls left")
 		}
 		if r.Into == "" {
 			of[r.ID] = &call{records: []*appevent.Call{r}}

@@ -39,7 +39,7 @@ func TestRealAsteriskRecords(t *testing.T) {
 	check(err)
 	t.Cleanup(pbx.Close)
 	check(pbx.AddCallCentre())
-	people := staff(ctx, pbx)
+	people := staff(ctx, pbx.Phones)
 	check(pbx.Start(ctx))
 	o := SceneOptions{Linkd: linkd, Dir: t.TempDir(), Agents: len(site.Stations), Serve: "any", Listeners: []string{"tservers"}, Apps: true}
 	o.Settings, err = fixture.AsteriskSettings(o.Dir, asterisk.User, asterisk.Secret)
@@ -51,23 +51,29 @@ func TestRealAsteriskRecords(t *testing.T) {
 	control := startControlNode(ctx, t, cluster, o, []string{pbx.AMI}, slices.Concat(site.Stations, []string{"7000", "7001", "7002"}))
 
 	calls, kills := fromEnvironment("CALLERS", 500), fromEnvironment("KILLS", 10)
-	check(people.playThroughKills(cluster, calls, kills, fromEnvironment("CALLS_PER_SECOND", 4)))
+	check(people.playThroughKills(cluster, slices.Concat(queueFlows, queueFlows, otherFlows), calls, kills, fromEnvironment("CALLS_PER_SECOND", 4)))
 	callers := awaitLogs(ctx, t, pbx)
 	t.Logf("%d callers in the CEL, through %d leader kills", len(callers), kills)
+	people.judge(t, cluster, control, callers)
+}
 
+// judge compares every node's records and figures with the PBX's logs, and the clients' events with the control node's.
+func (c *callCentre) judge(t *testing.T, cluster *Cluster, control *controlNode, callers []*asterisk.Caller) {
 	nodes := append(slices.Clone(cluster.Nodes), control.node)
 	reports := make([]*nodeReport, len(nodes))
 	for i, n := range nodes {
-		reports[i], err = readReport(ctx, n)
-		check(err)
+		var err error
+		if reports[i], err = readReport(c.ctx, n); err != nil {
+			t.Fatal(err)
+		}
 	}
-	j := &logJudge{t: t, flowOf: people.flowOf, reported: make(map[string]int)}
+	j := &logJudge{t: t, flowOf: c.flowOf, reported: make(map[string]int)}
 	j.records(callers, reports[0].records)
 	j.figures(callers, reports[0].figures)
 	for i, r := range reports[1:] {
 		r.compare(t, reports[0], nodes[i+1] == control.node)
 	}
-	control.compare(ctx)
+	control.compare(c.ctx)
 	(&switchboard{t: t, cluster: cluster}).nothingRepaired()
 }
 
@@ -81,10 +87,10 @@ func fromEnvironment(name string, otherwise int) int {
 
 // playThroughKills makes the calls in one batch per kill. The leader dies late in each batch, with calls in
 // every state. The next batch waits for its restart, so a slow machine gets no more calls than a fast one.
-func (c *callCentre) playThroughKills(cluster *Cluster, calls, kills, perSecond int) error {
+func (c *callCentre) playThroughKills(cluster *Cluster, flows []flow, calls, kills, perSecond int) error {
 	var playing sync.WaitGroup
 	defer playing.Wait()
-	flows, between := slices.Concat(queueFlows, queueFlows, otherFlows), time.Second/time.Duration(max(1, perSecond))
+	between := time.Second / time.Duration(max(1, perSecond))
 	for n, batch, batches := 0, 1, max(1, kills); batch <= batches; batch++ {
 		end := calls * batch / batches
 		restarted := make(chan error, 1)

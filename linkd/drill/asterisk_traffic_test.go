@@ -12,12 +12,12 @@ import (
 )
 
 // The flows below only make traffic. Agents are shared and times are random, so a call may go otherwise
-// than its flow's name says. Asterisk's logs say what happened.
+// than its flow's name says. The PBX's logs say what happened.
 
 // flow is what the people in one kind of call do.
 type flow struct {
 	name   string
-	dial   string
+	dial   string            // empty: caller makes the call
 	from   string            // a DN; empty: an external caller
 	caller func(c *customer) // nil: the caller waits for the others
 	phones []phoneStep       // for each phone that rings in turn; any further one talks
@@ -29,8 +29,9 @@ type phoneStep func(c *customer, p *asterisk.Phone, l *asterisk.Leg)
 // customer is one caller.
 type customer struct {
 	*callCentre
-	leg   *asterisk.Leg
-	steps chan phoneStep
+	number string // of an external caller
+	leg    *asterisk.Leg
+	steps  chan phoneStep
 }
 
 const (
@@ -80,10 +81,10 @@ var otherFlows = []flow{
 	{name: "outbound in vain", from: "1021", dial: asterisk.SilentNumber, caller: hangsUpAfter(1000, 2500)},
 }
 
-// callCentre has the people at the phones of a PBX with AddCallCentre.
+// callCentre has the people at the phones of asterisk.CallCentre, on either PBX.
 type callCentre struct {
 	ctx             context.Context
-	pbx             *asterisk.PBX
+	phones          map[string]*asterisk.Phone
 	pickup, parking sync.Mutex // each feature code serves one caller at a time
 
 	mu        sync.Mutex
@@ -94,9 +95,9 @@ type callCentre struct {
 var numberInFrom = regexp.MustCompile(`sip:(\d+)@`)
 
 // staff puts people at the phones. It must be called before the PBX starts.
-func staff(ctx context.Context, pbx *asterisk.PBX) *callCentre {
-	c := &callCentre{ctx: ctx, pbx: pbx, customers: make(map[string]*customer), flowOf: make(map[string]string)}
-	for _, p := range pbx.Phones {
+func staff(ctx context.Context, phones map[string]*asterisk.Phone) *callCentre {
+	c := &callCentre{ctx: ctx, phones: phones, customers: make(map[string]*customer), flowOf: make(map[string]string)}
+	for _, p := range phones {
 		switch p.Number {
 		case asterisk.AbsentDN, pickupDN, asterisk.SilentNumber:
 		case asterisk.BusyNumber:
@@ -134,13 +135,17 @@ func (c *callCentre) play(n int, f flow) {
 	for _, step := range f.phones {
 		who.steps <- step
 	}
+	if f.dial == "" {
+		f.caller(who)
+		return
+	}
 	if number := fmt.Sprintf("30555%05d", n); f.from == "" {
 		c.mu.Lock()
-		who.leg = c.pbx.Phones["carrier"].CallAs(number, f.dial)
-		c.customers[number], c.flowOf[number] = who, f.name
+		who.leg = c.phones["carrier"].CallAs(number, f.dial)
+		who.number, c.customers[number], c.flowOf[number] = number, who, f.name
 		c.mu.Unlock()
 	} else {
-		who.leg = c.pbx.Station(f.from).Call(f.dial)
+		who.leg = c.phones[f.from].Call(f.dial)
 	}
 	if f.caller != nil {
 		f.caller(who)
@@ -179,7 +184,7 @@ func isPickedUp(c *customer) {
 
 // dialAndTalk joins the caller by a feature code.
 func (c *customer) dialAndTalk(dn, code string) {
-	l := c.pbx.Station(dn).Call(code)
+	l := c.phones[dn].Call(code)
 	c.pause(2000, 3000)
 	c.hangUp(c.leg)
 	c.hangUp(l)

@@ -80,7 +80,7 @@ func NewSite(program string, site Site, fail func(format string, args ...any)) (
 		if legacy {
 			port = ports[1]
 		}
-		p, e := newPhone(name, port, fail)
+		p, e := NewPhone(name, port, fail)
 		if err = cmp.Or(err, e); e != nil {
 			return
 		}
@@ -225,7 +225,7 @@ func (a *PBX) Kill() {
 func (a *PBX) Close() {
 	a.Kill()
 	for _, p := range a.Phones {
-		p.close()
+		p.Close()
 	}
 	os.RemoveAll(a.dir)
 }

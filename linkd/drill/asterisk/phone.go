@@ -19,10 +19,11 @@ type Phone struct {
 	// EarlyMedia has it send 183 instead of 180, as many carriers do.
 	EarlyMedia bool
 
-	fail func(string, ...any)
-	name string // of its endpoint
-	port int
-	conn *net.UDPConn
+	fail    func(string, ...any)
+	name    string // of its endpoint
+	port    int
+	conn    *net.UDPConn
+	account account
 
 	mu      sync.Mutex
 	legs    map[string]*Leg // by Call-ID
@@ -40,10 +41,13 @@ type Leg struct {
 	state        string // calling, ringing, up, held or over
 	invite       map[string]string
 	seq          int
+	last         request // which a challenge makes it send again
 }
 
-func newPhone(name string, asterisk int, fail func(string, ...any)) (*Phone, error) {
-	conn, err := net.DialUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}, &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: asterisk})
+// NewPhone makes a phone for the PBX at a UDP port of 127.0.0.1. A wait that times out is reported to
+// fail, which does not return.
+func NewPhone(name string, pbx int, fail func(string, ...any)) (*Phone, error) {
+	conn, err := net.DialUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}, &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: pbx})
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +56,8 @@ func newPhone(name string, asterisk int, fail func(string, ...any)) (*Phone, err
 	return p, nil
 }
 
-func (p *Phone) close() {
+// Close releases the phone's ports. It does not end its calls.
+func (p *Phone) Close() {
 	p.conn.Close()
 	if p.audio != nil {
 		p.audio.conn.Close()
@@ -145,6 +150,10 @@ func (p *Phone) take(text string) {
 		l.state = "over"
 	default: // NOTIFY, OPTIONS, UPDATE
 		l.answer(h, "200 OK", "")
+		if method == "NOTIFY" && h["event"] == "talk" && l.state == "ringing" {
+			l.answer(l.invite, "200 OK", p.sdp("sendrecv"))
+			l.state = "up"
+		}
 		_, told, _ := strings.Cut(text, "\r\n\r\nSIP/2.0 ")
 		if method == "NOTIFY" && (strings.HasPrefix(told, "180") || strings.HasPrefix(told, "200")) && l.state != "over" { // it is transferred
 			l.ask("BYE", "", "")
@@ -188,6 +197,7 @@ func (l *Leg) ask(method, more, body string) {
 	p := l.phone
 	if method != "ACK" && method != "CANCEL" {
 		l.seq++
+		l.last = request{method, more, body, l.far}
 	}
 	far := ""
 	if l.far != "" {
@@ -197,13 +207,19 @@ func (l *Leg) ask(method, more, body string) {
 	if p.Number != p.name {
 		identity = fmt.Sprintf("P-Asserted-Identity: <sip:%s@127.0.0.1>\r\n", p.Number)
 	}
-	p.write(fmt.Sprintf("%s %s SIP/2.0\r\nVia: SIP/2.0/UDP 127.0.0.1:%d;rport;branch=z9hG4bK%s%d\r\nMax-Forwards: 70\r\nFrom: <sip:%s@127.0.0.1>;tag=%s\r\nTo: <%s>%s\r\nCall-ID: %s\r\nCSeq: %d %s\r\nContact: <sip:%s@127.0.0.1:%d>\r\n%s%s%s",
-		method, cmp.Or(l.target, l.to), p.port, l.own, l.seq, p.name, l.own, l.to, far, l.id, l.seq, method, p.name, p.port, identity, more, content(body)))
+	p.write(fmt.Sprintf("%s %s SIP/2.0\r\nVia: SIP/2.0/UDP 127.0.0.1:%d;rport;branch=z9hG4bK%s%d\r\nMax-Forwards: 70\r\nFrom: <sip:%s@%s>;tag=%s\r\nTo: <%s>%s\r\nCall-ID: %s\r\nCSeq: %d %s\r\nContact: <sip:%s@127.0.0.1:%d>\r\n%s%s%s",
+		method, cmp.Or(l.target, l.to), p.port, l.own, l.seq, p.name, cmp.Or(p.account.domain, "127.0.0.1"), l.own, l.to, far, l.id, l.seq, method, p.name, p.port, identity, more, content(body)))
 }
 
 func (l *Leg) response(first string, h map[string]string) {
 	var status int
 	_, _ = fmt.Sscanf(first, "SIP/2.0 %d", &status)
+	if l.authenticate(status, h) {
+		return
+	}
+	if strings.HasSuffix(h["cseq"], "REGISTER") && status == 200 {
+		l.state = "over"
+	}
 	if !strings.HasSuffix(h["cseq"], "INVITE") {
 		return
 	}

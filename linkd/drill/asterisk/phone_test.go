@@ -15,11 +15,11 @@ func TestPhoneCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer far.Close()
-	p, err := newPhone("trunk0100", far.LocalAddr().(*net.UDPAddr).Port, t.Fatalf)
+	p, err := NewPhone("trunk0100", far.LocalAddr().(*net.UDPAddr).Port, t.Fatalf)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close()
+	defer p.Close()
 	p.Number = "5550100"
 	read := func(method string) (text string, from *net.UDPAddr) {
 		t.Helper()
