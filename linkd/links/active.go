@@ -63,6 +63,9 @@ func newActiveLink(s *switchLeader, l *link, conn driver.Conn, proof standbyproo
 		mailbox: newMailbox(), m: s.m, leader: s, sw: s.sw, link: l, conn: conn, proof: proof, settings: settings,
 		log: s.m.log.With("switch", s.sw, "link", l.name), resumed: make(chan struct{}),
 	}
+	if line, ok := conn.(interface{ WatchProgress(func() uint64) }); ok {
+		line.WatchProgress(func() uint64 { return s.m.o.Replica.View().Index() })
+	}
 	a.requests.a = a
 	a.routers = routers{a: a, jobs: make(jobs)}
 	a.monitors = monitors{a: a, jobs: make(jobs)}

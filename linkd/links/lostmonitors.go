@@ -62,7 +62,7 @@ func (a *activeLink) monitorsLost(v *fsm.State) bool {
 		a.contradicted = false
 		return false
 	}
-	if a.sink.quiet() >= lostAfter {
+	if a.sink.quiet() >= lostAfter && !a.sink.backlog() { // a link that is not being read proves nothing
 		return true
 	}
 	if !a.contradicted {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
+	"github.com/holdline/holdline/transport/switchsim"
 )
 
 func TestResyncYieldsToABusyNode(t *testing.T) {
@@ -44,4 +45,33 @@ func TestResyncYieldsToABusyNode(t *testing.T) {
 			r.await(5*time.Second, "the rest at the full rate", ready)
 		})
 	}
+}
+
+// Other entries commit, while the leader's events wait.
+func TestLinkOutlastsABacklogButNotAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil, "a")
+		defer r.close()
+		r.begin("a")
+		epoch := r.epoch()
+		r.nodes["a"].Lag(time.Minute)
+		call := r.do(switchsim.Move{Action: "dial", Device: "1900", To: "1901"})
+		r.do(switchsim.Move{Action: "answer", Device: "1901", Call: call})
+		for range unappliedFacts/4 + 1 { // four events each
+			r.do(switchsim.Move{Action: "hold", Device: "1900", Call: call})
+			r.do(switchsim.Move{Action: "retrieve", Device: "1900", Call: call})
+		}
+		sw, _ := r.state().Switch("sw")
+		for range 2 * stallTimeout / time.Second {
+			time.Sleep(time.Second)
+			r.apply(&fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: new(fsmpb.SessionProgress)}})
+		}
+		if l := r.nodes["a"].link(sw.Link); l.Losses != 0 || l.Epoch != epoch {
+			t.Errorf("while entries were applied: %+v", l)
+		}
+		time.Sleep(2 * stallTimeout)
+		if l := r.nodes["a"].link(sw.Link); l.Losses != 1 {
+			t.Errorf("after none was: %+v", l)
+		}
+	})
 }

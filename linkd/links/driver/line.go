@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -15,6 +16,8 @@ type Line struct {
 	Life
 	Facts
 	Queue
+
+	progress atomic.Pointer[func() uint64]
 }
 
 // NewLine makes the line of a connection that has just begun. It ends if facts can't leave.
@@ -28,9 +31,20 @@ func NewLine(l Limits) *Line {
 	return line
 }
 
+// WatchProgress makes Limits.Stall count only while a number does not change, such as the applied index.
+// A link that merely waits its turn must stay: its successor would add monitors and a resync to the backlog.
+func (l *Line) WatchProgress(progress func() uint64) { l.progress.Store(&progress) }
+
 func (l *Line) awaitStall(limit time.Duration) {
-	for wait := limit; l.Pause(wait); {
-		stuck := l.Busy()
+	var last uint64
+	var moved time.Time
+	for wait := limit; l.Pause(min(wait, limit/10)); {
+		if progress := l.progress.Load(); progress != nil {
+			if now := (*progress)(); now != last {
+				last, moved = now, time.Now()
+			}
+		}
+		stuck := min(l.Busy(), time.Since(moved))
 		if stuck >= limit {
 			l.End(ErrStalled)
 			return
