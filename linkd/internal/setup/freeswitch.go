@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"strings"
 
 	ami "github.com/holdline/holdline/transport/ami/inventory"
 	"github.com/holdline/holdline/transport/esl"
@@ -90,6 +91,7 @@ func (d *draft) askDomain(ctx context.Context) error {
 
 // printSocketSettings shows what a FreeSWITCH on another host needs to admit the nodes.
 func (d *draft) printSocketSettings(ctx context.Context) {
+	loopback := fmt.Sprintf(aclLines.allow, "127.0.0.1/32") // for fs_cli and FusionPBX
 	d.printf(`
 Unless it is on the nodes' host, FreeSWITCH needs these settings in event_socket.conf.xml:
 
@@ -99,13 +101,12 @@ Unless it is on the nodes' host, FreeSWITCH needs these settings in event_socket
 and this list in acl.conf.xml (FusionPBX: as an access control):
 
 <list name="holdline" default="deny">
-  <node type="allow" cidr="127.0.0.1/32"/>
 %s</list>
 
 Then run fs_cli -x reloadacl, and fs_cli -x 'reload mod_event_socket'.
 The event socket's password is as good as a shell on the PBX: use a long one.
 
-`, d.admitted(ctx, d.layout, d.links, aclLines))
+`, loopback+strings.ReplaceAll(d.admitted(ctx, d.layout, d.links, aclLines), loopback, ""))
 	d.sectionShown = true
 }
 

@@ -149,7 +149,9 @@ func (d drawing) connect(c *callgraph.Channel, e esl.Event) {
 	d.listing.Bridged(c, false)
 	switch by := d.Channels[d.diallerOf(e)]; {
 	case c.Dialled && diallerOf(e) == "":
-		c.Alerts = c.Phone && e[variable+requestedTo] == ""
+		if c.Alerts = c.Phone && e[variable+requestedTo] == ""; e[variable+requestedBy] != "" {
+			d.Fork(c)
+		}
 		d.listing.Originated(c)
 	case by != nil && c.Bridge == "" && (!c.Answered || by.Queue != ""):
 		d.listing.DialledBy(c, by)

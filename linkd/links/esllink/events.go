@@ -27,6 +27,8 @@ const (
 	destination = "Caller-Destination-Number"
 	// requestedTo is the destination of a call that FreeSWITCH makes for a client.
 	requestedTo = "holdline_to"
+	// requestedBy identifies that request. origination_uuid cannot: only one of a user's phones would ring.
+	requestedBy = "holdline_job"
 	// transfersTo marks a channel whose call a client transfers, because uuid_transfer leaves no mark.
 	transfersTo = "holdline_transfer"
 )
@@ -37,7 +39,7 @@ var headers = append(strings.Fields(`Unique-ID Channel-Name Channel-Call-State C
 	Caller-Privacy-Hide-Number Caller-Privacy-Hide-Name Caller-Channel-Answered-Time Bridge-A-Unique-ID Bridge-B-Unique-ID
 	Application Application-Data Job-UUID Job-Command Action Conference-Unique-ID Valet-Extension Bridge-To-UUID
 	CC-Action CC-Queue CC-Agent CC-Agent-Status CC-Agent-State CC-Agent-Contact CC-Agent-Bridged CC-Member-Session-UUID CC-Cause CC-Cancel-Reason
-	from-user from-host user host call-id`), variables(requestedTo, transfersTo, `domain_name requested_domain_name user_name sip_authorized
+	from-user from-host user host call-id`), variables(requestedTo, requestedBy, transfersTo, `domain_name requested_domain_name user_name sip_authorized
 	dialed_user dialed_domain sip_gateway_name sip_req_user sip_term_status sip_hangup_disposition originator ent_originate_aleg_uuid
 	other_loopback_leg_uuid group_confirm_key endpoint_disposition originate_disposition transfer_destination transfer_disposition transfer_to refer_uuid
 	att_xfer_kill_uuid soft_holding_uuid bridge_uuid current_application current_application_data
@@ -165,7 +167,7 @@ func (t *tenant) sighting(e esl.Event) callgraph.Sighting {
 	default: // it may be a trunk that authenticates
 		endpoint = user
 	}
-	s.Name = partyName(s.ID, endpoint)
+	s.Name = partyName(cmp.Or(e[variable+requestedBy], s.ID), endpoint) // see Graph.Fork
 	return s
 }
 

@@ -166,6 +166,7 @@ func (p *picture) create(e esl.Event) *callgraph.Channel {
 	case diallerOf(e) != "":
 		c.Dialled = true // for a caller that has gone, or that a bridge will show
 	case to != "":
+		p.Fork(c)
 		p.RequestedFor(c, to)
 		p.Originate(c, "")
 	default:

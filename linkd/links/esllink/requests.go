@@ -187,9 +187,8 @@ func (r *request) associate() error {
 	return r.finish(commands...)
 }
 
-// newChannelID returns the ID of the channel that the request creates. FreeSWITCH makes no second one while
-// it lives. It is a UUID, because FusionPBX's call records need that.
-func (r *request) newChannelID() string {
+// jobID returns the Job-UUID of the request's originate.
+func (r *request) jobID() string {
 	h := sha256.Sum256(fmt.Appendf(nil, "%s/%s/%d", r.o.Cluster, r.o.Switch, r.Intent))
 	h[6], h[8] = h[6]&0x0f|0x80, h[8]&0x3f|0x80 // version 8 of RFC 9562
 	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16])
@@ -206,21 +205,27 @@ func (r *request) makeCall() error {
 	if !user.Valid() || r.tenant.names.DN(r.Request.Device) == "" && !callgraph.IsNumber(r.Request.Device) {
 		return errCallingDevice // a name with an @ would be another tenant's phone
 	}
-	id, v := r.newChannelID(), r.dialVariables()
-	v.Set("origination_uuid", esl.ID(id))
+	id, v := r.jobID(), r.dialVariables()
+	v.Set(requestedBy, esl.ID(id))
 	for _, name := range []string{requestedTo, "origination_caller_id_number", "origination_caller_id_name"} {
 		v.Set(name, to)
 	}
 	if r.Request.Option == "doNotPrompt" {
 		v.Set("sip_auto_answer", esl.Phrase("true"))
 	}
-	r.Result.Connection = &fsmpb.SwitchConn{Call: id, Device: r.Request.Device}
 	return r.until(func(p *picture) bool {
-		made := p.Channels[id] != nil || p.HasEnded(id)
-		if !made && r.last["Job-UUID"] == id {
+		switch call := r.last[channelID]; id {
+		case r.last[variable+requestedBy]:
+			if c := p.Channels[call]; c.InCall() {
+				call = c.Call.Name
+			}
+			r.Result.Connection = &fsmpb.SwitchConn{Call: call, Device: r.Request.Device}
+		case r.last["Job-UUID"]:
 			r.Refuse(errCallingDevice) // it is not registered
+		default:
+			return false
 		}
-		return made || r.last["Job-UUID"] == id
+		return true
 	}, esl.Background(esl.ID(id), "originate %suser/%s@%s %s XML %s", v.Word(), user, esl.Name(r.own.Domain), to, esl.Name(r.own.Context)))
 }
 

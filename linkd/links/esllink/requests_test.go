@@ -96,7 +96,7 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		want                    string // the commands, or the refusal
 	}{
 		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101", Destination: "tel:+1-555", Option: "doNotPrompt", Data: ticket("ticket", "a,b")},
-			"bgapi originate {domain_name=acme.test,ticket=a%2Cb,origination_uuid=NEW,holdline_to=+1555,origination_caller_id_number=+1555," +
+			"bgapi originate {domain_name=acme.test,ticket=a%2Cb,holdline_job=NEW,holdline_to=+1555,origination_caller_id_number=+1555," +
 				"origination_caller_id_name=+1555,sip_auto_answer=true}user/101@acme.test +1555 XML acme.test\nJob-UUID: NEW"},
 		{"inbound-hold", "start", "", &q{Service: fsmpb.Service_MAKE_CALL, Device: "101@beta.test", Destination: "102"}, "invalidCallingDeviceID"},
 		{"inbound-hold", "ringing", "101", &q{Service: fsmpb.Service_ANSWER_CALL}, "uuid_phone_event <101> talk"},
@@ -175,10 +175,33 @@ func TestConsultationIsSettledByItsEvents(t *testing.T) {
 	})
 }
 
+func TestMakeCallRingsAllPhonesOfAUserInOneCall(t *testing.T) {
+	for _, order := range [][2]string{{"desk", "app"}, {"app", "desk"}} {
+		atMark(t, "inbound-hold", "start", func(d *desk) {
+			d.start(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "101", Destination: "102"}})
+			job := (&request{Conn: d.c, Task: &graphlink.Task{Intent: 7}}).jobID()
+			send := func(name, phone, state string) {
+				d.send("Event-Name: CHANNEL_" + name + "\nUnique-ID: " + phone + "\nChannel-Name: sofia/internal/101@" + phone + "\nAnswer-State: " + state +
+					"\nCall-Direction: outbound\nChannel-Presence-ID: 101@acme.test\nvariable_holdline_to: 102\nvariable_holdline_job: " + job)
+			}
+			for _, name := range []string{"CREATE", "PROGRESS"} {
+				send(name, "desk", "ringing")
+				send(name, "app", "ringing")
+			}
+			send("ANSWER", order[0], "answered")
+			send("HANGUP", order[1], "hangup\nHangup-Cause: LOSE_RACE")
+			send("HANGUP", order[0], "hangup\nHangup-Cause: NORMAL_CLEARING")
+			if got, want := d.k.events(), "service_initiated 1/101, originated 1/101, cleared 1/101"; got != want || d.outcome().GetConnection().GetCall() != "desk" {
+				t.Errorf("%s answers: got %s and %v, want %s", order[0], got, d.outcome(), want)
+			}
+		})
+	}
+}
+
 func TestMakeCallFromAnUnregisteredPhoneIsRefused(t *testing.T) {
 	atMark(t, "inbound-hold", "start", func(d *desk) {
 		d.start(&driver.Order{Request: &fsmpb.Request{Service: fsmpb.Service_MAKE_CALL, Device: "105", Destination: "102"}})
-		for _, job := range []string{"another", (&request{Conn: d.c, Task: &graphlink.Task{Intent: 7}}).newChannelID()} {
+		for _, job := range []string{"another", (&request{Conn: d.c, Task: &graphlink.Task{Intent: 7}}).jobID()} {
 			d.send("Event-Name: BACKGROUND_JOB\nJob-Command: originate\nJob-UUID: " + job)
 			if refused := d.outcome().GetValue() == "invalidCallingDeviceID"; refused == (job == "another") {
 				t.Errorf("after job %s: %v", job, d.outcome())

@@ -133,6 +133,16 @@ func (g *Graph) Originate(to *Channel, line string) {
 	g.refresh(to.Call, detail{})
 }
 
+// Fork puts a new channel into the call of the parties that have its name. They are the phones of one user,
+// which the PBX itself calls together.
+func (g *Graph) Fork(c *Channel) {
+	for _, x := range g.Channels {
+		if x.Name == c.Name && !x.IsWire() {
+			g.join(x, c)
+		}
+	}
+}
+
 // BeginDial takes a dial by a channel that is at an extension.
 func (g *Graph) BeginDial(from, to *Channel, exten string) {
 	if !to.InCall() {
