@@ -66,20 +66,23 @@ func Read(options []*fsmpb.Option, into ...any) error {
 
 // read gives an option to the setting that it is for, if the struct has it.
 func read(o *fsmpb.Option, fields []Field) (known bool, err error) {
-	for _, f := range fields {
-		switch {
-		case f.Block && f.Value.Kind() == reflect.Pointer:
-			block := f.Value
-			if block.IsNil() {
-				block = reflect.New(f.Value.Type().Elem())
-				SetDefaults(block.Elem())
-			}
-			if known, err = read(o, Fields(block.Elem())); known {
-				f.Value.Set(block)
-				return known, err
-			}
-		case o.Name != "" && f.option() == o.Name:
+	for _, f := range fields { // before the blocks, whose defaults are slow to set
+		if o.Name != "" && f.option() == o.Name {
 			return true, f.setLogged(o.Value)
+		}
+	}
+	for _, f := range fields {
+		if !f.Block || f.Value.Kind() != reflect.Pointer {
+			continue
+		}
+		block := f.Value
+		if block.IsNil() {
+			block = reflect.New(f.Value.Type().Elem())
+			SetDefaults(block.Elem())
+		}
+		if known, err = read(o, Fields(block.Elem())); known {
+			f.Value.Set(block)
+			return known, err
 		}
 	}
 	return false, nil
