@@ -171,7 +171,7 @@ func (k *desk) ask(ctx context.Context, service string) error {
 		parameters = connection("activeCall", "connected") + connection("heldCall", "hold")
 	}
 	if strings.Contains(parameters, "<callID></callID>") {
-		return fmt.Errorf("the client does not know the calls for %s: %w", service, tserver.Refusal{})
+		return fmt.Errorf("the client does not know the calls for %s, only %v: %w", service, calls, tserver.Refusal{})
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseLimit/2)
 	defer cancel()

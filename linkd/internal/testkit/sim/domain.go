@@ -51,6 +51,7 @@ type domain struct {
 	links     string        // their blocks of the configuration
 	observed  observed      // the client
 	requests  requests
+	recovery  recovery
 	cue       *pendingCue // the switch's mutex guards it
 	faults    int         // of the client, at the last check
 	// standbys had all monitors at the start of the episode, on nodes that it neither harms nor drains.

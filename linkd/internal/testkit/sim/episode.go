@@ -242,6 +242,8 @@ func (d *domain) unserved(leader *machine) string {
 		return "the client lacks monitors"
 	case len(d.protocol.standbys(d)) < monitoring:
 		return "a standby lacks monitors"
+	case d.recovery.isPending():
+		return "calls wait for sofia recover"
 	}
 	return ""
 }
