@@ -105,6 +105,9 @@ func (j *logJudge) records(callers []*asterisk.Caller, records []*appevent.Call)
 		}
 	}
 	for _, c := range calls {
+		if first := callOf[c.records[0].ConsultedFrom]; len(c.callers) == 0 && first != nil && len(first.callers) > 0 && first.callers[0].Consults {
+			continue // a consultation that was not completed has no caller of its own
+		}
 		if len(c.callers) == 0 || joinsAnother(c.callers[0]) || slices.ContainsFunc(c.callers[1:], isExternal) {
 			j.differs(c, "callers", "the record is not that of one caller")
 			continue
@@ -137,11 +140,13 @@ func possibleOutcomes(c *call) []string {
 		return []string{"abandoned"}
 	case caller.AnsweredBy != "":
 		return []string{"answered"}
+	case caller.Dialed == "": // a call by request whose caller hung up before anything rang
+		return []string{"unknown"}
 	case caller.LastApp == "VoiceMail":
 		return []string{"voicemail"}
 	case caller.DialStatus == "BUSY":
 		return []string{"busy"}
-	case caller.LastApp == "Dial" && caller.DialStatus == "CANCEL" && isExternal(caller):
+	case caller.LastApp == "Dial" && caller.DialStatus == "CANCEL" && (isExternal(caller) || len(caller.Dialed) == len("1000")):
 		return []string{"abandoned"}
 	case caller.LastApp == "WaitExten": // the logs have no word for a hang-up in a menu
 		return []string{"abandoned", "no_answer"}

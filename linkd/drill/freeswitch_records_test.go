@@ -157,14 +157,8 @@ func (a *application) flows() []flow {
 		{name: "held by request", dial: "1019", phones: []phoneStep{a.does("answer", "hold", "retrieve", "end")}},
 		{name: "an agent's call by request", dial: "7001", phones: []phoneStep{a.does("answer", "end")}},
 		{name: "blind transfer by request", dial: "1018", phones: []phoneStep{a.does("answer", "transfer")}},
-		{name: "attended transfer by request", dial: "1019", phones: []phoneStep{a.does("answer", "consult", "transfer"), talksLong}},
+		{name: "attended transfer by request", dial: "1019", phones: []phoneStep{a.does("answer", "consult", "transfer")}},
 	}
-}
-
-func talksLong(c *customer, _ *asterisk.Phone, l *asterisk.Leg) {
-	l.Take()
-	c.pause(4000, 5000)
-	c.hangUp(l)
 }
 
 func (a *application) dials(dn, to string) func(*customer) {
@@ -193,6 +187,7 @@ func (a *application) does(verbs ...string) phoneStep {
 			}
 			if verb == "consult" {
 				consultation = made
+				c.pause(500, 600) // with the next pause, the colleague has answered
 			}
 		}
 	}

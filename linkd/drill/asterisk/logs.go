@@ -41,6 +41,8 @@ type Caller struct {
 	LastApp        string  // from the CDR
 	Visits         []Visit // from queue_log, also of the channels that Asterisk made for it
 	Lines          []string
+	// Consults says that a party of the call has made a second call on its own channel.
+	Consults bool
 }
 
 // Visit is one stay in a queue.

@@ -15,8 +15,8 @@ import (
 
 // cdrFields are the channel variables in each row of the CDR, which has one row for each channel.
 var cdrFields = strings.Fields(`uuid channel_name direction originating_leg_uuid cc_member_session_uuid other_loopback_leg_uuid
-presence_id sip_gateway_name sip_req_user sip_P-Asserted-Identity start_uepoch answer_uepoch hangup_cause originate_disposition
-cc_side cc_queue cc_queue_joined_epoch cc_queue_answered_epoch cc_queue_canceled_epoch cc_cause cc_agent`)
+presence_id sip_gateway_name sip_req_user sip_P-Asserted-Identity start_uepoch progress_uepoch answer_uepoch hangup_cause originate_disposition
+cc_side cc_queue cc_queue_joined_epoch cc_queue_canceled_epoch cc_cause`)
 
 func cdrTemplate() string { return `"${` + strings.Join(cdrFields, `}","${`) + `}"` }
 
@@ -98,18 +98,25 @@ func parseCDR(text string) (callers []*asterisk.Caller, err error) {
 		if r.parent() != "" && r.number("answer_uepoch") > 0 && c.AnsweredBy == "" {
 			c.AnsweredBy = r.party()
 		}
+		if r.parent() != "" && r.number("progress_uepoch") > 0 && c.Dialed == "" { // by originate
+			c.Dialed = r.party()
+		}
+		c.Consults = c.Consults || strings.HasPrefix(r["channel_name"], "loopback/")
 		if r["cc_side"] == "member" {
-			c.Visits = append(c.Visits, r.visit())
+			c.Visits = append(c.Visits, r.visit(rows))
 		}
 	}
 	return callers, nil
 }
 
-func (r row) visit() asterisk.Visit {
+// visit takes the time of the answer from the agent's channel: cc_queue_answered_epoch can be a second later.
+func (r row) visit(all []row) asterisk.Visit {
 	queue, _, _ := strings.Cut(r["cc_queue"], "@")
 	joined := r.number("cc_queue_joined_epoch")
-	if answered := r.number("cc_queue_answered_epoch"); answered > 0 {
-		return asterisk.Visit{Order: joined, Queue: queue, Result: "CONNECT", Member: strings.TrimPrefix(r["cc_agent"], "agent-"), WaitSeconds: answered - joined}
+	for _, agent := range all {
+		if answered := agent.number("answer_uepoch") / 1e6; answered > 0 && agent["cc_member_session_uuid"] == r["uuid"] && r["cc_cause"] == "answered" {
+			return asterisk.Visit{Order: joined, Queue: queue, Result: "CONNECT", Member: agent.party(), WaitSeconds: answered - joined}
+		}
 	}
 	return asterisk.Visit{Order: joined, Queue: queue, Result: "ABANDON", WaitSeconds: r.number("cc_queue_canceled_epoch") - joined}
 }

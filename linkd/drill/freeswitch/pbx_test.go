@@ -22,10 +22,10 @@ func TestOnlyLoopbackIsAccepted(t *testing.T) {
 func TestCDRGivesEachCallerItsAnswerAndVisit(t *testing.T) {
 	var text string
 	for _, r := range []row{
-		{"uuid": "b", "direction": "outbound", "cc_member_session_uuid": "t", "presence_id": "1001@centre.test", "start_uepoch": "3", "answer_uepoch": "4"},
+		{"uuid": "b", "direction": "outbound", "cc_member_session_uuid": "t", "presence_id": "1001@centre.test", "start_uepoch": "3", "answer_uepoch": "13500000"},
 		{"uuid": "a", "direction": "outbound", "cc_member_session_uuid": "t", "presence_id": "1000@centre.test", "start_uepoch": "2", "answer_uepoch": "0"},
 		{"uuid": "t", "direction": "inbound", "sip_P-Asserted-Identity": "<sip:3055501@127.0.0.1>", "sip_req_user": "7000", "start_uepoch": "1",
-			"cc_queue": "7000@centre.test", "cc_queue_joined_epoch": "10", "cc_queue_answered_epoch": "13", "cc_agent": "agent-1001"},
+			"cc_queue": "7000@centre.test", "cc_queue_joined_epoch": "10", "cc_side": "member", "cc_cause": "answered"},
 	} {
 		var fields []string
 		for _, name := range cdrFields {
