@@ -172,7 +172,19 @@ func (r *round) compareStream(s Stream) {
 			}
 		}
 	}
-	r.Difference = difference
+	r.Difference = difference + r.describePairs(s)
+}
+
+// describePairs lists the calls that begin as a stream does, with their counterparts. Identical calls are
+// paired in order, so a missing one shows only at the last.
+func (r *round) describePairs(s Stream) string {
+	var text strings.Builder
+	for _, o := range r.tested.order {
+		if first := r.tested.streams[o][0]; s.Call != "" && o.Name == s.Name && first.text == r.tested.streams[s][0].text {
+			fmt.Fprintf(&text, "\n  call %s of %s on connection %d is the control node's %q", o.Call, first.at.UTC().Format("04:05.000"), first.connection, r.next.controlID[o.Call])
+		}
+	}
+	return text.String()
 }
 
 func sortedKinds(messages []receipt) (kinds []string) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -257,15 +258,23 @@ func (c *control) restart() {
 		}
 	})
 	time.Sleep(w.lag + 2*step)
-	busy := func(t *streams.Transcript) bool { return time.Since(t.LastReceipt()) < 2*step }
-	for began := time.Now(); slices.ContainsFunc(c.transcripts(), busy) && time.Since(began) < settleLimit; {
-		time.Sleep(step / 2)
-	}
+	c.awaitSilence(2 * step)
 	for _, o := range c.observed {
 		o.comparison.Skip()
 	}
 	for _, t := range c.transcripts() {
 		t.Restart()
+	}
+}
+
+// awaitSilence waits until no client has received anything for a time. A comparison that allows a gap
+// does not notice a message in flight, and the next one would take it for an extra message.
+func (c *control) awaitSilence(length time.Duration) {
+	busy := func(t *streams.Transcript) bool { return time.Since(t.LastReceipt()) < length }
+	for began := time.Now(); c != nil && time.Since(began) < settleLimit; time.Sleep(step / 2) {
+		if synctest.Wait(); !slices.ContainsFunc(c.transcripts(), busy) {
+			return
+		}
 	}
 }
 

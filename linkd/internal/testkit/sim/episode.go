@@ -52,7 +52,7 @@ func (w *world) episode(e Episode) {
 			target(f.Node).doomed.Store(true)
 		}
 		faults.Go(func() {
-			if w.inject(f, target(f.Node)); w.leader() == target(f.Node) {
+			if w.inject(f, target(f.Node)); w.leader() == target(f.Node) || w.leader() == nil {
 				want.leaderStayed.Store(true)
 			}
 		})
@@ -149,7 +149,9 @@ func (w *world) settle(want *expectation) {
 			problems = append(problems, differs)
 		}
 		if len(problems) == 0 { // reading the figures takes time, so the control node is compared again
-			if d := cmp.Or(w.figuresDisagreement(want), w.control.disagreement(want)); d != "" {
+			figures := w.figuresDisagreement(want)
+			w.control.awaitSilence(step)
+			if d := cmp.Or(figures, w.control.disagreement(want)); d != "" {
 				problems = append(problems, d)
 			}
 		}

@@ -28,7 +28,7 @@ type expectation struct {
 	began   time.Time
 	quorum  bool     // a quorum was unharmed throughout
 	targets []string // the IP addresses of the faults' nodes
-	// leaderStayed says that a fault's node still led when that fault ended.
+	// leaderStayed says that no other node than a fault's own led when that fault ended.
 	leaderStayed atomic.Bool
 }
 
