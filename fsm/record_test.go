@@ -70,8 +70,7 @@ func TestRecordRelease(t *testing.T) {
 	t.Logf("%s: %d of %d logs, %d entries, %d KB", filepath.Base(to), len(kept), len(logs), entries, writeRecordings(t, to, kept)>>10)
 }
 
-// TestRecordAgain has the last release record the logs that a later tree has selected. States from
-// the middle of a test are left out, because the later level may have written them.
+// TestRecordAgain has the last release record the logs that a later tree has selected.
 func TestRecordAgain(t *testing.T) {
 	file := os.Getenv("RECORD_AGAIN")
 	if file == "" {
@@ -79,12 +78,6 @@ func TestRecordAgain(t *testing.T) {
 	}
 	var kept []recording
 	for _, r := range readRecordings(t, file) {
-		if r.Steps[0].Index > 1 {
-			continue
-		}
-		for i := range r.Steps[1:] {
-			r.Steps[1+i].Restore = nil
-		}
 		r.lower(t, fsm.MaxLevel) // which drops the fields that the release does not know
 		m := fsm.New()
 		if n := slices.IndexFunc(r.Steps, func(s recordedStep) bool { _, err := s.apply(m); return err != nil }); n >= 0 {

@@ -50,6 +50,7 @@ var (
 
 // Apply captures an entry, and applies it.
 func (m *Machine) Apply(index, term uint64, e *fsmpb.Entry, report func(state.Result)) error {
+	m.layers.Txn.Level = min(m.layers.Txn.Level, state.MaxLevel) // a test may have set a level by its name
 	t := trailOf(m)
 	if t.left == 0 {
 		return m.apply(index, term, e, report)

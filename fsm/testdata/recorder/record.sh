@@ -16,7 +16,7 @@ fi
 capturing "$1"
 packages=$(cd "$1" && go list ./linkd/...)
 sim=$(echo "$packages" | grep '/sim$')
-capture_scenarios
+capture_scenarios fsm
 capture applications -short $(echo "$packages" | grep -E '/(appserver|subscriber)$')
 capture links -short -skip "$SKIP" ./linkd/links
 for protocol in xml ber asterisk broadworks; do

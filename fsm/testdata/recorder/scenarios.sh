@@ -10,11 +10,14 @@ closed=$(level_of "$1")
 to=$root/fsm/testdata/golden/scenarios
 
 capturing .
-capture_scenarios
+capture_scenarios open
+# Tests also set state directly. Run at the closed level, they set only what the release can read.
+sed "s/^const MaxLevel = .*/const MaxLevel = $closed/" fsm/internal/state/level.go > "$work/capturing/fsm/internal/state/level.go"
+capture_scenarios closed
 selector .
-choose fsm "$(level_of .)" "$work/open.gob.zst"
-choose fsm "$closed" "$work/closed.gob.zst"
-choose fsm $((closed - 1)) "$work/earlier.gob.zst"
+choose open "$(level_of .)" "$work/open.gob.zst"
+choose closed "$closed" "$work/closed.gob.zst"
+choose closed $((closed - 1)) "$work/earlier.gob.zst"
 recording "$1"
 for file in closed earlier; do
 	(cd "$work/recording" && RECORD_AGAIN=$work/$file.gob.zst go test -vet=off -count 1 -run '^TestRecordAgain$' -v ./fsm)

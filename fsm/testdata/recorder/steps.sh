@@ -21,9 +21,10 @@ capture() (
 	mv "$dir.tmp" "$dir"
 )
 
+# capture_scenarios SOURCE captures the state machine's own tests.
 capture_scenarios() (
 	export HOLDLINE_TEST_HIGHEST_LEVEL=1
-	capture fsm -short -skip '^Fuzz|Golden|EqualLogs|Pure' ./fsm/...
+	capture "$1" -short -skip '^Fuzz|Golden|EqualLogs|Pure' ./fsm/...
 )
 
 # recording RELEASE copies a release to $work/recording, with this tree's recorder and its own fsm.
