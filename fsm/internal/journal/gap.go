@@ -46,7 +46,7 @@ func (t *Journals) awaitResync(sw string) {
 // checkResync schedules an owed event once the resync is complete.
 func (t *Journals) checkResync(sw string) {
 	due := t.Deadlines.At(state.DeadlineKey(fsmpb.DeadlineKind_JOURNAL_GAP, sw)).GetDueMs()
-	if t.Level < state.LevelOneReset || due <= t.TimeMS+gapDelay || !t.LinkUp(sw) {
+	if due <= t.TimeMS+gapDelay || !t.LinkUp(sw) {
 		return
 	}
 	for range t.resyncSteps(sw) {
