@@ -18,18 +18,18 @@ func (l *lookup) get(link, name string, renames uint64, search func() uint64) ui
 	return l.id
 }
 
-// CallFor returns the live or retired call that a switch's call ID means on a link, or 0. It has a
-// cache, which views lack because goroutines share them.
+// CallFor returns the live or retired call that a switch's call ID means on a link, or 0. Unlike
+// Data.CallFor, it finds one that only another link has named. Views have no cache, because goroutines share them.
 func (t *Txn) CallFor(link, call string) uint64 {
-	return t.lastCall.get(link, call, t.callIDChanges, func() uint64 {
-		if id := t.Data.CallFor(link, call); id != 0 || t.Level < LevelIDsAcrossLinks {
-			return id
-		}
-		return t.callOnOtherLink(link, call)
-	})
+	id := t.lastCall.get(link, call, t.callIDChanges, func() uint64 { return t.Data.CallFor(link, call) })
+	if id != 0 || t.Level < LevelIDsAcrossLinks {
+		return id
+	}
+	return t.callOnOtherLink(link, call)
 }
 
-// callOnOtherLink searches the other links of a switch whose call IDs are the same on all of them.
+// callOnOtherLink searches the other links of a switch whose call IDs are the same on all of them. The
+// result depends on more than the index, so it is not cached.
 func (t *Txn) callOnOtherLink(link, call string) (id uint64) {
 	sw := t.Links.At(link).GetSwitch()
 	if SpeaksCSTA(t.Switches.At(sw)) {
