@@ -138,3 +138,25 @@ func TestEventWithoutItsCauseIsMappedAtTheLimit(t *testing.T) {
 		})
 	}
 }
+
+func TestEventThatAwaitsItsCausePrecedesOneOutsideItsCount(t *testing.T) {
+	for name, change := range map[string]func(*xsi.SubscriptionEvent){
+		"new subscription": func(e *xsi.SubscriptionEvent) { e.SubscriptionID, e.SequenceNumber = "next", 1 },
+		"restarted count":  func(e *xsi.SubscriptionEvent) { e.SequenceNumber = 1 },
+		"no number":        func(*xsi.SubscriptionEvent) {},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, receive := subscribedRig(t)
+			receive(userEvent{"1001", told(xsi.CallReceived, call("b", "x", xsi.Terminator, xsi.CallAlerting, "1000"))})
+			r.want(strings.Join(r.mapped(), "; "), "")
+			next := r.event("1001", told(xsi.CallAnswered, call("b", "x", xsi.Terminator, xsi.CallActive, "1000")))
+			change(next.event)
+			r.c.subs.put("1001", &xsi.Subscription{SubscriptionID: next.event.SubscriptionID})
+			r.c.inbox.take(next)
+			got := strings.Join(r.mapped(), "; ")
+			if !strings.HasPrefix(got, "delivered x/1001") || !strings.Contains(got, "established x/1001") {
+				t.Errorf("%s: %s", name, got)
+			}
+		})
+	}
+}

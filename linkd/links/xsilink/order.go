@@ -121,6 +121,9 @@ func (i *inbox) enter(a arrival) {
 	}
 	n := uint32(max(a.event.SequenceNumber, 0))
 	o := i.orderOf(device, key, a.event.SubscriptionID, n)
+	if n == 0 || n == o.next() && !o.holds(n, id) { // it cannot wait behind an event that awaits its cause
+		i.drain(device, o)
+	}
 	if n == 0 {
 		i.event(device, a, false)
 		return
@@ -289,6 +292,7 @@ func (i *inbox) orderOf(device, key, subscription string, n uint32) *ordering {
 			old.inherited = false
 			return old
 		}
+		i.drain(device, old)
 		for _, a := range old.waiting {
 			i.dismiss(a)
 		}
