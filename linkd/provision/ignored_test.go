@@ -21,7 +21,10 @@ import (
 	"github.com/holdline/holdline/linkd/setting"
 )
 
-var protocolBlocks = map[string]string{"csta": "", "asterisk": "asterisk {\nuser = \"u\"\n}", "broadworks": "broadworks {\nuser = \"u\"\ndomain = \"d\"\n}"}
+var protocolBlocks = map[string]string{
+	"csta": "", "asterisk": "asterisk {\nuser = \"u\"\n}", "broadworks": "broadworks {\nuser = \"u\"\ndomain = \"d\"\n}",
+	"freeswitch": "freeswitch {\ndomain = \"d\"\n}",
+}
 
 func switchFile(protocol, settings, link string) string {
 	return fmt.Sprintf("switch \"pbx\" {\nprotocol = %q\n%s\n%s\nlink \"a\" {\naddress = \"pbx:1\"\n%s\n}\n}\n", protocol, settings, protocolBlocks[protocol], link)
@@ -38,13 +41,13 @@ func ignoredIn(v *fsm.State, files map[string]string) (names []string) {
 // Every setting of the switch block is obeyed by a protocol, or check, apply and status name it.
 func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 	const (
-		all      = "csta asterisk broadworks"
+		all      = "csta asterisk broadworks freeswitch"
 		explicit = "\nassociation = \"explicit\""
 		ber      = "\nencoding = \"ber\""
 		secure   = "\ntls = true"
 	)
 	cases := map[string]struct{ value, obeyedBy string }{
-		"site": {`"s"`, all}, "island": {`"n1"`, "csta asterisk"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
+		"site": {`"s"`, all}, "island": {`"n1"`, "csta asterisk freeswitch"}, "peripheral_id": {"7", all}, "standby": {`"cold"`, all}, "requests_per_second": {"5", all},
 		"request_timeout": {`"1s"`, all}, "connect_timeout": {`"1s"`, all}, "reconnect_max": {`"1s"`, all}, "resync_rate": {"5", all}, "spares": {"2", all},
 		"failback": {`"manual"`, all}, "failback_after": {`"1s"`, all}, "restart_delay": {`"1s"`, all}, "call_gap": {`"1s"`, all}, "device_gap": {`"1s"`, all},
 		"linger": {`"1s"`, all}, "stuck_calls": {`"ignore"`, all}, "monitor_all": {"true", all}, "monitor_release": {`"1s"`, all}, "monitor_lag": {`"1s"`, "csta"},
@@ -56,7 +59,7 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		"monitor_private_data": {`"<x/>"`, "csta"}, "login_file": {`"x"` + explicit, "csta"},
 		"profile": {`"eltex-ecss"`, "csta"}, "call_ids": {`"decimal"`, "csta"}, "client_responses": {`"optional"`, "csta"},
 		"session_device_ids": {"true", "csta"}, "shared_device_ids": {"true", "csta"}, "session_escapes": {"true", "csta"},
-		"public_numbers":  {`["555"]`, "asterisk"},
+		"public_numbers":  {`["555"]`, "asterisk freeswitch"},
 		"status_interval": {`"2m"`, "csta"}, "cross_references": {`"two_bytes"` + ber, "csta"}, "escape_replies": {`"asker"` + ber, "csta"},
 	}
 	sw := config.NewSwitch()
