@@ -18,6 +18,8 @@ const (
 	// ownWindow is for each connection, whatever the others do. It serves a desktop at once, and keeps
 	// a waiting client's unclaimed monitors from expiring.
 	ownWindow = 4
+	// turnLength is how many MonitorStarts a connection sends before it goes to the end of the line.
+	turnLength = 8 * streamLimit
 )
 
 // admission shares a node's window among the connections that need more than their own.
@@ -37,7 +39,10 @@ func (a *admission) setCost(cost time.Duration) {
 func (a *admission) window() int { return int(min(admittedWork/max(a.cost, 1), streamLimit)) }
 
 // applicant is a connection's place in the line.
-type applicant struct{ demand int }
+type applicant struct {
+	demand int
+	sent   int // MonitorStarts; only its connection uses it
+}
 
 // admit returns a connection's window. demand is the number of its MonitorStarts that wait or are not yet
 // applied.
@@ -84,12 +89,20 @@ func (s *Session) admitsNext() bool {
 	if s.queued() && s.queue[0].startsMonitor() {
 		waiting = len(s.queue)
 	}
-	window := s.demand(len(s.starting) + waiting)
+	window := s.applyFor(len(s.starting) + waiting)
 	return s.queued() && (waiting == 0 || len(s.starting) < window)
 }
 
-// demand states how many MonitorStarts the session has, and returns its window. With 0 it leaves the line.
-func (s *Session) demand(n int) int {
+// monitorSent notes the ordinal of an admitted MonitorStart.
+func (s *Session) monitorSent(ordinal uint64) {
+	s.starting = append(s.starting, ordinal)
+	if s.applicant.sent++; s.applicant.sent%turnLength == 0 {
+		s.applyFor(0)
+	}
+}
+
+// applyFor states how many MonitorStarts the session has, and returns its window. With 0 it leaves the line.
+func (s *Session) applyFor(n int) int {
 	if n <= ownWindow && s.applicant.demand <= ownWindow { // the usual case needs no lock
 		return ownWindow
 	}

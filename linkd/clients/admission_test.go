@@ -35,8 +35,22 @@ func TestAdmissionServesClientsInOrder(t *testing.T) {
 	}
 }
 
+func TestClientThatNeverFinishesLosesItsPlace(t *testing.T) {
+	c := &Conn{l: &Listener{d: Deps{Pressure: NewPressure(nil, nil)}}}
+	first, second := &Session{c: c}, &Session{c: c}
+	for ordinal := range uint64(turnLength) {
+		if a, b := first.applyFor(4000), second.applyFor(4000); a != streamLimit || b != ownWindow {
+			t.Fatalf("after %d MonitorStarts the windows are %d and %d", ordinal, a, b)
+		}
+		first.monitorSent(ordinal)
+	}
+	if a, b := first.applyFor(4000), second.applyFor(4000); a != ownWindow || b != streamLimit {
+		t.Errorf("after the first client's turn the windows are %d and %d", a, b)
+	}
+}
+
 func TestTimeoutsGrowWithTheLag(t *testing.T) {
-	for lag, want := range map[time.Duration]time.Duration{0: 3 * time.Second, 900 * time.Millisecond: 3 * time.Second, 4 * time.Second: 15 * time.Second} {
+	for lag, want := range map[time.Duration]time.Duration{0: 3 * time.Second, 900 * time.Millisecond: 3 * time.Second, 4 * time.Second: 15 * time.Second, time.Hour: 18 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			p, began := NewPressure(nil, nil), time.Now()
 			ctx, cancel := p.withTimeout(t.Context(), 3*time.Second)

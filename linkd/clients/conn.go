@@ -219,7 +219,7 @@ func (c *Conn) loop() error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	defer c.unpark()
-	defer c.Session.demand(0)
+	defer c.Session.applyFor(0)
 	for {
 		changed, role, pressure := c.l.d.Replica.Changed(), c.l.d.Role.Changed(), c.l.d.Pressure.Changed()
 		seen := c.l.termsOf(c.View())

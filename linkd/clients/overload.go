@@ -51,6 +51,9 @@ func (p *Pressure) Collect(to chan<- prometheus.Metric) {
 	to <- prometheus.MustNewConstMetric(desc("clients_waiting", "Clients whose MonitorStarts wait for admission."), prometheus.GaugeValue, float64(o.Waiting))
 }
 
+// maxLengths bounds the growth of a timeout: the lag of a stalled node grows as fast as time.
+const maxLengths = 6
+
 // withTimeout is context.WithTimeout for a wait that depends on the Raft log. The limit grows by its own
 // length for each full second by which the node has lagged meanwhile: a client that is given up for the
 // node's own delay starts again, and adds to the load.
@@ -59,7 +62,9 @@ func (p *Pressure) withTimeout(ctx context.Context, limit time.Duration) (contex
 	began, lengths := time.Now(), time.Duration(1)
 	var look func()
 	look = func() {
-		lengths = max(lengths, 1+p.lag()/time.Second)
+		if lengths = min(max(lengths, 1+p.lag()/time.Second), maxLengths); p.stopped.Load() {
+			lengths = 1
+		}
 		if left := lengths*limit - time.Since(began); left <= 0 {
 			cancel(context.DeadlineExceeded)
 		} else if ctx.Err() == nil {

@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,6 +17,7 @@ type Pressure struct {
 	ApplyLoad func() (lag, cost time.Duration)
 
 	admission admission
+	stopped   atomic.Bool // Run has ended: a shutdown does not wait for the lag
 
 	oldest func() time.Duration
 	known  func() bool
@@ -81,7 +83,7 @@ func (p *Pressure) Run(ctx context.Context) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			p.note(0, 0, now) // a shutdown must not wait for the last lag
+			p.stopped.Store(true)
 			return
 		}
 	}

@@ -249,7 +249,7 @@ func (s *Session) drainQueue() {
 			s.settled(m.Request)
 			s.c.dialect.Refuse(m.Request, errNoRoom)
 		} else if m.startsMonitor() {
-			s.starting = append(s.starting, m.Ask.Ordinal)
+			s.monitorSent(m.Ask.Ordinal)
 		}
 	}
 	if len(s.queue) == 0 {

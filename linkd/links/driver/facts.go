@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"cmp"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,8 +19,10 @@ type Facts struct {
 	turn  iolock.Mutex
 	told  atomic.Uint64
 	began time.Time
-	since atomic.Int64 // something is being dealt with since then, after began; 0: nothing is
-	spent atomic.Int64 // the time that earlier messages took
+
+	timing sync.Mutex
+	since  time.Time     // when the present Hear began; zero: there is none
+	spent  time.Duration // in earlier ones
 }
 
 // Lead implements Conn.
@@ -34,22 +38,30 @@ func (f *Facts) InTurn(do func()) {
 // Hear runs do, which deals with something that the switch said, in its turn. If that takes
 // too long, the log takes no facts.
 func (f *Facts) Hear(do func()) {
-	f.since.Store(max(int64(time.Since(f.began)), 1))
+	f.timing.Lock()
+	f.since = time.Now()
+	f.timing.Unlock()
 	f.InTurn(do)
-	f.spent.Add(int64(time.Since(f.began)) - f.since.Swap(0))
+	f.timing.Lock()
+	defer f.timing.Unlock()
+	f.since, f.spent = time.Time{}, f.spent+time.Since(f.since)
 }
 
 // listened is the time that the connection has not spent in Hear.
 func (f *Facts) listened() time.Duration {
-	return time.Since(f.began) - time.Duration(f.spent.Load()) - f.Busy()
+	f.timing.Lock()
+	defer f.timing.Unlock()
+	return cmp.Or(f.since, time.Now()).Sub(f.began) - f.spent
 }
 
 // Busy is for how long something that the switch said is being dealt with; 0: nothing is.
 func (f *Facts) Busy() time.Duration {
-	if since := f.since.Load(); since != 0 {
-		return time.Since(f.began) - time.Duration(since)
+	f.timing.Lock()
+	defer f.timing.Unlock()
+	if f.since.IsZero() {
+		return 0
 	}
-	return 0
+	return time.Since(f.since)
 }
 
 // Tell hands on a fact, if there is one. It is for those whose turn it is.

@@ -31,6 +31,9 @@ func NewLine(l Limits) *Line {
 	return line
 }
 
+// stallLengths times Limits.Stall ends a link that is not read, whatever else makes progress.
+const stallLengths = 6
+
 // WatchProgress makes Limits.Stall count only while a number does not change, such as the applied index.
 // A link that merely waits its turn must stay: its successor would add monitors and a resync to the backlog.
 func (l *Line) WatchProgress(progress func() uint64) { l.progress.Store(&progress) }
@@ -38,18 +41,17 @@ func (l *Line) WatchProgress(progress func() uint64) { l.progress.Store(&progres
 func (l *Line) awaitStall(limit time.Duration) {
 	var last uint64
 	var moved time.Time
-	for wait := limit; l.Pause(min(wait, limit/10)); {
+	for l.Pause(limit / 10) {
 		if progress := l.progress.Load(); progress != nil {
 			if now := (*progress)(); now != last {
 				last, moved = now, time.Now()
 			}
 		}
-		stuck := min(l.Busy(), time.Since(moved))
-		if stuck >= limit {
+		busy := l.Busy()
+		if min(busy, time.Since(moved)) >= limit || busy >= stallLengths*limit {
 			l.End(ErrStalled)
 			return
 		}
-		wait = limit - stuck
 	}
 }
 
