@@ -46,8 +46,11 @@ func (vs *views) callLacksCause(device string, e *xsi.CallEvent) bool {
 	}
 	switch e.Type {
 	case xsi.CallReceived:
-		fromQueue := call.ACD != nil && vs.hasYetToJoin(vs.device(call.ACD.UserID), tracking)
-		return call.Personality == xsi.Terminator && (fromQueue || vs.arrivesEarly(device, tracking, far))
+		offeredBy := ""
+		if call.ACD != nil {
+			offeredBy = vs.device(call.ACD.UserID)
+		}
+		return call.Personality == xsi.Terminator && (vs.hasYetToJoin(offeredBy, tracking) || vs.arrivesEarly(tracking, far, device, offeredBy))
 	case xsi.CallAnswered:
 		return (call.Personality != xsi.Terminator || was.answered) && vs.hasYetToAnswer(far, tracking)
 	case xsi.CallWasHeld:
@@ -67,7 +70,7 @@ func (vs *views) entryLacksCause(queue string, typ xsi.EventType, tracking strin
 	far := vs.deviceOf(caller)
 	switch typ {
 	case xsi.ACDCallAdded, xsi.RoutePointCallAdded:
-		return vs.arrivesEarly(queue, tracking, far)
+		return vs.arrivesEarly(tracking, far, queue)
 	case xsi.ACDCallAnsweredByAgent, xsi.RoutePointCallAnsweredByAgent:
 		return vs.hasYetToAnswer(vs.device(agent), tracking)
 	case xsi.ACDCallAbandoned, xsi.RoutePointCallAbandoned:
@@ -77,10 +80,10 @@ func (vs *views) entryLacksCause(queue string, typ xsi.EventType, tracking strin
 }
 
 // arrivesEarly reports whether a call reaches a device before its caller has dialled, or before it has
-// left the user who sent it on.
-func (vs *views) arrivesEarly(device, tracking, caller string) bool {
+// left the user or queue that sent it on. stay lists the devices that need not leave.
+func (vs *views) arrivesEarly(tracking, caller string, stay ...string) bool {
 	hasCaller := func(p driver.Party) bool {
-		return p.Device != device && vs.stillHas(p.Device, tracking, func(h *half) bool { return h.far == caller })
+		return !slices.Contains(stay, p.Device) && vs.hasHalf(p.Device, tracking, func(h *half) bool { return h.far == caller })
 	}
 	return vs.userHasYetToJoin(caller, tracking) || slices.ContainsFunc(vs.o.liveCall(tracking).Parties, hasCaller)
 }
@@ -94,7 +97,7 @@ func (vs *views) hasYetToJoin(device, tracking string) bool {
 
 // userHasYetToJoin is hasYetToJoin for a far end, which may also be a queue that the call never enters.
 func (vs *views) userHasYetToJoin(far, tracking string) bool {
-	return vs.o.kind(far) == person && vs.hasYetToJoin(far, tracking)
+	return vs.hasYetToJoin(far, tracking) && vs.o.kind(far) == person
 }
 
 func (vs *views) hasYetToAnswer(user, tracking string) bool {
@@ -102,11 +105,15 @@ func (vs *views) hasYetToAnswer(user, tracking string) bool {
 	return vs.userHasYetToJoin(user, tracking) || vs.stillHas(user, tracking, rings)
 }
 
-// stillHas reports whether a subscribed user has a live half in a call that meets a condition.
-func (vs *views) stillHas(user, tracking string, is func(*half) bool) bool {
-	v := vs.byDevice[user]
-	return v != nil && vs.o.kind(user) == person && vs.subs.tells(user) &&
-		slices.ContainsFunc(v.live(), func(h *half) bool { return h.goesBy(tracking) && is(h) })
+// hasHalf reports whether a subscribed device has a live half in a call that meets a condition.
+func (vs *views) hasHalf(device, tracking string, is func(*half) bool) bool {
+	v := vs.byDevice[device]
+	return v != nil && vs.subs.tells(device) && slices.ContainsFunc(v.live(), func(h *half) bool { return h.goesBy(tracking) && is(h) })
+}
+
+// stillHas is hasHalf for a far end. A queue keeps a call that rings at an agent, so only a user counts.
+func (vs *views) stillHas(far, tracking string, is func(*half) bool) bool {
+	return vs.hasHalf(far, tracking, is) && vs.o.kind(far) == person
 }
 
 // blocked is a subscription whose next event waits for its cause.

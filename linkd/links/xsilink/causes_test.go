@@ -18,22 +18,23 @@ type userEvent struct {
 	data xsi.EventData
 }
 
-// callWith is a state in which every call has one monitored party.
+// callWith is a state in which every call has the parties 1000 and 6000.
 type callWith struct {
 	known
 	Replicated
-	device string
 }
 
-func (s callWith) Call(string) (driver.Part, bool) {
-	return driver.Part{Parties: []driver.Party{{Device: s.device}}}, true
+func (callWith) KeepsOffers() bool { return false }
+
+func (callWith) Call(string) (driver.Part, bool) {
+	return driver.Part{Parties: []driver.Party{{Device: "1000"}, {Device: "6000"}}}, true
 }
 
-// subscribedRig has three users whose first snapshots were empty, and a function that numbers their events.
+// subscribedRig has two users and a route point whose first snapshots were empty, and a function that numbers their events.
 func subscribedRig(t *testing.T) (*rig, func(userEvent)) {
 	r, numbers := newRig(t), map[string]int{}
-	r.c.o.State = callWith{known: known{r}, device: "1000"}
-	for _, user := range []string{"1000", "1001", "1002"} {
+	r.c.o.State = callWith{known: known{r}}
+	for _, user := range []string{"1000", "1001", "6000"} {
 		r.watch(user)
 		r.c.views.of(user).whole = true
 	}
@@ -76,7 +77,11 @@ func TestFactsDoNotDependOnTheOrderBetweenUsers(t *testing.T) {
 		calls[0].Redirect = &xsi.Redirect{Reason: xsi.RedirectTransfer, Address: xsi.Address{URI: "tel:" + to}}
 		return userEvent{"1000", &xsi.CallsRedirected{Calls: calls}}
 	}
-	customer := []userEvent{in(xsi.CallReceived, "1000", "x", xsi.CallAlerting, "+555"), in(xsi.CallAnswered, "1000", "x", xsi.CallActive, "+555")}
+	routed := xsi.RoutePointEntry{CallID: "r", ExtTrackingID: "z", RemoteParty: xsi.Party{Address: xsi.Address{URI: "tel:+777"}}}
+	customers := []userEvent{
+		in(xsi.CallReceived, "1000", "x", xsi.CallAlerting, "+555"), in(xsi.CallAnswered, "1000", "x", xsi.CallActive, "+555"),
+		{"6000", &xsi.RoutePointEvent{Type: xsi.RoutePointCallAdded, Entry: routed}},
+	}
 	for name, events := range map[string][]userEvent{
 		"answer, hold and hang-up": {
 			out(xsi.CallOriginated, "1000", "y", xsi.CallAlerting, "1001"), in(xsi.CallReceived, "1001", "y", xsi.CallAlerting, "1000"),
@@ -91,6 +96,10 @@ func TestFactsDoNotDependOnTheOrderBetweenUsers(t *testing.T) {
 		"blind transfer": {
 			transfer("1001", call("1000x", "x", xsi.Terminator, xsi.CallDetached, "+555")), in(xsi.CallReceived, "1001", "x", xsi.CallAlerting, "+555"),
 		},
+		"routing": {
+			{"6000", &xsi.RoutePointEvent{Type: xsi.RoutePointCallTransferred, Entry: routed, Redirect: &xsi.Redirect{Address: xsi.Address{URI: "tel:1001"}}}},
+			in(xsi.CallReceived, "1001", "z", xsi.CallAlerting, "+777"),
+		},
 		"transfer of a ringing consultation": {
 			in(xsi.CallWasHeld, "1000", "x", xsi.CallHeld, "+555"),
 			out(xsi.CallOriginated, "1000", "y", xsi.CallAlerting, "1001"), in(xsi.CallReceived, "1001", "y", xsi.CallAlerting, "1000"),
@@ -103,7 +112,7 @@ func TestFactsDoNotDependOnTheOrderBetweenUsers(t *testing.T) {
 			play := func(events []userEvent) (facts []string) {
 				synctest.Test(t, func(t *testing.T) {
 					r, receive := subscribedRig(t)
-					for _, e := range slices.Concat(customer, events) {
+					for _, e := range slices.Concat(customers, events) {
 						receive(e)
 					}
 					facts = r.mapped() // no time has passed

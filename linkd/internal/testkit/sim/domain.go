@@ -281,6 +281,7 @@ func (d *domain) check(want *expectation, v streams.Verdict) {
 		}
 	}
 	allowed, worst := want.episode.allowedGap()
+	allowed += failoverTrips * 2 * w.o.Delay
 	if w.o.limited() {
 		allowed += contested
 	}

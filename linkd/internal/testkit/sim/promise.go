@@ -20,6 +20,8 @@ const (
 	linger   = 30 * time.Second
 	// contested is how long a switchover may wait for a monitor or association that another node has.
 	contested = 7 * time.Second
+	// failoverTrips bounds the round trips between sites from an election to a returning client's first event.
+	failoverTrips = 15
 )
 
 // expectation is what an episode allows.
