@@ -121,6 +121,9 @@ func (c *cmd) asteriskDevices(ctx context.Context, password string) ([]inventory
 }
 
 func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices []inventory.Device, err error) {
+	if _, _, err := net.SplitHostPort(c.String("esl")); err != nil {
+		return nil, usagef("--esl needs a host and a port, such as 10.0.0.5:8021")
+	}
 	var t *esl.Tenant
 	conn, err := c.dialPBX(ctx, "esl")
 	if err == nil {
@@ -131,6 +134,9 @@ func (c *cmd) freeswitchDevices(ctx context.Context, password string) (devices [
 		return nil, usagef("%v", err)
 	case err != nil:
 		return nil, fmt.Errorf("list the phones and queues of FreeSWITCH at %s: %w", c.String("esl"), err)
+	}
+	if t.NoCallCenter {
+		c.warn([]string{"linkctl: warning: no queues are listed, because FreeSWITCH has not loaded mod_callcenter"})
 	}
 	for _, number := range t.Stations {
 		devices = append(devices, inventory.Device{Number: number, Kind: "station"})

@@ -63,6 +63,14 @@ func (s *Switch) Ignored() (all []Ignored) {
 	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.UserID != "" }); i >= 0 { // one stands for all
 		note(fmt.Sprintf(", dn %q", s.DNs[i].Number), reflect.ValueOf(&s.DNs[i]).Elem(), only("broadworks", "user_id"))
 	}
+	if i := slices.IndexFunc(s.DNs, func(dn DN) bool { return dn.Kind == "route_point" }); i >= 0 && protocols.All.Named(string(s.Protocol)).NoRoutePoints {
+		note(fmt.Sprintf(", dn %q", s.DNs[i].Number), reflect.ValueOf(&s.DNs[i]).Elem(), func(name string) *unmet {
+			if name == "kind" {
+				return &unmet{fmt.Sprintf("with protocol = %q, which has no route points", s.Protocol), "remove the DN, or make it a queue"}
+			}
+			return nil
+		})
+	}
 	return all
 }
 

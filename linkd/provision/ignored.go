@@ -10,6 +10,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/userid"
 	"github.com/holdline/holdline/linkd/links/driver"
+	"github.com/holdline/holdline/linkd/links/protocols"
 	"github.com/holdline/holdline/linkd/setting"
 )
 
@@ -66,6 +67,14 @@ func Ignored(v *fsm.State, sw *fsm.Switch, files map[string]string) []config.Ign
 		if _, user := userid.Split(d.Aliases); user != "" {
 			one.DNs = []config.DN{{Number: d.Id, UserID: user}}
 			break
+		}
+	}
+	if protocols.All.Named(sw.Protocol).NoRoutePoints {
+		for d := range v.Devices(sw.Name) {
+			if d.Kind == fsmpb.DeviceKind_ROUTE_POINT {
+				one.DNs = append(one.DNs, config.DN{Number: d.Id, Kind: "route_point"})
+				break
+			}
 		}
 	}
 	return one.Ignored()

@@ -80,6 +80,7 @@ func TestEverySettingIsObeyedOrNamed(t *testing.T) {
 		checkNamed(t, switchFile(protocol, "", `keepalive = "1s"`), "keepalive", protocol != "csta")
 		checkNamed(t, switchFile(protocol, "", `keepalive_misses = 5`), "keepalive_misses", protocol != "csta")
 		checkNamed(t, switchFile(protocol, "dn \"1\" {\nuser_id = \"u@d\"\n}", ""), "user_id", protocol != "broadworks")
+		checkNamed(t, switchFile(protocol, "dn \"1\" {\nkind = \"route_point\"\n}", ""), "kind", protocol == "freeswitch")
 		checkNamed(t, switchFile(protocol, "failback = \"manual\"\nfailback_after = \"1s\"", ""), "failback_after", true)
 	}
 	checkNamed(t, switchFile("csta", `session = "9s"`, ""), "session", true)

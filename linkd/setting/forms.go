@@ -88,7 +88,7 @@ var forms = map[string]form{
 	"variable": {"up to 32 letters, digits, '.' or '_', the first a letter, and not HOLDLINE_...", func(s string) bool {
 		return isVariable(s) && !strings.HasPrefix(s, "HOLDLINE_")
 	}},
-	"domain": {"a domain or context: up to 255 letters, digits, '.', '_' or '-', the first a letter or digit", regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$`).MatchString},
+	"domain": {"a domain or context: up to 255 letters, digits, '.', '_' or '-', the first a letter or digit", IsDomain},
 	"text":   {"1 to 255 bytes", func(s string) bool { return s != "" && len(s) <= 255 }},
 }
 
@@ -111,3 +111,8 @@ func HasNumber(numbers, number string) bool {
 	isRange = isRange && strings.Trim(number, "0123456789") == "" && len(from) == len(number) && len(to) == len(number)
 	return numbers == number || isRange && from <= number && number <= to
 }
+
+var domain = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$`)
+
+// IsDomain reports whether s has the form of a SIP domain or a dialplan context.
+func IsDomain(s string) bool { return domain.MatchString(s) }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdline/holdline/linkd/config"
 	"github.com/holdline/holdline/linkd/internal/profile"
 	"github.com/holdline/holdline/linkd/internal/setup/probe"
+	"github.com/holdline/holdline/linkd/setting"
 )
 
 const (
@@ -114,6 +115,11 @@ func (d *draft) checkFlagsApply() error {
 	}
 	if !isPlainText(d.Context + d.Domain + d.LoginFile + d.CAFile) {
 		return invalid("--context, --domain, --login-file and --tls-ca must be UTF-8 without control characters")
+	}
+	for _, given := range [][2]string{{"domain", d.Domain}, {"context", d.Context}} {
+		if d.protocol == freeswitch && given[1] != "" && !setting.IsDomain(given[1]) {
+			return invalid("--%s is %q: use only letters, digits, '.', '_' and '-'", given[0], given[1])
+		}
 	}
 	return d.setProfile(d.Profile)
 }

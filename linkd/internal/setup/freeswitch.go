@@ -39,6 +39,9 @@ func (d *draft) discoverTenant(ctx context.Context) error {
 	if d.Domain, d.Context = t.Domain, t.Context; t.Empty() != nil {
 		d.printf("Warning: %v.\n", t.Empty())
 	}
+	if t.UserContext != "" && t.UserContext != t.Context {
+		d.printf("Warning: clients will dial in context %s, but the phones dial in %s.\n", t.Context, t.UserContext)
+	}
 	if t.NoCallCenter {
 		d.printf("FreeSWITCH has not loaded mod_callcenter, so there are no queues or agents.\n")
 	}

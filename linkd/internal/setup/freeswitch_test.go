@@ -46,6 +46,10 @@ func TestFreeSWITCHIsDiscoveredAndProbed(t *testing.T) {
 		if report, usable := probe.FreeSWITCH(ctx, o, "wrong"); usable || !strings.Contains(report, "rejected the password") {
 			t.Error(report)
 		}
+		c.Switches[0].FreeSWITCH().Context = "public"
+		if report, _ := probe.FreeSWITCH(ctx, o, "secret"); !strings.Contains(report, `set context = "pbx.example"`) {
+			t.Errorf("with another context: %s", report)
+		}
 		c.Switches[0].FreeSWITCH().Domain = "typo.example"
 		if report, _ := probe.FreeSWITCH(ctx, o, "secret"); !strings.Contains(report, "domains with phones: pbx.example") {
 			t.Error(report)

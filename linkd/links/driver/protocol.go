@@ -29,6 +29,8 @@ type Protocol struct {
 	Softswitch bool
 	// GlobalQueues says that tenants of one server share the names of their queues.
 	GlobalQueues bool
+	// NoRoutePoints says that the driver refuses to route calls.
+	NoRoutePoints bool
 	// Settings are a switch's for this driver alone: a struct with the tags of package
 	// setting. In a node's file they stand among those of every switch, or, if this is a nil
 	// pointer to the struct, in a block of the protocol's name; that may be Checked and

@@ -200,6 +200,54 @@ func TestAnotherTenantsPhoneIsExternal(t *testing.T) {
 	}
 }
 
+func TestQueueWithoutADomainNeedsAnACD(t *testing.T) {
+	tenant := newTenant(newCluster(), &Settings{Domain: "acme.test", Context: "acme.test"})
+	for name, want := range map[string]bool{"600": true, "101": false, "700": false, "700@acme.test": true, "600@beta.test": false} {
+		if _, own := tenant.queue(name); own != want {
+			t.Errorf("queue %s is the tenant's: %t", name, own)
+		}
+	}
+}
+
+func TestAgentChangeDuringTheFirstListsKeepsTheProof(t *testing.T) {
+	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		d.delay = 10 * time.Millisecond
+		go func() {
+			for range 50 {
+				time.Sleep(d.delay)
+				d.mu.Lock()
+				d.fire(d.stamp("Event-Name: CUSTOM\nEvent-Subclass: callcenter::info\nCC-Action: agent-contact-change\nCC-Agent: a1\nCC-Agent-Contact: user/105@acme.test\n", 0))
+				d.mu.Unlock()
+			}
+		}()
+		standby := d.connect(d.k)
+		if time.Sleep(time.Minute); !standby.Overlapped() {
+			t.Error("the standby has no proof")
+		}
+	})
+}
+
+func TestEachLineOfAPhoneHoldsItsOwnCall(t *testing.T) {
+	atMark(t, "inbound-hold", "start", func(d *desk) {
+		caller := func(n string) string {
+			return "Unique-ID: caller" + n + "\nChannel-Name: sofia/external/x\nCall-Direction: inbound\nCaller-Context: acme.test\nCaller-Caller-ID-Number: 555900" + n
+		}
+		phone := func(id, user, by string) string {
+			return "Unique-ID: " + id + "\nChannel-Name: sofia/internal/x\nCall-Direction: outbound\nChannel-Presence-ID: " + user + "@acme.test\nvariable_originator: " + by
+		}
+		const create, answer = "Event-Name: CHANNEL_CREATE\n", "Event-Name: CHANNEL_ANSWER\nAnswer-State: answered\n"
+		for _, n := range []string{"2", "3"} {
+			line, consulted := phone("line"+n, "101", "caller"+n), phone("consulted"+n, "10"+n, "line"+n)
+			d.send(create+caller(n), create+line, answer+line, answer+caller(n), "Event-Name: CHANNEL_EXECUTE\nApplication: att_xfer\n"+line, create+consulted, answer+consulted)
+		}
+		hangUp := "Event-Name: CHANNEL_HANGUP\nAnswer-State: hangup\n"
+		d.send(hangUp+caller("2"), hangUp+phone("line2", "101", "caller2"), hangUp+phone("consulted2", "102", "line2"))
+		if got, want := calls(d.c), canonical([]string{"101=hold", "101=connected 103=connected"}); got != want {
+			t.Errorf("the calls are %q, want %q", got, want)
+		}
+	})
+}
+
 func TestDialplanVariableIsAttached(t *testing.T) {
 	events := callEvents(t, "inbound-hold", "Call-Direction: inbound", "variable_ticket: a%2Cb\nvariable_other: secret")
 	if text := fmt.Sprint(events); !strings.Contains(text, `"a,b"`) || strings.Contains(text, "secret") {

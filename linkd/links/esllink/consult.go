@@ -30,7 +30,7 @@ func (r *request) awaitBridge() (dump esl.Event, err error) {
 	for range bridgeTries {
 		var id, peer string
 		if err := r.inPicture(func(p *picture) error {
-			c, err := r.Connected(p.Graph)
+			c, err := r.phone(p)
 			if err == nil {
 				id, peer = c.ID, cmp.Or(p.peer(c), c).ID
 			}
@@ -60,7 +60,7 @@ func (r *request) consult() error {
 	}
 	var id, first, device string
 	if err := r.inPicture(func(p *picture) error {
-		c, err := r.Connected(p.Graph)
+		c, err := r.phone(p)
 		if err != nil {
 			return err
 		}
@@ -99,6 +99,9 @@ func (r *request) endConsultation() error {
 	var active, held *callgraph.Call
 	if err := r.inPicture(func(p *picture) (err error) {
 		var c *callgraph.Channel
+		if _, err = r.phone(p); err != nil {
+			return err
+		}
 		if c, held, err = r.Consulting(p.Graph); err != nil {
 			return err
 		}

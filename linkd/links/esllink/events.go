@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/links/driver"
 	"github.com/holdline/holdline/linkd/links/internal/callgraph"
 	"github.com/holdline/holdline/linkd/setting"
@@ -97,10 +98,14 @@ func (t *tenant) isNamedBy(e esl.Event) bool {
 
 // queue returns the tenant's name for a queue, and whether the queue is its own.
 func (t *tenant) queue(name string) (string, bool) {
-	if short, of, _ := strings.Cut(name, "@"); t.names.DN(name) == "" && (of == t.domain || of == t.context) {
+	short, of, _ := strings.Cut(name, "@")
+	own := of == t.domain || of == t.context
+	if dn := t.names.DN(name); dn != "" {
+		return name, own || t.names.Kind(dn) == fsmpb.DeviceKind_ACD
+	} else if own {
 		return short, true
 	}
-	return name, t.names.DN(name) != ""
+	return name, false
 }
 
 func isOutbound(e esl.Event) bool { return e["Call-Direction"] == "outbound" }

@@ -235,15 +235,28 @@ func endedByParty(e esl.Event) bool {
 	return e[variable+"sip_term_status"] != "" || strings.HasPrefix(e[variable+"sip_hangup_disposition"], "recv_")
 }
 
+// dialResult returns the end of a dial that a hang-up shows.
+func dialResult(e esl.Event) callgraph.DialResult {
+	cause := causes[e["Hangup-Cause"]]
+	return callgraph.DialResult{PickedUp: e["Hangup-Cause"] == "PICKED_OFF", TimedOut: cause == 18 || cause == 19, Failure: callgraph.Failure(cause)}
+}
+
 func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
 	p.transferOnHangup(c, e)
 	cause, up := causes[e["Hangup-Cause"]], c.Phase == callgraph.PhaseUp
+	if r := dialResult(e); c.Queue == "" && !c.IsWire() && (r.TimedOut || r.Failure != "") { // it has the cause of its dial, whose HANGUP it has overtaken
+		for _, x := range slices.Clone(c.Call.Members()) {
+			if x.Dialler == c && !x.Talks() && !x.IsWire() {
+				p.EndDial(c, x, r)
+				p.Hangup(x, cause)
+			}
+		}
+	}
 	switch {
 	case c.Dialled && !c.Talks() && cause == 0 && (e["Hangup-Cause"] == "NORMAL_CLEARING" || !c.Dialler.InCall()):
 		p.RequestHangup(c, 0, false) // a command has ended it, or its caller has gone: the call is not diverted
 	case c.Dialled && !c.Talks():
-		pickedUp := e["Hangup-Cause"] == "PICKED_OFF"
-		p.EndDial(c.Dialler, c, callgraph.DialResult{PickedUp: pickedUp, TimedOut: cause == 18 || cause == 19, Failure: callgraph.Failure(cause)})
+		p.EndDial(c.Dialler, c, dialResult(e))
 	case c.InCall() && len(c.Call.Channels) == 1 && !c.Phone && c.Queue == "" && cause == 0 && !endedByParty(e):
 		// The dialplan has ended a call that reached no party.
 	default:

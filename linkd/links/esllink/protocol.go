@@ -17,7 +17,9 @@ import (
 
 // Protocol is FreeSWITCH's event socket.
 func Protocol() driver.Protocol {
-	return driver.Protocol{Name: "freeswitch", Level: fsm.LevelFreeSWITCH, Softswitch: true, Settings: (*Settings)(nil), Open: open, Said: traced}
+	return driver.Protocol{
+		Name: "freeswitch", Level: fsm.LevelFreeSWITCH, Softswitch: true, NoRoutePoints: true, Settings: (*Settings)(nil), Open: open, Said: traced,
+	}
 }
 
 // Settings are those of the block freeswitch.

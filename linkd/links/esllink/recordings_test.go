@@ -94,6 +94,22 @@ func TestRecordingsGiveTheirEvents(t *testing.T) {
 	})
 }
 
+func TestCallersHangupMayOvertakeTheRefusal(t *testing.T) {
+	r, swapped := load(t, "not-answered"), 0
+	for i := 0; i+1 < len(r.Stream); i++ {
+		if header(r.Stream[i], "Event-Name") == "CHANNEL_HANGUP" && header(r.Stream[i], "Hangup-Cause") == "USER_BUSY" {
+			next := i + 1 + slices.IndexFunc(r.Stream[i+1:], func(item string) bool { return header(item, "Event-Name") == "CHANNEL_HANGUP" })
+			r.Stream[i], r.Stream[next] = r.Stream[next], r.Stream[i]
+			i, swapped = next, swapped+1
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		if got := run(t, r, func(*pbx, *Conn, string) {}).events(); got != flows["not-answered"] || swapped == 0 {
+			t.Errorf("with %d swaps: %s", swapped, got)
+		}
+	})
+}
+
 // A resync must not report a gap, and a node without a checkpoint must find the same calls.
 func TestDumpsAgreeWithEvents(t *testing.T) {
 	eachRecording(t, func(t *testing.T, _ string, r recording) {

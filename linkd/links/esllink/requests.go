@@ -42,9 +42,18 @@ var scripts = map[fsmpb.Service]func(*request) error{
 
 var (
 	errCallingDevice = graphlink.Refused("operation", "invalidCallingDeviceID")
+	errForeign       = graphlink.Refused("operation", "privilegeViolationSpecifiedDevice")
 	errValue         = graphlink.Refused("operation", "invalidParameterValue")
 	errAgentState    = graphlink.Refused("operation", "invalidAgentState")
 )
+
+const notOffered = "request refused: Holdline does not offer this service on FreeSWITCH"
+
+// Route implements driver.Conn.
+func (c *Conn) Route(device string, done func(up, answered bool), lost func()) {
+	c.o.Logger.Info(notOffered, "link", c.o.Name, "device", device, "service", "ROUTE_REGISTER")
+	c.link.Route(device, done, lost)
+}
 
 // Execute implements driver.Conn.
 func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done func(error)) {
@@ -53,7 +62,7 @@ func (c *Conn) Execute(intent uint64, order func() (*driver.Order, error), done 
 			if script := scripts[t.Request.Service]; script != nil {
 				return script(&request{Conn: c, Task: t, refusal: graphlink.ErrNoConnection})
 			}
-			c.o.Logger.Info("request refused: Holdline does not offer this service on FreeSWITCH", "link", c.o.Name, "intent", intent, "service", t.Request.Service)
+			c.o.Logger.Info(notOffered, "link", c.o.Name, "intent", intent, "service", t.Request.Service.String())
 			return graphlink.ErrNotSupported
 		})
 	})
@@ -131,12 +140,12 @@ func (r *request) query(command esl.Command) (output string, err error) {
 // destination returns the number or DN that a request dials. With routed, it also refuses a number that the
 // dialplan is certain to lack, because FreeSWITCH would accept it and hang up on the caller.
 func (r *request) destination(routed bool) (esl.Word, error) {
-	number := r.Request.Destination
-	if dn := r.tenant.names.DN(number); dn != "" && esl.Name(dn).Valid() {
-		return esl.Name(dn), nil
+	number := r.tenant.names.DN(r.Request.Destination)
+	to := esl.Name(number)
+	if !to.Valid() {
+		number = graphlink.PlainNumber(r.Request.Destination)
+		to = esl.Number(number)
 	}
-	number = graphlink.PlainNumber(number)
-	to := esl.Number(number)
 	if !to.Valid() {
 		return to, graphlink.ErrDestination
 	}
@@ -150,10 +159,19 @@ func (r *request) destination(routed bool) (esl.Word, error) {
 	return to, err
 }
 
-// data yields the request's variables that the setting lists, with their values encoded.
+// data yields the request's variables that the setting lists, with their values encoded. One that is too
+// long is emptied, so that the channel keeps no earlier value.
 func (r *request) data(yield func(string, esl.Word) bool) {
 	for _, v := range r.Request.Data.GetNamed().GetVariables() {
-		if v.Element == 0 && slices.Contains(r.own.Variables.Items(), v.Name) && !yield(v.Name, esl.Data(string(v.Value))) {
+		if v.Element != 0 || !slices.Contains(r.own.Variables.Items(), v.Name) {
+			continue
+		}
+		value := esl.Data(string(v.Value))
+		if !value.Valid() {
+			r.o.Logger.Warn("variable emptied on the channel: its value is too long", "link", r.o.Name, "intent", r.Intent, "variable", v.Name)
+			value = esl.Data("")
+		}
+		if !yield(v.Name, value) {
 			return
 		}
 	}
@@ -171,8 +189,8 @@ func (r *request) dialVariables() *esl.Variables {
 
 // setData returns the commands that put the request's data on the parties of a call. It must be called in turn.
 func (r *request) setData(call *callgraph.Call) (list []esl.Command) {
-	for _, x := range call.Members() {
-		for name, value := range r.data {
+	for name, value := range r.data {
+		for _, x := range call.Members() {
 			if x.Talks() && !x.Consulting {
 				list = append(list, esl.API("uuid_setvar %s %s %s", esl.ID(x.ID), esl.Name(name), value))
 			}
@@ -269,11 +287,21 @@ func (r *request) clear() error {
 	return r.finish(commands...)
 }
 
+// phone returns the request's connected channel if it is a phone of the tenant. Any other party has its
+// own rights, and may be another tenant's phone.
+func (r *request) phone(p *picture) (*callgraph.Channel, error) {
+	c, err := r.Connected(p.Graph)
+	if err == nil && !c.Phone {
+		return nil, errForeign
+	}
+	return c, err
+}
+
 // onConnected finishes with the commands that f makes for the request's connected channel. f runs in turn.
 func (r *request) onConnected(f func(p *picture, c *callgraph.Channel) ([]esl.Command, error)) error {
 	var commands []esl.Command
 	if err := r.inPicture(func(p *picture) error {
-		c, err := r.Connected(p.Graph)
+		c, err := r.phone(p)
 		if err == nil {
 			commands, err = f(p, c)
 		}

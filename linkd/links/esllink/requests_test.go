@@ -112,6 +112,7 @@ func TestRequestsBecomeCommands(t *testing.T) {
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "102"}, "uuid_setvar <101> holdline_transfer 102; uuid_transfer <5559001> 102 XML acme.test"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_GENERATE_DIGITS}, "uuid_send_dtmf <5559001> 1w#"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ASSOCIATE_DATA, Data: ticket("ticket", "${x}")}, "uuid_setvar <5559001> ticket %24%7Bx%7D; uuid_setvar <101> ticket %24%7Bx%7D"},
+		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_ASSOCIATE_DATA, Data: ticket("ticket", strings.Repeat("x", 1025))}, "uuid_setvar <5559001> ticket; uuid_setvar <101> ticket"},
 		{"inbound-hold", "talking", "101", &q{Service: fsmpb.Service_CONSULTATION_CALL, Destination: "102"},
 			"sendmsg <101>\ncall-command: execute\nhold-bleg: true\nexecute-app-name: att_xfer\nexecute-app-arg: " +
 				"{domain_name=acme.test,loopback_bowout=false,origination_caller_id_name=101,origination_caller_id_number=101}loopback/102/acme.test"},
@@ -147,12 +148,29 @@ func TestTransferToAnUnknownNumberIsRefused(t *testing.T) {
 		d.answers["xml_locate dialplan context name acme.test"] =
 			`<context><extension><condition field="destination_number" expression="^555"><action application="bridge"/></condition></extension></context>`
 		for _, service := range []fsmpb.Service{fsmpb.Service_SINGLE_STEP_TRANSFER, fsmpb.Service_DEFLECT_CALL, fsmpb.Service_CONSULTATION_CALL} {
-			if sent := d.start(d.order("101", &fsmpb.Request{Service: service, Destination: "444"})); sent != "" || d.outcome().GetValue() != "invalidDestination" {
-				t.Errorf("%s: sent %q, outcome %v", service, sent, d.outcome())
+			for _, to := range []string{"444", "102"} { // the second is a DN
+				if sent := d.start(d.order("101", &fsmpb.Request{Service: service, Destination: to})); sent != "" || d.outcome().GetValue() != "invalidDestination" {
+					t.Errorf("%s to %s: sent %q, outcome %v", service, to, sent, d.outcome())
+				}
 			}
 		}
 		if d.start(d.order("101", &fsmpb.Request{Service: fsmpb.Service_SINGLE_STEP_TRANSFER, Destination: "5559002"})); d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
 			t.Errorf("to a known number: %v", d.outcome())
+		}
+	})
+}
+
+func TestOnlyTheTenantsPhonesAreControlled(t *testing.T) {
+	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		for _, service := range []fsmpb.Service{
+			fsmpb.Service_HOLD_CALL, fsmpb.Service_RETRIEVE_CALL, fsmpb.Service_GENERATE_DIGITS, fsmpb.Service_SINGLE_STEP_TRANSFER,
+			fsmpb.Service_CONSULTATION_CALL, fsmpb.Service_RECONNECT_CALL, fsmpb.Service_TRANSFER_CALL, fsmpb.Service_CONFERENCE_CALL,
+		} {
+			o := d.order("101", &fsmpb.Request{Service: service, Destination: "102"})
+			o.First.Device, o.Secret.Digits = "5559001", []byte("1")
+			if sent := d.start(o); sent != "" || d.outcome().GetValue() != "privilegeViolationSpecifiedDevice" {
+				t.Errorf("%s: sent %q, outcome %v", service, sent, d.outcome())
+			}
 		}
 	})
 }

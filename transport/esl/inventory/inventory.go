@@ -26,6 +26,7 @@ type Options struct {
 // Tenant is what the lists show of a SIP domain.
 type Tenant struct {
 	Domain, Context string
+	UserContext     string // that of the domain's users, if the directory lists them
 	// Stations are the users with numeric names that the directory lists, that are registered, or that are
 	// an agent's contact. All lists are sorted.
 	Stations, Registered, Queues []string
@@ -39,6 +40,9 @@ type Tenant struct {
 
 // Read logs in on conn, waits for a fence, reads the lists and closes conn.
 func Read(ctx context.Context, conn net.Conn, o Options) (*Tenant, error) {
+	if o.Password == "" {
+		return nil, errors.Join(errors.New("the password file is empty: put the password of event_socket.conf.xml into it"), conn.Close())
+	}
 	headers := esl.NewHeaders()
 	client, err := esl.Open(ctx, conn, esl.Options{
 		Password: o.Password, Interests: []esl.Interest{{Name: "SHUTDOWN"}}, Headers: func() esl.Headers { return headers }, Event: func(esl.Event) {},
@@ -107,7 +111,8 @@ func (l lists) tenant(o Options) (*Tenant, error) {
 	} else if t.Domain == "" {
 		t.Domain = t.Domains[0]
 	}
-	t.Context = cmp.Or(o.Context, contexts[t.Domain], t.Domain)
+	t.UserContext = contexts[t.Domain]
+	t.Context = cmp.Or(o.Context, t.UserContext, t.Domain)
 	names := []string{t.Domain}
 	if t.Stations = sorted(users[t.Domain], registered[t.Domain], agents[t.Domain]); len(t.Stations) > 0 { // else the context would hide a misspelt domain
 		names, t.Stations = append(names, t.Context), sorted(t.Stations, agents[t.Context])

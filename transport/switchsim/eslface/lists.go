@@ -184,8 +184,8 @@ func (f *Face) listMembers(queue string) string {
 func (f *Face) listUsers(domain string) string {
 	return f.table("userid|context|domain|group|contact|callgroup|effective_caller_id_name|effective_caller_id_number", func(t *tenant, add func(map[string]string)) {
 		for _, a := range t.agents {
-			if t.domain == domain {
-				add(map[string]string{"userid": a.device, "context": domain, "domain": domain, "group": "", "contact": "sofia/internal/sip:" + a.device + "@192.0.2.2",
+			if t.domain == domain || domain == "" {
+				add(map[string]string{"userid": a.device, "context": t.domain, "domain": t.domain, "group": "", "contact": "sofia/internal/sip:" + a.device + "@192.0.2.2",
 					"callgroup": "", "effective_caller_id_name": "", "effective_caller_id_number": ""})
 			}
 		}

@@ -4,5 +4,8 @@ package appserver
 var remedies = map[string]string{
 	"serviceNotSupported": ": the switch does not offer this service (docs/reference/compatibility.md); on Asterisk, answer, hold and retrieve need notify = true; on FreeSWITCH, Holdline offers no route points, recording, listening in or alternating",
 	"invalidAgentState":   ": check that the queue exists, and whether the agent is logged on to it (GET /v1/agents)",
-	"invalidAgentGroup":   `: name a queue of the switch; on an Asterisk with tenants, provision it with kind = "acd"`,
+	"invalidAgentGroup":   `: name a queue of the switch; on an Asterisk with tenants, provision it with kind = "acd"; on FreeSWITCH, the agent needs a tier in it`,
+
+	"invalidAgentIdentifier": ": check the agent's ID; on FreeSWITCH, an agent of mod_callcenter must have the DN as its contact",
+	"invalidCallingDeviceID": ": check that the DN has a phone, and that it is registered",
 }

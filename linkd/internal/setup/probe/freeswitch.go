@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -88,9 +89,9 @@ func describeTenant(row func(name, format string, args ...any), t *inventory.Ten
 	if t.NoCallCenter {
 		row("queues", `mod_callcenter is not loaded: add it to modules.conf.xml, and run fs_cli -x "load mod_callcenter"`)
 	}
-	switch {
-	case sw.FreeSWITCH().Context == "" && t.Context != t.Domain:
-		row("dialplan", "the phones use another context than the domain's: set context = %q", t.Context)
+	switch context := cmp.Or(sw.FreeSWITCH().Context, t.Domain); {
+	case t.UserContext != "" && t.UserContext != context:
+		row("dialplan", "clients dial in context %s, but the phones in %s: unless that is intended, set context = %[2]q", context, t.UserContext)
 	case t.ChecksNumbers:
 		row("dialplan", "context %s: transfers to unknown numbers are refused", t.Context)
 	default:

@@ -68,12 +68,22 @@ func (g *Graph) depart(c *Channel, to *Call) {
 func (g *Graph) HeldCall(c *Channel) *Call {
 	if c.Consulting {
 		for _, o := range g.Calls {
-			if x := o.Part(c.Device); o != c.Call && x != nil && x.kept && x.State == fsmpb.ConnectionState_HOLD {
+			if x := o.Part(c.Device); o != c.Call && x != nil && x.kept && x.State == fsmpb.ConnectionState_HOLD && !g.heldOnOtherLine(o, c) {
 				return o
 			}
 		}
 	}
 	return nil
+}
+
+// heldOnOtherLine reports whether another channel of c's device consults from a call.
+func (g *Graph) heldOnOtherLine(held *Call, c *Channel) bool {
+	for _, x := range g.Channels {
+		if x.Consulting && x != c && x.Device == c.Device && x.Call != held && g.Channels[x.heldPeer] != nil && g.Channels[x.heldPeer].Call == held {
+			return g.corrects() && x.heldPeer != c.heldPeer
+		}
+	}
+	return false
 }
 
 // comeBack takes a held call back. The other call ends for the channel, unless it holds that one now.

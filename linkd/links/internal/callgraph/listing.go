@@ -79,6 +79,9 @@ func (l *Listing) Originated(c *Channel) { c.Call.clicked = true }
 func (l *Listing) Consults(c, held *Channel, swapped bool) {
 	held.Call.Parts = append(held.Call.Parts, &Part{Device: c.Device, State: fsmpb.ConnectionState_HOLD, kept: true})
 	c.Consulting, c.Swapped, c.Caller = true, swapped, c.Caller || !swapped
+	if l.g.Dialect.ListsHolds {
+		c.heldPeer = held.ID
+	}
 }
 
 // Screen finds the parties that have picked up but not confirmed, once all dials are known. prompted are

@@ -73,6 +73,7 @@ type Conn[E, L any, P Picture[E, P]] struct {
 
 	reading, next *reading[E] // the one under way, and the one that waits for it
 	round         round
+	drawn         bool
 	listed        time.Time // when the queue members were last listed
 	wakeAt        time.Time // the timer of the picture that waker is set for
 	waker         driver.Timer

@@ -76,7 +76,7 @@ func (c *Conn[E, L, P]) looked(l L, err error) {
 }
 
 // IsDrawn reports whether the picture has been drawn from the lists.
-func (c *Conn[E, L, P]) IsDrawn() bool { return !c.listed.IsZero() }
+func (c *Conn[E, L, P]) IsDrawn() bool { return c.drawn }
 
 func (c *Conn[E, L, P]) takeQueues(drawn P) {
 	c.listed, c.facts = time.Now(), nil
@@ -114,7 +114,7 @@ func (c *Conn[E, L, P]) TakeLists(l L, span []E, revises bool) {
 	if !first {
 		g.TakeConfirmedCalls(own)
 	}
-	c.listed = time.Now()
+	c.listed, c.drawn = time.Now(), true
 	drawn.Replace(c.Picture)
 	c.use(drawn)
 	c.wake()
