@@ -34,7 +34,7 @@ type Options struct {
 	Password, Domain string
 	// ACL has the addresses that may connect. The zero value allows all.
 	ACL netip.Prefix
-	// Threads lets the events of one channel change places, as with FusionPBX's several event threads.
+	// Threads lets events change places, also those of one channel, as with FusionPBX's several event threads.
 	Threads bool
 	// TwoTenants adds the tenant Neighbour. It has the same numbers and calls, and accepts no commands.
 	TwoTenants bool
@@ -67,9 +67,8 @@ type Face struct {
 
 // event is a numbered event in the plain format.
 type event struct {
-	kind    string // its name, or the subclass of CUSTOM
-	channel string // Unique-ID
-	text    string
+	kind string // its name, or the subclass of CUSTOM
+	text string
 }
 
 // New makes the event socket of a switch. The options have their defaults.
@@ -211,7 +210,7 @@ func (f *Face) fire(kind string, x *channel, headers ...string) {
 		ev.text = f.number(kind)
 	}
 	if x != nil {
-		ev.channel, ev.text = x.id, ev.text+x.describe()
+		ev.text += x.describe()
 	}
 	ev.text += plain(headers...) + "\n"
 	f.batch = append(f.batch, ev)
@@ -234,7 +233,7 @@ func (f *Face) deliver() {
 		f.later[i]()
 	}
 	for i := 1; f.opt.Threads && i < len(f.batch); i++ {
-		if b := f.batch; b[i].channel != "" && b[i].channel == b[i-1].channel && f.rng.IntN(10) == 0 {
+		if b := f.batch; f.rng.IntN(10) == 0 {
 			b[i-1], b[i] = b[i], b[i-1]
 		}
 	}
