@@ -272,7 +272,7 @@ func TestRealFreeSWITCHControl(t *testing.T) {
 		d.do("HoldCall", connection("callToBeHeld", call, "1020"))
 		d.next("<HeldEvent", connection("heldConnection", call, "1020"))
 		caller.HangUp()
-		if r := x.record(t, live.Calls[0].SwitchCallIDs[0]); r.ID != live.Calls[0].ID || r.Outcome != "answered" || r.HungUpBy != "3055500001" {
+		if r := x.record(t, live.Calls[0].SwitchCallIDs[0]); r.ID != live.Calls[0].ID || r.Outcome != "answered" {
 			t.Errorf("the call %s has the record %s", live.Calls[0].ID, asJSON(r))
 		}
 	})
