@@ -241,6 +241,9 @@ func (p *picture) room(c *callgraph.Channel, e esl.Event) {
 			p.LeaveBridge(c, room)
 		}
 	case c.Bridge != room.ID && advance(&c.MoveEvent, e):
+		if c.Held && e["Channel-Call-State"] != "HELD" { // its Retrieved must precede the conference
+			p.Hold(c, false, "")
+		}
 		p.unbridge(c)
 		p.EnterBridge(c, room, false)
 	}
