@@ -2,6 +2,7 @@ package esllink
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -16,13 +17,23 @@ import (
 // rights are the variables of a phone by which dialplans restrict and bill its calls.
 var rights = []string{"toll_allow", "accountcode", "outbound_caller_id_number", "domain_uuid"}
 
-var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid")...)
+var dumpHeaders = esl.NewHeaders(append(variables(rights...), variable+"bridge_uuid", bridgedAt)...)
 
 // The wait for a bridge that follows an answer.
 const (
-	bridgeTries = 20
+	bridgeTries = 32
 	bridgePause = 25 * time.Millisecond
+	// bridgeStart covers its first 11 frames. A party that is held before them gets no music until the
+	// hold has ended, and then hears nothing else.
+	bridgeStart = 400 * time.Millisecond
+	bridgedAt   = "Caller-Channel-Bridged-Time"
 )
+
+// isBridgedTo reports whether a dump's channel is in a running bridge with a peer.
+func isBridgedTo(dump esl.Event, peer string) bool {
+	at, _ := strconv.ParseInt(dump[bridgedAt], 10, 64) // anything else is long ago
+	return dump[variable+"bridge_uuid"] == peer && dump.Time().Sub(time.UnixMicro(at)).Abs() >= bridgeStart
+}
 
 // awaitBridge returns the dump of the request's connected channel once FreeSWITCH has bridged it, or has
 // had the time to. Established is reported at the answer, a moment before that.
@@ -31,15 +42,15 @@ func (r *request) awaitBridge() (dump esl.Event, err error) {
 		var id, peer string
 		if err := r.inPicture(func(p *picture) error {
 			c, err := r.phone(p)
-			if err == nil {
+			if err == nil && !c.Room && c.App == "" { // else no bridge will follow
 				id, peer = c.ID, cmp.Or(p.peer(c), c).ID
 			}
 			return err
-		}); err != nil {
+		}); err != nil || id == "" {
 			return nil, err
 		}
 		text, err := r.query(esl.API("uuid_dump %s", esl.ID(id)))
-		if dump = dumpHeaders.Parse([]byte(text)); err != nil || text == "" || dump[variable+"bridge_uuid"] == peer {
+		if dump = dumpHeaders.Parse([]byte(text)); err != nil || text == "" || isBridgedTo(dump, peer) {
 			return dump, err
 		}
 		r.Pause(bridgePause)

@@ -312,7 +312,13 @@ func (r *request) onConnected(f func(p *picture, c *callgraph.Channel) ([]esl.Co
 	return r.finish(commands...)
 }
 
+// hold waits for the bridge: the end of a dial resets a channel's hold, which then cannot be retrieved.
 func (r *request) hold() error {
+	if r.Request.Service == fsmpb.Service_HOLD_CALL {
+		if _, err := r.awaitBridge(); err != nil {
+			return err
+		}
+	}
 	r.refusal = graphlink.ErrWrongState
 	return r.onConnected(func(p *picture, c *callgraph.Channel) ([]esl.Command, error) {
 		switch holds := r.Request.Service == fsmpb.Service_HOLD_CALL; {

@@ -160,6 +160,34 @@ func TestTransferToAnUnknownNumberIsRefused(t *testing.T) {
 	})
 }
 
+func TestHoldWaitsForTheBridge(t *testing.T) {
+	atMark(t, "inbound-hold", "talking", func(d *desk) {
+		o := d.order("101", &fsmpb.Request{Service: fsmpb.Service_HOLD_CALL})
+		var dump string
+		d.c.InTurn(func() { dump = "uuid_dump " + (&graphlink.Task{Order: o}).Channels(d.c.Picture.Graph)[0].ID })
+		bridged := d.answers[dump]
+		d.answers[dump] = strings.ReplaceAll(bridged, "bridge_uuid", "other")
+		if sent := d.start(o); sent != "" {
+			t.Errorf("before the bridge: %s", sent)
+		}
+		d.mu.Lock()
+		d.answers[dump] = bridged
+		d.mu.Unlock()
+		if time.Sleep(bridgePause); d.outcome().GetResult() != fsmpb.OutcomeResult_DONE {
+			t.Errorf("after the bridge: %v", d.outcome())
+		}
+	})
+}
+
+func TestYoungBridgeIsNotRunningYet(t *testing.T) {
+	for now, want := range map[string]bool{"1000300000": false, "1000400000": true} {
+		dump := dumpHeaders.Parse([]byte("Event-Date-Timestamp: " + now + "\nCaller-Channel-Bridged-Time: 1000000000\nvariable_bridge_uuid: b\n"))
+		if isBridgedTo(dump, "b") != want {
+			t.Errorf("at %s: %t", now, !want)
+		}
+	}
+}
+
 func TestOnlyTheTenantsPhonesAreControlled(t *testing.T) {
 	atMark(t, "inbound-hold", "talking", func(d *desk) {
 		for _, service := range []fsmpb.Service{
