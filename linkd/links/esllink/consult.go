@@ -32,7 +32,7 @@ const (
 // isBridgedTo reports whether a dump's channel is in a running bridge with a peer.
 func isBridgedTo(dump esl.Event, peer string) bool {
 	at, _ := strconv.ParseInt(dump[bridgedAt], 10, 64) // anything else is long ago
-	return dump[variable+"bridge_uuid"] == peer && dump.Time().Sub(time.UnixMicro(at)).Abs() >= bridgeStart
+	return dump[variable+"bridge_uuid"] == peer && dump[bridgedAt] != "0" && dump.Time().Sub(time.UnixMicro(at)).Abs() >= bridgeStart
 }
 
 // awaitBridge returns the dump of the request's connected channel once FreeSWITCH has bridged it, or has
@@ -108,7 +108,7 @@ func (r *request) consult() error {
 func (r *request) endConsultation() error {
 	var commands []esl.Command
 	var active, held *callgraph.Call
-	if err := r.inPicture(func(p *picture) (err error) {
+	plan := func(p *picture) (err error) {
 		var c *callgraph.Channel
 		if _, err = r.phone(p); err != nil {
 			return err
@@ -124,15 +124,22 @@ func (r *request) endConsultation() error {
 		case r.Request.Service == fsmpb.Service_TRANSFER_CALL:
 			commands = hangUp([]*callgraph.Channel{c}, nil)
 		default:
-			commands = append(commands, esl.API("uuid_recv_dtmf %s 0", esl.ID(c.ID))) // att_xfer's key for a conference
+			commands = []esl.Command{esl.API("uuid_recv_dtmf %s 0", esl.ID(c.ID))} // att_xfer's key for a conference
 		}
 		return nil
-	}); err != nil {
+	}
+	if err := r.inPicture(plan); err != nil {
 		return err
 	}
 	if r.Request.Service == fsmpb.Service_RECONNECT_CALL {
 		r.refusal = nil // the last channel has ended with the first
 		return r.finish(commands...)
+	}
+	if _, err := r.awaitBridge(); err != nil {
+		return err
+	}
+	if err := r.inPicture(plan); err != nil { // the consulted party may have left meanwhile
+		return err
 	}
 	return r.until(func(p *picture) bool { return r.Joined(p.Graph, active, held) }, commands...)
 }
