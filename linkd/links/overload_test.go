@@ -47,6 +47,23 @@ func TestResyncYieldsToABusyNode(t *testing.T) {
 	}
 }
 
+func TestMoveToAPreferredSiteWaitsForTheEndOfAnOverload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := stillRig(t, nil, "a", "b", "c")
+		defer r.close()
+		var busy atomic.Bool
+		r.leadWithSurveys(func(_ *rigNode, o *Options) { o.PreferredSite, o.Busy = "east", busy.Load })
+		busy.Store(true)
+		epoch := r.epoch()
+		r.must(&fsmpb.Command{Kind: &fsmpb.Command_PutNode{PutNode: &fsmpb.PutNode{Node: &fsmpb.Node{Id: "b", Site: "east"}}}})
+		if time.Sleep(90 * time.Second); r.epoch() != epoch {
+			t.Error("leadership moved during the overload")
+		}
+		busy.Store(false)
+		r.await(90*time.Second, "the move", func(*fsm.State) bool { return r.epoch() > epoch })
+	})
+}
+
 // Other entries commit, while the leader's events wait.
 func TestLinkOutlastsABacklogButNotAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -347,6 +347,8 @@ func (p *placer) place(ctx context.Context) (mayClaim bool) {
 		switch {
 		case !due || ctx.Err() != nil || p.m.o.HandOver == nil:
 			return mayClaim
+		case (move.Reason == placement.Proximity || move.Reason == placement.Preferred) && p.m.overloaded():
+			return mayClaim // a switchover would add to the load, which also inflates round trips
 		case first && time.Since(*failed) < moveRetry:
 			return mayClaim && move.Optional
 		case move.Optional && !p.reachesAll(ctx, move.To, c):
