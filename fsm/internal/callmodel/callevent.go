@@ -289,6 +289,9 @@ func (d *draft) addCaller(e *fsmpb.CallEvent, dev string) {
 		st = fsmpb.ConnectionState_INITIATED
 		d.c.Calling = e.Calling
 		updateParty(&d.c.Called, e.Called)
+		if d.RanksCalls && d.InGap(e.Via) && state.IsDevice(e.LastRedirection) { // it may have transferred the call in the gap
+			d.RequestSnapshots(caller)
+		}
 	}
 	d.set(caller, "", st)
 }

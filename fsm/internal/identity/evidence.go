@@ -60,6 +60,15 @@ func (e *Evidence) namesFarEnd() bool {
 	return len(e.Parties) > 1 || e.Calling != "" && e.Calling != Withheld
 }
 
+// externalCallee returns the state of an outbound call's far end, whose name may be only that of a trunk.
+func (e *Evidence) externalCallee() fsmpb.ConnectionState {
+	i := slices.IndexFunc(e.Parties, func(p Party) bool { return !p.DN })
+	if caller, _ := e.find(Party{Name: e.Calling}); i < 0 || len(e.Parties) != 2 || !caller.DN {
+		return fsmpb.ConnectionState_STATE_UNKNOWN
+	}
+	return e.Parties[i].State
+}
+
 // Orphan is a known call without a valid switch's ID.
 type Orphan struct {
 	Evidence

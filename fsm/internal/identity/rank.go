@@ -58,6 +58,9 @@ func relate(o *Orphan, t *Track) score {
 		}
 	}
 	s.witnessed = shared > 1 || sameEnds(o, t) || sameFarEnd(o, t, shared)
+	if !t.Final { // without a snapshot, a resemblance is too little to choose between rivals
+		s.likeness, s.equalID = 0, false
+	}
 	nothingToCompare := t.OnlyExits || !o.namesFarEnd() || !t.namesFarEnd()
 	switch {
 	case linked:
@@ -84,6 +87,8 @@ func refutes(o *Orphan, t *Track) bool {
 		return true
 	case t.Progress != 0 && t.Progress < o.Progress:
 		return true
+	case equal(o.Called, t.Called) && !canFollow(o.externalCallee(), t.externalCallee()):
+		return true
 	}
 	return slices.ContainsFunc(t.Parties, func(now Party) bool {
 		was, ok := o.find(now)
@@ -95,7 +100,9 @@ func refutes(o *Orphan, t *Track) bool {
 // switches that report the added party.
 func namesConsulted(t *Track, o *Orphan) bool {
 	return len(t.Parties) > 2 && slices.ContainsFunc(t.Candidates, func(other *Orphan) bool {
-		return other.Called == t.Called && other.Has(t.Called) && o.Has(other.Calling)
+		controller, stays := t.find(Party{Name: other.Calling})
+		consulted := other.Called == t.Called && other.Has(t.Called) && o.Has(other.Calling)
+		return consulted && stays && controller.State != fsmpb.ConnectionState_ALERTING
 	})
 }
 

@@ -121,7 +121,7 @@ func TestEveryShortHistory(t *testing.T) {
 	}
 	histories := size.histories()
 	if text == "" {
-		histories = append(histories, scope{1, 2, 0}.histories()...)
+		histories = slices.Concat(histories, scope{1, 2, 0}.histories(), hardHistories())
 	}
 	for _, c := range kinds {
 		if !c.quick && text == "" || testing.Short() && c.kind != "parties" {
@@ -144,6 +144,18 @@ func TestEveryShortHistory(t *testing.T) {
 				t.Errorf("%s, %d times; for example after %v:\n%s", what, s.faults[what], s.shortest[what], &trace)
 			}
 		})
+	}
+}
+
+// hardHistories are those of the larger scope that tell two rankings apart.
+func hardHistories() []history {
+	return []history{
+		historyOf("100 calls 200, 200 calls 300", "call 1 ends, 100 calls 300", "300 passes call 1 to 200"),
+		historyOf("+1 calls 100, 100 calls 300", "call 1 ends, +1 calls 300", "300 passes call 1 to 200"),
+		historyOf("100 calls 200, 200 calls 100", "call 1 ends, 100 answers call 2", "100 holds call 2"),
+		historyOf("+1 calls 100, 100 answers call 1, 100 holds call 1", "100 calls 300, 100 merges into call 2 and is NULL", "300 passes call 2 to 200"),
+		historyOf("100 calls +1, +1 answers call 1", "call 1 ends, 100 calls +1", ""),
+		historyOf("+1 calls 100, 100 passes call 1 to 200", "call 1 ends, 200 calls 100", ""),
 	}
 }
 

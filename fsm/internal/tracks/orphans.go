@@ -130,7 +130,7 @@ func (p *pass) describeModel(o *orphan, c *fsmpb.Call) {
 		if o.Progress = max(o.Progress, identity.Dialling); x.Device != o.Calling && !x.Offered {
 			o.Progress = identity.Delivered
 		}
-		if c.Merged || o.Calling == identity.Withheld && !p.External(c.Switch, x.Device) {
+		if c.Merged || o.Calling == identity.Withheld && p.mayBeCaller(c, x) {
 			o.OtherCallers = append(o.OtherCallers, x.Device)
 		}
 		party := identity.Party{Name: x.Device, Alias: x.SwitchDevice, State: x.State, DN: !p.External(c.Switch, x.Device)}
@@ -148,6 +148,13 @@ func (p *pass) describeModel(o *orphan, c *fsmpb.Call) {
 		o.OtherCallers = append(o.OtherCallers, nameOf(p.src, c.LastRedirection))
 	}
 	p.describeID(o, c.Names...)
+}
+
+// mayBeCaller reports whether a connection can be that of a DN which has called another and withheld its number.
+func (p *pass) mayBeCaller(c *fsmpb.Call, x *fsmpb.Connection) bool {
+	isOtherDN := func(y *fsmpb.Connection) bool { return y != x && !p.External(c.Switch, y.Device) }
+	talks := x.State == fsmpb.ConnectionState_CONNECTED || x.State == fsmpb.ConnectionState_HOLD
+	return talks && !p.External(c.Switch, x.Device) && !state.IsParty(c.Called, x.Device) && slices.ContainsFunc(c.Connections, isOtherDN)
 }
 
 // describeStream is describeModel for a call that only the streams have.

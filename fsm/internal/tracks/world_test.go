@@ -3,6 +3,7 @@ package tracks_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdline/holdline/fsm/fsmpb"
 )
@@ -229,7 +230,10 @@ func beginnings(depth int) (all []path) {
 	return all
 }
 
-func play(names ...string) (p path) {
+func play(names ...string) path { return playFrom(world{}, names) }
+
+func playFrom(start world, names []string) path {
+	p := path{world: start}
 	for _, name := range names {
 		moves := p.world.moves()
 		m := moves[slices.IndexFunc(moves, func(m *move) bool { return m.name == name })]
@@ -251,18 +255,33 @@ func (h history) String() string {
 	return fmt.Sprintf("%q, in the gap %q, then %q", names(h.before), names(h.gap), names(h.after))
 }
 
+// historyOf plays three lists of moves, which commas separate.
+func historyOf(before, gap, after string) (h history) {
+	moves := func(list string) []string {
+		return slices.DeleteFunc(strings.Split(list, ", "), func(name string) bool { return name == "" })
+	}
+	h.before = play(moves(before)...)
+	h.gap = playFrom(h.before.world.marked(), moves(gap))
+	h.after = playFrom(h.gap.world, moves(after))
+	return h
+}
+
+// marked returns a world in which each live call is its own origin, as at the start of a gap.
+func (w world) marked() world {
+	for i := range w {
+		if w[i].live() {
+			w[i].was, w[i].origins = uint8(i+1), 1<<i
+		}
+	}
+	return w
+}
+
 // scope bounds the moves of each part of a history.
 type scope struct{ before, gap, after int }
 
 func (s scope) histories() (all []history) {
 	for _, before := range beginnings(s.before) {
-		marked := before.world
-		for i := range marked {
-			if marked[i].live() {
-				marked[i].was, marked[i].origins = uint8(i+1), 1<<i
-			}
-		}
-		for _, gap := range reach(marked, s.gap, false) {
+		for _, gap := range reach(before.world.marked(), s.gap, false) {
 			for _, after := range reach(gap.world, s.after, true) {
 				all = append(all, history{before, gap, after})
 			}
