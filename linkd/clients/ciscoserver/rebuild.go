@@ -123,9 +123,13 @@ func (s *scene) others(call uint64, k *fsmpb.CallChange) {
 	case fsmpb.EventType_CONNECTION_CLEARED, fsmpb.EventType_HELD, fsmpb.EventType_RETRIEVED:
 		// If the far end of the client's outgoing call acts, nothing else shows that it had answered.
 		_, ours := s.c.View().Device(s.c.o.Switch, k.Device)
-		if k.Device != caller && (!ours || s.monitor.Device == caller) && answered(k.Device) {
+		if k.Device != caller && (!ours || caller != "" && s.monitor.Device == caller) && answered(k.Device) {
+			before := &fsmpb.Hearer{Device: k.Device, State: fsmpb.ConnectionState_CONNECTED}
+			if k.Type == fsmpb.EventType_RETRIEVED {
+				before.State = fsmpb.ConnectionState_HOLD
+			}
 			skip, parties = "", slices.DeleteFunc(slices.Clone(parties), func(h *fsmpb.Hearer) bool { return h.Device == k.Device })
-			parties = append(parties, &fsmpb.Hearer{Device: k.Device, State: fsmpb.ConnectionState_CONNECTED})
+			parties = append(parties, before)
 		}
 	}
 	s.rebuild(about, caller, parties, skip, answered)

@@ -43,11 +43,15 @@ func TestOutgoingCallAfterFailover(t *testing.T) {
 		before, gap []event
 		want        []string
 	}{
-		"answered":                 {[]event{reached, rings, answers}, nil, []string{originated, established}},
-		"ringing":                  {[]event{reached, rings}, nil, []string{originated, "DELIVERED 1 1001 snapshot"}},
-		"in the network":           {[]event{reached}, nil, []string{originated, "REACHED_NETWORK 1 1001 snapshot"}},
-		"held":                     {[]event{rings, answers, holds}, nil, []string{established, "HELD 1 1001 snapshot"}},
-		"held in the gap":          {[]event{rings, answers}, []event{holds}, []string{established, "HELD 1 1001"}},
+		"answered":        {[]event{reached, rings, answers}, nil, []string{originated, established}},
+		"ringing":         {[]event{reached, rings}, nil, []string{originated, "DELIVERED 1 1001 snapshot"}},
+		"in the network":  {[]event{reached}, nil, []string{originated, "REACHED_NETWORK 1 1001 snapshot"}},
+		"held":            {[]event{rings, answers, holds}, nil, []string{established, "HELD 1 1001 snapshot"}},
+		"held in the gap": {[]event{rings, answers}, []event{holds}, []string{established, "HELD 1 1001"}},
+		"retrieved in the gap": {
+			[]event{rings, answers, {fsmpb.EventType_HELD, customer}}, []event{{fsmpb.EventType_RETRIEVED, customer}},
+			[]string{originated, established, "HELD 1 1001 snapshot", "RETRIEVED 1 1001"},
+		},
 		"answered in the gap":      {[]event{reached}, []event{answers}, []string{originated, "ESTABLISHED 1 1001"}},
 		"answered, ended in gap":   {[]event{rings, answers}, []event{hangsUp, followed}, append([]string{originated, established}, ends...)},
 		"unanswered, ended in gap": {[]event{rings}, []event{hangsUp, followed}, append([]string{originated}, ends...)},
