@@ -215,7 +215,7 @@ func (c *Conn) finalPositions(why error, acknowledged fsm.Position) positions {
 		// Without probes, FIN is the only evidence: a host that has unread bytes sends a reset instead.
 		// The end of a TLS stream precedes either.
 		p.delivered, p.confirmed = acknowledged, acknowledged
-	case errors.Is(why, errShutdown) || errors.Is(why, ErrOffline):
+	case endsService(why):
 		p.confirmed = p.delivered // the replay margin applies, as after a crash
 	}
 	return p

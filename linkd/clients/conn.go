@@ -158,6 +158,7 @@ func (c *Conn) run() {
 	if c.Resets {
 		resetOnDeath(c.nc, false)
 	}
+	c.Session.release(err)
 	c.farewell(err)
 	at, _ := c.out.Delivered()
 	_ = c.nc.Close()

@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdline/holdline/fsm"
 	"github.com/holdline/holdline/fsm/fsmpb"
@@ -38,6 +39,35 @@ func endSession(end *fsmpb.EndSession) *fsmpb.Command {
 	return &fsmpb.Command{Kind: &fsmpb.Command_EndSession{EndSession: end}}
 }
 
+// releaseLimit bounds the delay of a client's disconnection by release.
+const releaseLimit = 250 * time.Millisecond
+
+// release commits the final position of a client without probes before this node sends it away. The
+// client may otherwise take its session on another node first, and receive a report of a loss.
+func (s *Session) release(why error) {
+	if s.reports == nil || !s.c.Unasking || !endsService(why) || !s.c.l.d.Role.Live() {
+		return
+	}
+	if _, viaProxy := socketOf(s.c.nc); viaProxy { // its acknowledgements are the proxy's
+		return
+	}
+	s.reports.Leave()
+	ctx, cancel := context.WithTimeout(context.Background(), releaseLimit)
+	defer cancel()
+	p, _ := positionsOf(s.reports.delivery)
+	p.confirmed = p.delivered // as finalPositions will
+	s.commitPositions(ctx, p)
+}
+
+// endsService reports whether a connection ends because its node stops, or no longer serves clients.
+func endsService(why error) bool { return errors.Is(why, errShutdown) || errors.Is(why, ErrOffline) }
+
+func (s *Session) commitPositions(ctx context.Context, p positions) bool {
+	return s.c.l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
+		Items: []*fsmpb.SessionProgress_Item{s.reports.item(p)},
+	}}})
+}
+
 // leave tells the log how far the client got, and that it is gone.
 // An explicit session that was never used ends.
 func (s *Session) leave(why error, at fsm.Position) {
@@ -64,9 +94,7 @@ func (s *Session) leave(why error, at fsm.Position) {
 		ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
 		defer cancel()
 		defer s.closeStream()
-		if s.reports != nil && !l.propose(ctx, s.ID, &fsmpb.Command{Kind: &fsmpb.Command_SessionProgress{SessionProgress: &fsmpb.SessionProgress{
-			Items: []*fsmpb.SessionProgress_Item{s.reports.item(final)},
-		}}}) {
+		if s.reports != nil && !s.commitPositions(ctx, final) {
 			return
 		}
 		if finishes {

@@ -4,12 +4,16 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/holdline/holdline/fsm"
+	"github.com/holdline/holdline/fsm/fsmpb"
 	"github.com/holdline/holdline/linkd/clients"
 	"github.com/holdline/holdline/linkd/crash"
+	"github.com/holdline/holdline/linkd/proposer"
 )
 
 // distant are other nodes whose probe takes 200 ms.
@@ -24,6 +28,37 @@ func (d distant) Vital(ctx context.Context, _ string) crash.Vital {
 	case <-ctx.Done():
 		return crash.Silent
 	}
+}
+
+// distantLog is a Raft log whose leader is 50 ms away.
+type distantLog struct{ proposer.Log }
+
+func (l distantLog) Propose(ctx context.Context, c *fsmpb.Command) (fsm.Result, error) {
+	time.Sleep(50 * time.Millisecond)
+	return l.Log.Propose(ctx, c)
+}
+
+func TestDesktopThatReturnsAtOnceFromAStoppingNodeHasNoLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cl := newCluster(t, "1000", "1001")
+		old := listen(t, cl, clients.Options{}, func(o Options, d clients.Deps) (*clients.Listener, error) {
+			d.Log = distantLog{d.Log}
+			return New(o, d)
+		})
+		next, a := follower(t, cl, clients.Options{}), old.dial(20)
+		a.open(control)
+		cl.ring("a")
+		time.Sleep(5 * time.Second)
+		var stopping sync.WaitGroup
+		stopping.Go(old.stop)
+		defer stopping.Wait()
+		a.read.Wait()
+		b := next.dial(20)
+		b.open(control)
+		if got := b.hear(); slices.ContainsFunc(got, func(l string) bool { return strings.HasPrefix(l, "SYSTEM 5 ") }) {
+			t.Errorf("received %q", got)
+		}
+	})
 }
 
 // A desktop abandons its connection, perhaps unread. Only its node's failure excuses the report.
