@@ -45,11 +45,12 @@ func (s *tally) add(k kind, h history, o outcome) {
 			continue
 		}
 		old := slices.Index(o.was[:], o.is[slot])
-		if c.origins != 0 {
+		hadNumber := c.was == 0 || o.was[c.was-1] != 0 // a lagging monitor may have lost all of its events
+		if c.origins != 0 && (hadNumber || old >= 0) {
 			s.continuing++
 		}
 		switch {
-		case old < 0 && c.was != 0:
+		case old < 0 && c.was != 0 && hadNumber:
 			s.fault(split, h)
 		case old < 0:
 		case c.origins&(1<<old) != 0:
