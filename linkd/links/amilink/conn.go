@@ -22,6 +22,8 @@ type link = graphlink.Conn[*ami.Message, lists, *picture]
 // Conn is a link to one Asterisk.
 type Conn struct {
 	*link
+	Line *driver.Line // the link's
+
 	o       *driver.Link
 	own     *Settings
 	log     hclog.Logger
@@ -57,6 +59,7 @@ func newConn(l *driver.Link, client *ami.Client, own *Settings) *Conn {
 	c.link = graphlink.New(l, manager{c}, newPicture(c.names), graphlink.Traits{
 		Contradiction: "Asterisk's status lists contradict its events", MembersEvery: membersEvery,
 	})
+	c.Line = c.link.Line
 	return c
 }
 
