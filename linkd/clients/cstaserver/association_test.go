@@ -288,6 +288,7 @@ func TestStatusFilter(t *testing.T) {
 			if hears == "normal" {
 				c.expect(n9000 + "normal</systemStatus></SystemStatus>")
 			}
+			synctest.Wait() // the registration's own status may have been filtered out
 			n.role.set(false, true, true)
 			if hears == "disabled" {
 				c.expect(n9000 + "disabled</systemStatus></SystemStatus>")
