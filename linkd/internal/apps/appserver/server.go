@@ -97,7 +97,7 @@ type Server struct {
 
 	connections *connections
 
-	sources sources
+	sources *sources
 	reports chan struct{} // has an item for each report that is being computed
 
 	mu      sync.Mutex
@@ -116,7 +116,7 @@ func New(o Options, d Deps) (*Server, error) {
 	labels := prometheus.Labels{"listener": o.Name}
 	s := &Server{
 		o: o, d: d, log: d.Logger.With("listener", o.Name, "switch", strings.Join(o.Served(), ",")), streams: make(map[string][]*stream),
-		sources: sources{replica: d.Replica, bySwitch: make(map[string]source)}, reports: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
+		sources: newSources(d.Replica), reports: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "holdline", Subsystem: "app", Name: "requests_total", ConstLabels: labels, Help: "Requests of applications, by HTTP status.",
 		}, []string{"status"}),
@@ -165,7 +165,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	defer s.sources.wait()
+	defer s.sources.stop()
 	defer running.Wait()
 	defer cancel()
 	server := &http.Server{
@@ -179,7 +179,6 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
-	s.sources.ctx = ctx
 	if s.o.Switches == nil {
 		s.sources.of(s.o.Switch) // so that its index is warm
 	}

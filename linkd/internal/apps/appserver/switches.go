@@ -24,14 +24,20 @@ type source struct {
 	index *report.Index
 }
 
-// sources makes each switch's source when it is first needed, and runs it until Serve ends.
+// sources makes each switch's source when it is first needed, and runs it until stop.
 type sources struct {
 	replica Replica
+	ctx     context.Context
+	cancel  context.CancelFunc
 	running sync.WaitGroup
 
 	mu       sync.Mutex
-	ctx      context.Context
 	bySwitch map[string]source
+}
+
+func newSources(replica Replica) *sources {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &sources{replica: replica, ctx: ctx, cancel: cancel, bySwitch: make(map[string]source)}
 }
 
 func (s *sources) of(sw string) source {
@@ -48,10 +54,11 @@ func (s *sources) of(sw string) source {
 	return x
 }
 
-// wait returns when the sources have stopped. Their context must have ended.
-func (s *sources) wait() {
+// stop ends the sources and waits for them.
+func (s *sources) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.cancel()
 	s.running.Wait()
 }
 
