@@ -50,6 +50,7 @@ func (p *picture) bridge(a, b *callgraph.Channel) {
 	}
 	p.unbridge(a)
 	p.unbridge(b)
+	a.Peers, b.Peers = a.Peers+1, b.Peers+1
 	if one, two := p.transferer(a, b); one != nil {
 		p.AttendedTransfer(one, two, nil)
 	}

@@ -137,6 +137,7 @@ func (d drawing) add(e esl.Event) {
 	}
 	c := d.listing.Add(r)
 	c.Withheld, c.HoldEvent, c.MoveEvent = !outbound && withholds(e), e.Sequence(), e.Sequence()
+	c.Peers = 2
 	if queue := d.queueOf(e); queue != "" {
 		queue, _ = d.queue(queue)
 		d.listing.Queued(c, queue)

@@ -1,6 +1,7 @@
 package esllink
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -241,8 +242,24 @@ func dialResult(e esl.Event) callgraph.DialResult {
 	return callgraph.DialResult{PickedUp: e["Hangup-Cause"] == "PICKED_OFF", TimedOut: cause == 18 || cause == 19, Failure: callgraph.Failure(cause)}
 }
 
+// overtaken returns the channel whose hang-up has caused c's, but has yet to be reported; nil if there is none.
+// A channel that hangs up first leaves its cause in a variable of its peer, or of the channel that it dials.
+// The variable stays, so it proves nothing for a channel that has had another peer.
+func (p *picture) overtaken(c *callgraph.Channel, e esl.Event) *callgraph.Channel {
+	first, dialler := p.peer(c), e[variable+"originator"]
+	if !c.Talks() {
+		first = c.Dialler
+	}
+	follows := e[variable+"last_bridge_hangup_cause"] == e["Hangup-Cause"] || !c.Talks() && e[variable+"last_bridge_hangup_cause"] != ""
+	if !follows || endedByParty(e) || c.Peers > 1 || !first.InCall() || first.IsWire() || cmp.Or(dialler, first.ID) != first.ID {
+		return nil
+	}
+	return p.Touch(first.ID)
+}
+
 func (p *picture) hangUp(c *callgraph.Channel, e esl.Event) {
 	p.transferOnHangup(c, e)
+	p.RequestHangup(p.overtaken(c, e), 0, true)
 	cause, up := causes[e["Hangup-Cause"]], c.Phase == callgraph.PhaseUp
 	if r := dialResult(e); c.Queue == "" && !c.IsWire() && (r.TimedOut || r.Failure != "") { // it has the cause of its dial, whose HANGUP it has overtaken
 		for _, x := range slices.Clone(c.Call.Members()) {

@@ -110,6 +110,24 @@ func TestCallersHangupMayOvertakeTheRefusal(t *testing.T) {
 	})
 }
 
+// The recordings lack the variable that FreeSWITCH sets on the second channel.
+func TestHangupMayOvertakeItsCause(t *testing.T) {
+	for name, cause := range map[string]string{"inbound-hold": "NORMAL_CLEARING", "outbound-early-media": "NORMAL_CLEARING", "not-answered": "ORIGINATOR_CANCEL"} {
+		r := load(t, name)
+		hangsUp := func(item string) bool {
+			return header(item, "Event-Name") == "CHANNEL_HANGUP" && header(item, "Hangup-Cause") == cause
+		}
+		first := slices.IndexFunc(r.Stream, hangsUp)
+		second := first + 1 + slices.IndexFunc(r.Stream[first+1:], hangsUp)
+		r.Stream[first], r.Stream[second] = r.Stream[second]+"\nvariable_last_bridge_hangup_cause: "+cause, r.Stream[first]
+		synctest.Test(t, func(t *testing.T) {
+			if got := run(t, r, func(*pbx, *Conn, string) {}).events(); got != flows[name] {
+				t.Errorf("%s\ngot  %s\nwant %s", name, got, flows[name])
+			}
+		})
+	}
+}
+
 // A resync must not report a gap, and a node without a checkpoint must find the same calls.
 func TestDumpsAgreeWithEvents(t *testing.T) {
 	eachRecording(t, func(t *testing.T, _ string, r recording) {

@@ -302,6 +302,11 @@ func (t *tenant) hangUp(c *call, x *channel, cause string) {
 	t.hold(x, false)
 	x.answer, c.channels = "hangup", model.Without(c.channels, x)
 	x.set("Hangup-Cause", cause)
+	for _, partner := range c.channels {
+		if partner == x.peer || partner == x.dialler || partner.dialler == x {
+			partner.set("variable_last_bridge_hangup_cause", cause)
+		}
+	}
 	t.f.fire("CHANNEL_HANGUP", x)
 	if t.f.rng.IntN(2) == 0 {
 		t.detach(x)

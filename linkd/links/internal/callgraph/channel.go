@@ -83,6 +83,7 @@ type Channel struct {
 	// For a PBX whose events can change places: the numbers of the last ones that have changed its hold, and
 	// its bridge or queue.
 	HoldEvent, MoveEvent int64
+	Peers                int64 // how many channels it has been bridged to; 2 if that is not known
 
 	dormant bool // the PBX has restarted, and may still bring it back
 

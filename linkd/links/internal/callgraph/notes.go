@@ -44,7 +44,7 @@ func (c *Channel) fields() []field {
 		{"agent", &c.agent}, {"call", &c.Call}, {"private", &c.private}, {"listens", &c.Listens},
 		{"tap", &c.Tap.Target}, {"tapClient", &c.Tap.Client}, {"tapMode", &c.Tap.Mode}, {"tapMuted", &c.Tap.Muted},
 		{"masked", &c.masked}, {"refusal", &c.refusal}, {"gaveUp", &c.gaveUp}, {"exited", &c.exited}, {"announcing", &c.announcing},
-		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"dormant", &c.dormant},
+		{"alerts", &c.Alerts}, {"holdEvent", &c.HoldEvent}, {"moveEvent", &c.MoveEvent}, {"peers", &c.Peers}, {"dormant", &c.dormant},
 	}
 	if c.Phone || c.masked && !c.Withheld && c.InCall() && c.Call.followed {
 		list = append(list, field{"callerName", &c.callerName})
