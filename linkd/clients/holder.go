@@ -105,8 +105,8 @@ func replace(open *fsmpb.OpenSession, s *fsm.Session, nodeLost bool) {
 	}
 }
 
-// nodeLost reports whether a session's node is dead, excluded from the cluster, or silent, as a dead host
-// is. Silence counts only after the probe's own timeout, which allows for a distant node, and only where it
+// nodeLost reports whether a session's node is dead, excluded from the cluster, offline, or silent, as a dead
+// host is. Silence counts only after the probe's own timeout, which allows for a distant node, and only where it
 // cannot make a CSTA client skip unconfirmed events.
 func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
 	if s.NeedsConfirmation { // its replay is the same either way
@@ -120,7 +120,8 @@ func (l *Listener) nodeLost(ctx context.Context, s *fsm.Session) bool {
 	case l.d.Replica.View().Level() < fsm.LevelOneReplayRule:
 		return l.d.Nodes.Vital(brief, s.Node) == crash.Ended
 	}
-	return l.d.Nodes.Vital(ctx, s.Node) != crash.Alive && ctx.Err() == nil
+	lost := l.d.Nodes.Vital(ctx, s.Node) != crash.Alive || l.d.Offline != nil && l.d.Offline(ctx, s.Node)
+	return lost && ctx.Err() == nil
 }
 
 // freeEvery is the time between two looks whether a session is free.

@@ -50,6 +50,8 @@ type Deps struct {
 	Logger  hclog.Logger
 	// Excluded reports whether the majority goes on without a silent node. May be nil.
 	Excluded func(ctx context.Context, node string) bool
+	// Offline reports whether a node says that it has stopped serving clients. May be nil.
+	Offline func(ctx context.Context, node string) bool
 	// Crossings is the same for all listeners of the process. May be nil.
 	Crossings *Crossings
 }

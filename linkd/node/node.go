@@ -222,6 +222,7 @@ func (n *Node) Start(ctx context.Context) error {
 	n.running.Go(func() { n.follow(ctx, watch) })
 	n.port.Handle("propose", func(ctx context.Context, _ string, data []byte) ([]byte, error) { return n.Log().Hand(ctx, data) })
 	n.port.Handle(methodSilent, n.answerSilent)
+	n.port.Handle(methodOffline, n.answerOffline)
 	n.port.Handle(methodHash, n.answerHash)
 	n.running.Go(func() { n.place.belong(ctx) })
 	n.running.Go(func() { n.place.getOn(ctx) })

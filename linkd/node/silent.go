@@ -5,8 +5,12 @@ import (
 	"strconv"
 )
 
-// methodSilent asks the leader whether a member is silent.
-const methodSilent = "silent"
+const (
+	// methodSilent asks the leader whether a member is silent.
+	methodSilent = "silent"
+	// methodOffline asks a node whether it has stopped serving clients.
+	methodOffline = "offline"
+)
 
 // Unheard reports whether another node has sent this one nothing for about a heartbeat timeout.
 // That is significant only between a leader and a follower, of this term or the last.
@@ -28,6 +32,23 @@ func (n *Node) Excluded(ctx context.Context, id string) bool {
 	defer cancel()
 	response, err := n.port.Call(ctx, string(address), methodSilent, []byte(id))
 	return err == nil && string(response) == "true"
+}
+
+// Offline reports whether another node says that it has stopped serving clients, as one does whose Raft
+// has stalled.
+func (n *Node) Offline(ctx context.Context, id string) bool {
+	known, ok := n.Replica().View().Node(id)
+	if !ok || id == n.o.ID {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.o.Timing.Patience())
+	defer cancel()
+	response, err := n.port.Call(ctx, known.RaftAddress, methodOffline, nil)
+	return err == nil && string(response) == "true"
+}
+
+func (n *Node) answerOffline(context.Context, string, []byte) ([]byte, error) {
+	return strconv.AppendBool(nil, !n.Role().Live()), nil
 }
 
 func (n *Node) answerSilent(_ context.Context, _ string, id []byte) ([]byte, error) {

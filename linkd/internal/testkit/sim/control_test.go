@@ -107,3 +107,10 @@ func TestTimesAreRightAfterAnOutage(t *testing.T) {
 	episodes := []Episode{{{Outage, 0, 0, 6000, 0}}, {{Nothing, 0, 0, 2000, 0}}, {{Isolation, 0, 500, 3000, 0}}}
 	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, With: []ClientKind{AppClient}, Episodes: episodes})
 }
+
+// The node answers probes, but closes its connections before it can commit their positions.
+func TestCiscoClientOfANodeWithStalledRaftHasNoGap(t *testing.T) {
+	const whileStepping, stall = 95, 4800 // see pauseLines
+	episodes := slices.Repeat([]Episode{{{Pause, 0, 500, stall, whileStepping}}}, 3)
+	mustHold(t, Options{Seed: 1, Control: true, Hurried: true, Brief: true, Traits: []Trait{Regulars}, With: []ClientKind{CiscoClient, CiscoDesktop}, Episodes: episodes})
+}
