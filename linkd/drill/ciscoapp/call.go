@@ -64,7 +64,7 @@ var steps = map[string]step{
 	"CALL_RETRIEVED_EVENT":          {32, connected, []State{held}},
 	"CALL_QUEUED_EVENT":             {45, queued, []State{null, alerting}},
 	"CALL_FAILED_EVENT":             {34, failed, []State{null, initiated, alerting, connected, queued}},
-	"CALL_DIVERTED_EVENT":           {44, null, []State{alerting, queued, connected}},
+	"CALL_DIVERTED_EVENT":           {44, null, []State{alerting, queued, connected, failed}}, // forwarded on busy
 	"CALL_CONNECTION_CLEARED_EVENT": {33, null, []State{initiated, alerting, connected, held, queued, failed}},
 }
 

@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,7 +18,8 @@ type Tolerance struct {
 	// GapFrom is the start of a gap that the injected fault allows and the client knows of. Only the
 	// messages before it are compared. Zero: there is none.
 	GapFrom time.Time
-	// Unordered compares only how many messages of each kind a stream has.
+	// Unordered compares only how many messages of each kind a stream has. Exits do not count, because a
+	// party that leaves first receives none of the others'.
 	Unordered bool
 	// Ignored is the name of a stream that is not compared.
 	Ignored string
@@ -145,16 +147,17 @@ func (r *round) compareStream(s Stream) {
 			} else if !r.GapFrom.IsZero() {
 				got = got[:min(len(got), len(want))]
 			}
-			trial := progress{controlID: maps.Clone(r.next.controlID), testedID: maps.Clone(r.next.testedID)}
+			trial := trial{&r.next, map[string]string{}, map[string]string{}}
 			equal := 0
 			for equal < min(len(got), len(want)) && r.equal(got[equal], want[equal]) && trial.pair(got[equal].calls, want[equal].calls) {
 				equal++
 			}
 			if r.Unordered && slices.Equal(sortedKinds(got), sortedKinds(want)) && trial.pair([]string{s.Call}, []string{o.Call}) {
-				equal = len(want)
+				equal = max(len(got), len(want))
 			}
 			if equal == max(len(got), len(want)) {
-				r.next.controlID, r.next.testedID, r.next.known[s], r.matched[o] = trial.controlID, trial.testedID, all, true
+				trial.accept()
+				r.next.known[s], r.matched[o] = all, true
 				r.Compared, r.Duplicates = r.Compared+equal, r.Duplicates+len(known)+len(received)-len(all)
 				return
 			}
@@ -189,7 +192,9 @@ func (r *round) describePairs(s Stream) string {
 
 func sortedKinds(messages []receipt) (kinds []string) {
 	for _, m := range messages {
-		kinds = append(kinds, m.name)
+		if m.name != "<ConnectionClearedEvent>" && m.name != "CALL_CONNECTION_CLEARED_EVENT" {
+			kinds = append(kinds, m.name)
+		}
 	}
 	slices.Sort(kinds)
 	return kinds
@@ -209,17 +214,28 @@ func (r *round) equal(got, want receipt) bool {
 	return got.text == want.text && slices.EqualFunc(got.times, want.times, func(a, b time.Duration) bool { return (a - b).Abs() <= r.Skew })
 }
 
+// trial holds the pairs of call IDs that one reading of a stream would add to a progress.
+type trial struct {
+	base                *progress
+	controlID, testedID map[string]string
+}
+
 // pair maps call IDs to each other, and reports whether the mapping is still one to one.
-func (p progress) pair(tested, control []string) bool {
+func (t trial) pair(tested, control []string) bool {
 	for i, id := range tested {
-		if p.controlID[id] == "" && p.testedID[control[i]] == "" {
-			p.controlID[id], p.testedID[control[i]] = control[i], id
-		}
-		if p.controlID[id] != control[i] {
+		switch paired := cmp.Or(t.base.controlID[id], t.controlID[id]); {
+		case paired == "" && cmp.Or(t.base.testedID[control[i]], t.testedID[control[i]]) == "":
+			t.controlID[id], t.testedID[control[i]] = control[i], id
+		case paired != control[i]:
 			return false
 		}
 	}
 	return true
+}
+
+func (t trial) accept() {
+	maps.Copy(t.base.controlID, t.controlID)
+	maps.Copy(t.base.testedID, t.testedID)
 }
 
 // describeDifference shows both sides of a stream around the first message that differs.

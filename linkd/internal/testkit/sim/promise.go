@@ -119,7 +119,7 @@ func (d *domain) promise(want *expectation) streams.Promise {
 		p.NoLoss = len(e) == 1 || planned || d.o.Strict || d.standbySurvived()
 	default: // the active link is unharmed, or is read until the next one has all monitors
 		ofFollower := e.only(Crash, Restart) && e[0].Node != 0
-		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited()
+		overlaps := e.only(Transfer, Drain) && d.o.has(Warm) && !d.o.limited() && d.lag == 0
 		p.NoLoss = e.only(Reconnect) || ofFollower || overlaps
 		p.NoNotice = p.NoLoss
 	}

@@ -79,6 +79,8 @@ func regularMoves(m *model.Model, rnd *rand.Rand) []model.Move {
 		choices = append(choices, []model.Move{act("answer", "")}, []model.Move{act("answer", "")}, []model.Move{act("deflect", colleague)})
 	case c.State(station) == model.Hold:
 		choices = append(choices, []model.Move{act("retrieve", "")})
+	case c.At(colleague) != nil: // a consultation would have the same parties
+		choices = append(choices, []model.Move{act("hold", "")})
 	default:
 		choices = append(choices, []model.Move{act("hold", "")}, []model.Move{act("consult", colleague)}, []model.Move{act("consult", colleague)})
 	}
